@@ -247,7 +247,7 @@ type Progress struct {
 	RefundsFailed int64 `json:"refunds_failed"`
 	// Disputed: orders with a refund that waits for the end of a dispute.
 	Disputed int64 `json:"disputed"`
-	// Outside: orders that were not paid through the provider; the organizer returns their money.
+	// Outside: orders that were not paid through the provider, and whose money the organizer has not returned yet.
 	Outside int64 `json:"outside"`
 	// MailsPending: mails that are still to be sent.
 	MailsPending int64 `json:"mails_pending"`

@@ -190,8 +190,17 @@ func (s *Server) getOrder(w http.ResponseWriter, r *http.Request) {
 	}
 	v := event.Summary(s.now())
 	s.json(w, http.StatusOK, orderResponse{ID: orderName(event.Ref.ID, order.ID), Event: event.Ref.Name, Title: v.Event.Spec.Title, State: orderState(order),
-		Seats: seatResponses(&v, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: order.RefundedMinor + order.OwedMinor - failedRefunds(order), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
+		Seats: seatResponses(&v, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &v.Event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
 		URL: s.orderURL(event.Ref.ID, order.ID, s.linkToken(r, order))})
+}
+
+// promisedRefunds returns the amount that the buyer has got back, or will get without anyone's action. Money that the
+// organizer has yet to return by hand does not count.
+func promisedRefunds(o client.Order, spec *command.EventSpec) int64 {
+	if o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled() {
+		return o.RefundedMinor
+	}
+	return o.RefundedMinor + o.OwedMinor - failedRefunds(o)
 }
 
 // failedRefunds returns the amount that could not be refunded.

@@ -348,7 +348,7 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 	}
 	p := s.pageRequest(w, r, event)
 	v := page.OrderView{Frame: p.frame, Event: p.head(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
-		Refunded: p.money(order.RefundedMinor + order.OwedMinor - failedRefunds(order)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
+		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
 		LineItems: p.lineItems(checkout.LineItems(p.view.Event, order.LineItems, order.Seats, order.Prices, order.Amount))}
 	if order.Disputed {
 		v.State = page.OrderDisputed

@@ -124,6 +124,30 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 	equal(t, "ledger", s.m.Ledger(theEvent), Ledger{Captured: 8000, Refunded: 8000, ManuallyRefunded: 5000})
 }
 
+func TestRefundByHandWithoutAPayment(t *testing.T) {
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.Checkout.Invoices = true })
+	s.compareWithRestored()
+	r := s.hold(1, 0, 10)
+	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}).Hold.Order()
+	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
+		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ByHand: reference}
+	}
+	s.must(holdfast.OK, byHand("till 2", 0))
+	s.respecify(holdfast.OK, cancelSpec)
+	to := shardWithNeighbour(t, 4)
+	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	s = to
+	equal(t, "after the cancellation", s.progress(), holdfast.Progress{Orders: 1, Outside: 1, RefundedMinor: 5000})
+	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
+	s.must(holdfast.OK, byHand("SEPA 7"))
+	s.must(holdfast.OK, byHand("twice"))
+	equal(t, "after the transfer", s.progress(), holdfast.Progress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
+	o, _ := s.m.Order(order)
+	equal(t, "ledger of the order", o.Ledger, Ledger{Refunded: 8000, ManuallyRefunded: 8000})
+	equal(t, "records", len(o.ManualRefunds), 2)
+	equal(t, "ledger of the provider", s.m.Ledger(theEvent), Ledger{})
+}
+
 func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()

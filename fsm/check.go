@@ -131,8 +131,18 @@ func (c *checker) checkEffects() {
 		c.require(x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock || c.delayedEffects.Has(slot) && c.delayedEffects.Deadline(slot) == x.NotBefore,
 			RuleOutbox, "%s is delayed until %d, but the wheel has another time or none", x.ID, x.NotBefore)
 	}
+	byHand := map[uint32]int64{}
 	for _, r := range c.state.manualRefunds {
 		manual[r.Payment] += r.AmountMinor
+		byHand[r.Order] += r.AmountMinor
+	}
+	for slot, o := range c.state.orders.All() {
+		if c.state.totals.Has(o.Totals) {
+			b := c.state.totalsOf(o)
+			c.require(b.RefundedByHand == byHand[slot] && b.OwedByHand >= 0, RuleMoney,
+				"order %d has manual refunds of %d and owes %d, but the records have %d",
+				slot, b.RefundedByHand, b.OwedByHand, byHand[slot])
+		}
 	}
 	for slot, p := range c.state.payments.All() {
 		c.require(p.FailedRefunds == failed[slot] && p.ManuallyRefunded == manual[slot] && manual[slot] <= p.Refunded, RuleMoney,

@@ -337,7 +337,7 @@ func (c *eventCopy) linkPayments() {
 		}
 	}
 	for _, r := range c.from.manualRefunds {
-		if r.Payment = c.payments[r.Payment]; r.Payment != 0 {
+		if r.Payment, r.Order = c.payments[r.Payment], c.orders[r.Order]; r.Payment != 0 || r.Order != 0 {
 			c.to.manualRefunds = append(c.to.manualRefunds, r)
 		}
 	}

@@ -115,7 +115,8 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
-	if !ok {
+	// What a cancellation leaves to return is one sum, so it cannot be recorded seat by seat.
+	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.totalsOf(o).OwedByHand > 0 {
 		return holdfast.SeatNotInOrder
 	}
 
@@ -377,16 +378,22 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// refundByHand records a refund that the organizer paid outside the provider. If the order has no payment record, the
-// reference (of a bank transfer, for example) is kept only in the audit log.
+// refundByHand records a refund that the organizer paid outside the provider, together with what the order still owes
+// from the event's cancellation.
 func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
-	if amount == 0 {
+	o := m.state.orders.At(order)
+	if amount += m.state.totalsOf(o).OwedByHand; amount == 0 {
 		return
 	}
-	if payment := m.state.orders.At(order).Payment; payment != 0 {
+	if payment := o.Payment; payment != 0 {
 		m.addManualRefund(payment, amount, reference)
 		p := m.state.payments.Edit(payment)
 		p.Owed, p.Refunded = p.Owed-amount, p.Refunded+amount
+	} else if m.rulesVersion >= 3 {
+		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
+			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
+		totals := m.editTotals(order)
+		totals.RefundedByHand, totals.OwedByHand = totals.RefundedByHand+amount, 0
 	}
 	m.notify(order, holdfast.NotificationRefunded)
 }

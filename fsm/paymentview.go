@@ -393,13 +393,11 @@ type ManualRefundView struct {
 	Reference   string
 }
 
-// manualRefundsOf returns the manual refunds of a payment, oldest first.
-func (s *state) manualRefundsOf(payment uint32) (views []ManualRefundView) {
-	if s.payments.At(payment).ManuallyRefunded == 0 {
-		return nil
-	}
+// manualRefundsOf returns the manual refunds of the order in a slot, oldest first.
+func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
+	payment := s.orders.At(order).Payment
 	for _, r := range s.manualRefunds {
-		if r.Payment == payment {
+		if r.Order == order || payment != 0 && r.Payment == payment {
 			views = append(views, ManualRefundView{AtMs: r.AtMs, AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 		}
 	}
@@ -420,8 +418,13 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 			p.Waiting++
 		}
 		if o.Payment == 0 {
-			if o.Kind == command.SoldByInvoice || o.Kind == command.SoldByPayment && !e.checkout.Enabled() {
+			totals := s.totalsOf(o)
+			p.RefundedMinor += totals.RefundedByHand
+			switch {
+			case o.State != holdfast.OrderUnpaid && totals.Remaining+totals.OwedByHand > 0:
 				p.Outside++
+			case totals.RefundedByHand > 0:
+				p.Refunded++
 			}
 			continue
 		}

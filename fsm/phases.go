@@ -143,7 +143,10 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 	// Record the refund even if the payment is disputed. It then waits for the bank's decision, and is not paid out if
 	// a chargeback returns the money.
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
-	m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
+	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
+	if m.rulesVersion >= 3 && o.Payment == 0 && o.State == holdfast.OrderPaid {
+		m.editTotals(order).OwedByHand = owed
+	}
 	m.updateRefundedOrder(o.Hold)
 	m.notify(order, holdfast.NotificationEventCancelled)
 	return true

@@ -430,7 +430,9 @@ func (m *Machine) rebuildPaymentIndexes() {
 		}
 	}
 	for _, r := range m.state.manualRefunds {
-		m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
+		if r.Payment != 0 {
+			m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
+		}
 	}
 	m.promoByCode, m.personByHold = container.Index{}, container.Index{}
 	for slot, p := range m.state.promos.All() {

@@ -338,16 +338,27 @@ func (c *chunkRecord) read(f *frame.Reader) {
 // whose Serial is 0 keep the encoding of earlier versions.
 const serialFollows = 0x80
 
+// byHandFollows is such a flag for orderTotals.RefundedByHand and OwedByHand, which come after the serial.
+const byHandFollows = 0x40
+
 // writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	b := s.totalsOf(o)
 	f.U64(uint64(o.SoldAtMs))
 	f.U32(o.Hold)
-	if b.Serial == 0 {
-		f.U8(uint8(o.Kind))
-	} else {
-		f.U8(uint8(o.Kind) | serialFollows)
+	kind := uint8(o.Kind)
+	if b.Serial != 0 {
+		kind |= serialFollows
+	}
+	if b.RefundedByHand|b.OwedByHand != 0 {
+		kind |= byHandFollows
+	}
+	if f.U8(kind); kind&serialFollows != 0 {
 		f.U16(b.Serial)
+	}
+	if kind&byHandFollows != 0 {
+		f.U64(uint64(b.RefundedByHand))
+		f.U64(uint64(b.OwedByHand))
 	}
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
@@ -367,18 +378,21 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	kind, serial := f.U8(), uint16(0)
+	kind, b := f.U8(), orderTotals{}
 	if kind&serialFollows != 0 {
-		serial = f.U16()
+		b.Serial = f.U16()
 	}
-	o.Kind = command.SaleKind(kind &^ serialFollows)
+	if kind&byHandFollows != 0 {
+		b.RefundedByHand, b.OwedByHand = int64(f.U64()), int64(f.U64())
+	}
+	o.Kind = command.SaleKind(kind &^ (serialFollows | byHandFollows))
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Format == formatWithoutQueues {
 		o.State = holdfast.OrderPaid
 		return
 	}
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
-	b := orderTotals{Quote: readQuote(f), Serial: serial}
+	b.Quote = readQuote(f)
 	b.Remaining, b.Fee, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
 	b.Promo, b.Contact = f.ID(), f.ID()
 	// A damaged snapshot may lack the order's hold. Skip the totals then; validate reports the error later.
@@ -412,7 +426,7 @@ func (s *state) validatePayments() error {
 		}
 	}
 	for _, r := range s.manualRefunds {
-		if !s.payments.Has(r.Payment) || r.AmountMinor <= 0 {
+		if !s.payments.Has(r.Payment) && !s.orders.Has(r.Order) || r.AmountMinor <= 0 {
 			return fmt.Errorf("invalid manual refund: %+v", r)
 		}
 	}
@@ -465,7 +479,9 @@ func (s *state) unitsExist(p *paymentRecord) bool {
 
 func (r *manualRefund) write(f *frame.Writer) {
 	f.Record()
-	f.U32(r.Payment)
+	if f.U32(r.Payment); r.Payment == 0 {
+		f.U32(r.Order)
+	}
 	f.U64(uint64(r.AtMs))
 	f.U64(uint64(r.AmountMinor))
 	f.U8(uint8(len(r.Author)))
@@ -475,7 +491,10 @@ func (r *manualRefund) write(f *frame.Writer) {
 }
 
 func (r *manualRefund) read(f *frame.Reader) {
-	r.Payment, r.AtMs, r.AmountMinor = f.U32(), int64(f.U64()), int64(f.U64())
+	if r.Payment = f.U32(); r.Payment == 0 {
+		r.Order = f.U32()
+	}
+	r.AtMs, r.AmountMinor = int64(f.U64()), int64(f.U64())
 	author, reference := int(f.U8()), int(f.U8())
 	r.Author, r.Reference = string(f.Long(author)), string(f.Long(reference))
 }

@@ -138,6 +138,10 @@ type orderTotals struct {
 	// Serial is the version of the order's links and ticket codes. It increases when the email address is corrected,
 	// which invalidates those sent to the old address.
 	Serial uint16
+
+	// These are used only by orders without a payment record, such as invoiced ones.
+	RefundedByHand int64 // sum of the order's manual refunds
+	OwedByHand     int64 // what the organizer still has to return after the event was cancelled
 }
 
 // ref returns the payment's reference.
@@ -427,7 +431,8 @@ func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }
 // manualRefund records a refund that the organizer paid outside the payment provider, for example by bank transfer.
 // These records are never changed or deleted.
 type manualRefund struct {
-	Payment     uint32 // slot in state.payments of the refunded payment
+	Payment     uint32 // slot in state.payments of the refunded payment; 0 if the order has no payment record
+	Order       uint32 // slot in state.orders; set only if Payment is 0
 	AtMs        int64  // when the refund was recorded, in Unix milliseconds
 	AmountMinor int64
 	Author      string // who recorded it: see command.AuthorRange

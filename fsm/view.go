@@ -223,7 +223,12 @@ func (s *state) order(slot uint32) OrderView {
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)
 		v.Disputed = p.Dispute == holdfast.DisputeOpened || p.Dispute == holdfast.DisputeLost
-		v.Ledger, v.FailedRefunds, v.ManualRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment), s.manualRefundsOf(o.Payment)
+		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
+	} else {
+		v.Ledger = Ledger{Owed: b.OwedByHand, Refunded: b.RefundedByHand, ManuallyRefunded: b.RefundedByHand}
+	}
+	if v.Ledger.ManuallyRefunded != 0 {
+		v.ManualRefunds = s.manualRefundsOf(slot)
 	}
 	return v
 }

@@ -195,7 +195,13 @@ func refundSeats(req *request, id holdfast.OrderID) (done string, err error) {
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer
 	}
-	if refund.Seats, err = req.formSeats(); err == nil {
+	// The form for the money that a cancellation left to return has no seats.
+	if req.PostFormValue("owed") == "" {
+		refund.Seats, err = req.formSeats()
+	} else if refund.ByHand == "" {
+		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
+	}
+	if err == nil {
 		_, err = req.Client.Refund(req.Context(), refund)
 	}
 	return "The refund is recorded.", err

@@ -60,6 +60,20 @@ func TestSearchSaysThatItStopped(t *testing.T) {
 	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
 }
 
+func TestInvoiceIsReturnedByHand(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleOwner)
+	b.post(order+"/refund", "seat", "0", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
+	b.post(gala+"/orders", "query", "till 2").want(200, order)
+	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
+	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "return this money yourself</a><td>1")
+	b.get(gala+"/orders?state=refund_pending").want(200, order)
+	b.post(order+"/refund", "owed", "1").want(200, "nothing was recorded", "Return €25.00 yourself")
+	b.post(order+"/refund", "owed", "1", "reference", "SEPA 7").want(200, "€25.00 returned by hand: SEPA 7").
+		lacks("yourself")
+	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
+}
+
 func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	s, ctx := newSite(t), t.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
