@@ -128,10 +128,13 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 			seen["metrics of "+m.Name] = newDevice(s.t, "http://"+m.Admin).open("/metrics", "holdfast_")
 		}
 	}
-	for changes, err := range s.client.Watch(s.t.Context(), client.Named("gig"), 1) {
+	event, err := s.client.Event(s.t.Context(), client.Named("gig"))
+	s.ok(err)
+	for changes, err := range s.client.Watch(s.t.Context(), event.EventRef, 1) {
 		s.ok(err)
-		seen["feed"] = fmt.Sprintf("%+v", changes)
-		break
+		if seen["feed"] += fmt.Sprintf("%+v", changes); changes.Revision >= event.Revision {
+			break
+		}
 	}
 	for where, text := range seen {
 		if strings.Contains(text, "orblax") {

@@ -228,12 +228,19 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s.must(err)
 	all := b.get(gala + "/stream").streamUntil("\n\n")
 	all.text += s.log.String() + fmt.Sprint(metrics)
+	// Make changes while the watch runs, because its first message may be only the current state.
+	var last holdfast.Revision
 	for changes, err := range s.client.Watch(t.Context(), s.event, 1) {
 		s.must(err)
-		all.text += fmt.Sprintf("%+v", changes)
-		break
+		if last == 0 {
+			s.sell(7)
+			last = s.current().Revision
+		}
+		if all.text += fmt.Sprintf("%+v", changes); changes.Revision >= last {
+			break
+		}
 	}
-	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold").lacks("mann", "juergen")
+	all.want(200, "the frontend is serving", "GET /dashboard/", "sold sold", "Seats:[7").lacks("mann", "juergen")
 }
 
 // The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. A hall too large for one dot
