@@ -98,10 +98,21 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 	return 0, true
 }
 
-// Take removes one token from the bucket of each network that contains addr. If a bucket is empty, it returns false and
-// the time until its next token.
+// Take removes one token from the bucket of each network that contains addr. If a bucket is empty, it takes nothing,
+// and returns false and the time until that bucket's next token.
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
-	return n.each(addr, (*Buckets[netip.Prefix]).Take)
+	list, count := networks(addr)
+	buckets := n[levels-count:]
+	// Begin with the smallest network, so that refused requests of one /64 never touch the tokens of its neighbours.
+	for i := count - 1; i >= 0; i-- {
+		if wait, ok = buckets[i].Take(list[i]); !ok {
+			for i++; i < count; i++ {
+				buckets[i].Credit(list[i], 1)
+			}
+			return wait, false
+		}
+	}
+	return 0, true
 }
 
 // Used returns the highest fraction of the burst (0 to 1) that any of the address's networks has used up.

@@ -54,6 +54,28 @@ func TestSharesLeaveSomethingForOthers(t *testing.T) {
 	}
 }
 
+func TestRefusedRequestsTakeNoTokens(t *testing.T) {
+	n := NewNetworkBuckets(1e-6, 2)
+	taken := func(address string) (count int) {
+		for range 100 {
+			if _, ok := n.Take(netip.MustParseAddr(address)); ok {
+				count++
+			}
+		}
+		return count
+	}
+	// The first three share a /56, which has 4 tokens. All share a /48, which has 8.
+	for i, want := range []int{2, 2, 0, 2, 2, 0} {
+		if got := taken(fmt.Sprintf("2001:db8:1:%x::1", []int{1, 2, 3, 0x100, 0x200, 0x300}[i])); got != want {
+			t.Errorf("network %d got %d tokens, want %d", i, got, want)
+		}
+	}
+	n.Credit(netip.MustParseAddr("2001:db8:1:1::1"), 2)
+	if got := taken("2001:db8:1:3::1"); got != 2 {
+		t.Errorf("a network that was only refused has %d tokens left, want 2", got)
+	}
+}
+
 func TestSuccessAllowsMoreFailures(t *testing.T) {
 	n, addr := NewNetworkBuckets(1e-9, 2), netip.MustParseAddr("192.0.2.1")
 	take := func(want bool) {
