@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -194,6 +195,44 @@ func unixMilli(t time.Time) int64 {
 func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 	a, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
 	return a.hold(q.Buyer, holdfast.HoldOpen), err
+}
+
+// KeyUsed reports whether the shard has decided a command of this kind under q.IdempotencyKey for q.Buyer and q.Hold.
+// It changes nothing and does not use up the key. Call it before a step without a key that a repeated request must
+// skip.
+func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (used bool, err error) {
+	if q.IdempotencyKey == "" {
+		return false, nil
+	}
+	const op = "look up key"
+	event, err := c.resolve(ctx, q.Event)
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	conn, err := c.shardConn(event.Shard)
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	validUntil, err := conn.validUntil(ctx, c.deadline(ctx))
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	// The shard looks up a command's key before its id. So it answers a command with an invalid id with CommandReused
+	// if it knows the key, and never executes it. No id has expired yet on a shard whose clock has not started.
+	id := newID(0)
+	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
+		id = newID(validUntil.Add(24 * time.Hour))
+	}
+	probe := &command.Release{Header: header(id, q.IdempotencyKey, kind, q.Buyer, q.Hold), Buyer: q.Buyer,
+		Hold: holdfast.HoldID(id)}
+	a, err := c.submit(ctx, op, event, probe)
+	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
+		a, err = c.submit(ctx, op, event, probe)
+	}
+	if used = a.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(a.Outcome) {
+		return used, nil
+	}
+	return false, err
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order. Idempotency keys are normally

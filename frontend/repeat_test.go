@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,7 +15,10 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // sentRequest is a request with an Idempotency-Key, and its first answer.
@@ -35,16 +39,79 @@ type repeatWorld struct {
 	sent      []sentRequest
 }
 
-// TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats. In between, it resends random
-// earlier requests with their original idempotency keys, to either frontend, even after delays, lost responses and
-// leader changes. A resent request must get its original response, and must not change any seat, hold or order.
-func TestARepeatedRequestChangesNothing(t *testing.T) {
-	g := newTestCluster(t, hallSpec("evening"))
+// unpaidPayments is a payment provider at which every payment begins and none is paid. It has no background worker, so
+// only requests change the shard.
+type unpaidPayments struct{ checkout.Payments }
+
+func (unpaidPayments) Provider() checkout.Provider { return checkout.Provider{Name: "sandbox"} }
+
+func (unpaidPayments) Begin(context.Context, checkout.Attempt) (string, error) { return "secret", nil }
+
+func newRepeatWorld(t *testing.T) *repeatWorld {
+	spec := pricedSpec()
+	spec.Prices.Types = []command.PriceType{{Name: "Adult"}, {Name: "Child", TierMinor: []int64{3000, 0}}}
+	g := newTestCluster(t, spec)
 	many := func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
+		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
+			AddressFailedPaymentsPerHour: 1e6}
+		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(person.NewMasterKeys(testSecrets.Set), c.Client)
 	}
-	w := &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
-	run := 0
+	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
+}
+
+// A request cancels or joins a payment, and the buyer goes on. A late duplicate must leave the later state alone.
+func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
+	ann := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "ann@example.org", Name: "Ann"}}
+	bob := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "bob@example.org", Name: "Bob"}}
+	promo := sentRequest{method: "POST", path: "/checkout",
+		body: checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
+	change := sentRequest{method: "PATCH", body: createHoldRequest{Seats: []holdfast.SeatIndex{0, 1}}}
+	free := sentRequest{method: "PATCH", body: createHoldRequest{Seats: []holdfast.SeatIndex{20}}}
+	child := sentRequest{method: "POST", path: "/price-types",
+		body: priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}}
+	for name, c := range map[string]struct {
+		requests  []sentRequest
+		duplicate int
+	}{
+		"seats":           {[]sentRequest{ann, change, ann}, 1},
+		"price types":     {[]sentRequest{ann, child, ann}, 1},
+		"promotion code":  {[]sentRequest{promo, change, ann}, 0},
+		"name and mail":   {[]sentRequest{ann, change, bob, child}, 0},
+		"second checkout": {[]sentRequest{ann, ann, change}, 1},
+		"free seats":      {[]sentRequest{ann, free}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, b := newRepeatWorld(t), newBrowser(t)
+			s := w.frontends[0]
+			seat := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
+			w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+			send := func(i int) answer {
+				r := c.requests[i]
+				return b.api(s, r.method, "/api/v1/holds/"+w.holds[0]+r.path, r.body, "Idempotency-Key", fmt.Sprint(i))
+			}
+			for i := range c.requests {
+				send(i).want(200)
+			}
+			w.cluster.Advance(time.Second)
+			before := w.state()
+			if a := send(c.duplicate); a.status != 200 && a.code() != "payment_over" {
+				t.Errorf("the duplicate was answered with %s", a.body)
+			}
+			if after := w.state(); !reflect.DeepEqual(before, after) {
+				t.Errorf("the duplicate changed\n%v to\n%v", before, after)
+			}
+		})
+	}
+}
+
+// TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats, choose price types and begin
+// payments. In between, it resends random earlier requests with their original idempotency keys, to either frontend,
+// even after delays, lost responses and leader changes. A resent request must get its original response, and must not
+// change any seat, hold or order.
+func TestARepeatedRequestChangesNothing(t *testing.T) {
+	w := newRepeatWorld(t)
+	g, run := w.testCluster, 0
+	g.cluster.Advance(time.Second) // the clock of a real shard is never 0
 	rapid.Check(t, func(t *rapid.T) {
 		run++
 		w.buyers, w.holds, w.sent = nil, nil, nil
@@ -64,19 +131,18 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 			"new leader":  func(*rapid.T) { g.cluster.StepDown() },
 			"lost answer": func(t *rapid.T) { g.cluster.DropReply(1); w.repeat(t) },
 		})
-		g.cluster.Advance(6 * time.Minute) // let all holds expire before the next run
+		g.cluster.Advance(30 * time.Minute) // let all holds expire before the next run
 	})
 }
 
 // request sends a new request.
 func (w *repeatWorld) request(t *rapid.T) {
 	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
-	// Seats 0 and 1 have a price, and 20 and 21 cost nothing. Only the latter can be bought, since this test has no
-	// payment provider.
+	// Seats 0 and 1 have a price, and 20 and 21 cost nothing. Only the latter are ever sold.
 	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
 	kind := "hold"
 	if len(w.holds) > 0 {
-		kind = rapid.SampledFrom([]string{"hold", "change", "change", "release", "buy"}).Draw(t, "kind")
+		kind = rapid.SampledFrom([]string{"hold", "change", "change", "price types", "release", "buy", "buy"}).Draw(t, "kind")
 		r.path = "/api/v1/holds/" + rapid.SampledFrom(w.holds).Draw(t, "hold")
 	}
 	switch kind {
@@ -84,10 +150,14 @@ func (w *repeatWorld) request(t *rapid.T) {
 		r.method, r.path, r.body = "POST", "/api/v1/events/evening/holds", seats
 	case "change":
 		r.method, r.body = "PATCH", seats
+	case "price types":
+		seat := seatPriceTypeRequest{seats.Seats[0], rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type")}
+		r.method, r.path, r.body = "POST", r.path+"/price-types", priceTypesRequest{Seats: []seatPriceTypeRequest{seat}}
 	case "release":
 		r.method = "DELETE"
 	case "buy":
-		r.method, r.path, r.body = "POST", r.path+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}
+		r.method, r.path, r.body = "POST", r.path+"/checkout", checkoutRequest{Mail: "ann@example.org",
+			Name: r.key, Promo: rapid.SampledFrom([]string{"", "FRIENDS"}).Draw(t, "promo")}
 	}
 	if r.first = w.send(t, &r); r.first.status == 503 || r.first.status == 429 {
 		return // the request was not executed, so a repeat may have another result
@@ -123,7 +193,10 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
 	// hold's current state.
 	refused := strings.HasSuffix(r.path, "/checkout") && r.first.status >= 400 && again.status >= 400
-	if !ended && !refused && (again.status != r.first.status || again.code() != r.first.code() || first != now) {
+	// A checkout that began a payment is answered with the state of the hold's payments now.
+	began := strings.HasSuffix(r.path, "/checkout") && r.first.status == 200 && first.Order == ""
+	movedOn := began && (again.code() == "payment_over" || now.Order != "")
+	if !ended && !refused && !movedOn && (again.status != r.first.status || again.code() != r.first.code() || first != now) {
 		t.Fatalf("%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s", r.method, r.path, r.buyer, r.first.status, r.first.body, again.status, again.body)
 	}
 }
@@ -141,6 +214,11 @@ func (w *repeatWorld) state() (all []any) {
 			all = append(all, hold, found)
 		}
 	})
+	for _, name := range w.holds {
+		id, _ := holdfast.ParseHoldID(name[:len(name)-len(".1")])
+		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), w.client, w.event, id)
+		all = append(all, buyer)
+	}
 	return all
 }
 

@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -56,54 +57,56 @@ func Remaining(h client.Hold) time.Duration {
 	return h.Remaining
 }
 
-// Release gives back the seats of a hold. A payment under way is cancelled first.
-func (s *Service) Release(ctx context.Context, q client.HoldRef) error {
-	err := s.Client.Release(ctx, q)
-	if errors.Is(err, holdfast.HoldInPayment) {
-		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			// Retry with a different idempotency key. The original key would return the same refusal again.
-			if q.IdempotencyKey != "" {
-				q.IdempotencyKey += " after the payment"
-			}
-			err = s.Client.Release(ctx, q)
-		}
+// change calls send, which sends a command of the given kind under an idempotency key. If the shard refuses it because
+// a payment is under way, change cancels the payment and calls send again.
+func (s *Service) change(ctx context.Context, kind command.Kind, q client.HoldRef, send func(key string) error) error {
+	if err := send(q.IdempotencyKey); !errors.Is(err, holdfast.HoldInPayment) {
+		return err
 	}
-	return err
+	// The first key would return the same refusal again.
+	if q.IdempotencyKey != "" {
+		q.IdempotencyKey += " after the payment"
+	}
+	// A repeated request must not cancel: the buyer may have begun another payment since.
+	repeated, err := s.Client.KeyUsed(ctx, kind, q)
+	if err == nil && !repeated {
+		_, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold})
+	}
+	if err != nil {
+		return err
+	}
+	return send(q.IdempotencyKey)
 }
 
-// Swap exchanges the seats of a hold. A payment under way is cancelled first, because its amount is fixed.
-func (s *Service) Swap(ctx context.Context, q client.SwapRequest) (client.Hold, error) {
-	h, err := s.Client.Swap(ctx, q)
-	if errors.Is(err, holdfast.HoldInPayment) {
-		if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err != nil {
-			return h, err
-		}
-		// Retry with a different command id, because the shard would answer the original id with the same refusal. The
-		// new id is derived from the old one, so that a repeated call of Swap is still deduplicated.
-		if q.CommandID != (holdfast.CommandID{}) {
-			q.CommandID[len(q.CommandID)-1] ^= 1
-		}
-		if q.IdempotencyKey != "" {
-			q.IdempotencyKey += " after the payment"
-		}
+// Release gives back the seats of a hold. A payment under way is cancelled first. q.CommandID must be zero.
+func (s *Service) Release(ctx context.Context, q client.HoldRef) error {
+	return s.change(ctx, command.KindRelease, q, func(key string) error {
+		q.IdempotencyKey = key
+		return s.Client.Release(ctx, q)
+	})
+}
+
+// Swap exchanges the seats of a hold. A payment under way is cancelled first, because its amount is fixed. q.CommandID
+// must be zero.
+func (s *Service) Swap(ctx context.Context, q client.SwapRequest) (h client.Hold, err error) {
+	ref := client.HoldRef{IdempotencyKey: q.IdempotencyKey, Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}
+	err = s.change(ctx, command.KindSwap, ref, func(key string) (err error) {
+		q.IdempotencyKey = key
 		h, err = s.Client.Swap(ctx, q)
-	}
+		return err
+	})
 	return h, err
 }
 
 // SetPriceTypes sets the price type, such as adult or child, of held seats. Any payment in progress is cancelled first,
-// because its amount cannot change.
+// because its amount cannot change. q.CommandID must be zero.
 func (s *Service) SetPriceTypes(ctx context.Context, q client.PriceTypesRequest) (client.Hold, error) {
-	_, err := s.Client.SetPriceTypes(ctx, q)
-	if errors.Is(err, holdfast.HoldInPayment) {
-		if _, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}); err == nil {
-			// Retry with a different idempotency key. The original key would return the same refusal again.
-			if q.IdempotencyKey != "" {
-				q.IdempotencyKey += " after the payment"
-			}
-			_, err = s.Client.SetPriceTypes(ctx, q)
-		}
-	}
+	ref := client.HoldRef{IdempotencyKey: q.IdempotencyKey, Event: q.Event, Buyer: q.Buyer, Hold: q.Hold}
+	err := s.change(ctx, command.KindSetPriceTypes, ref, func(key string) error {
+		q.IdempotencyKey = key
+		_, err := s.Client.SetPriceTypes(ctx, q)
+		return err
+	})
 	if err != nil {
 		return client.Hold{}, err
 	}
@@ -133,14 +136,23 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		return p, err
 	}
 	p.Quote = quote
-	if h.State == holdfast.HoldPaying && quote.Total != h.Amount {
-		if promoCode(details.Promo) == (holdfast.PromoCode{}) {
-			// No new promotion code was given, so keep the amount with which the attempt began.
-			p.Quote = FixedQuote(h)
-		} else if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: event.Ref, Buyer: buyer, Hold: id}); err != nil {
+	otherTotal := h.State == holdfast.HoldPaying && quote.Total != h.Amount
+	replaces := otherTotal && promoCode(details.Promo) != (holdfast.PromoCode{})
+	if replaces || h.State == holdfast.HoldOpen && h.Attempt > 0 {
+		// A repeated request must not cancel a later attempt, or store its details over later ones.
+		ref := client.HoldRef{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id}
+		if repeated, err := s.Client.KeyUsed(ctx, command.KindBeginPayment, ref); err != nil || repeated {
+			return p, cmp.Or(err, error(ErrAttemptOver))
+		}
+	}
+	if replaces {
+		if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: event.Ref, Buyer: buyer, Hold: id}); err != nil {
 			return p, err
 		}
 		p.Hold = h
+	} else if otherTotal {
+		// No new promotion code was given, so keep the amount with which the attempt began.
+		p.Quote = FixedQuote(h)
 	}
 	// Store the buyer's details only before the payment starts. They cannot be changed while it is in progress.
 	if h.State == holdfast.HoldOpen {
@@ -174,6 +186,14 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		}
 	}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold).withTerms(h.Quote, request.Capture))
+	if err == nil && h.State == holdfast.HoldPaying && key != "" {
+		// The request continues an attempt that exists. Use up its key, so that a repetition cannot begin another one.
+		// With the current attempt's number the command changes nothing, and a refusal uses up the key too.
+		request.Attempt = h.Attempt
+		if _, err := s.Client.BeginPayment(ctx, request); err != nil && !errors.As(err, new(*client.Refusal)) {
+			return p, err
+		}
+	}
 	if !errors.Is(err, ErrAttemptOver) {
 		return p, err
 	}
