@@ -82,17 +82,29 @@ func (s *Server) beginCheckout(w http.ResponseWriter, r *http.Request) {
 	details, err := in.buyer(s.locale(r))
 	var p checkout.Payment
 	if err == nil {
-		err = s.useCode(r, details.Promo, checkout.IsPromoError, func() (err error) {
-			p, err = s.checkout.Begin(r.Context(), b.event, b.id, id, details, b.idempotencyKey)
-			return err
-		})
+		p, err = s.beginPayment(r, &b, id, details, b.idempotencyKey)
 	}
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
 	}
-	s.paymentBegun(r, b.event, &p)
 	s.json(w, http.StatusOK, s.checkoutResponse(b.event, p, s.buyerLinkToken(&b, id.Order())))
+}
+
+// beginPayment begins the payment for a hold, and counts it under the limits for wrong codes and failed payments.
+func (s *Server) beginPayment(r *http.Request, b *buyer, id holdfast.HoldID, details checkout.Buyer,
+	key string) (checkout.Payment, error) {
+	done, err := s.tryCode(r, details.Promo)
+	if err != nil {
+		return checkout.Payment{}, err
+	}
+	details.PromoAccepted = func() { done(false) }
+	p, err := s.checkout.Begin(r.Context(), b.event, b.id, id, details, key)
+	done(checkout.IsPromoError(err))
+	if err == nil {
+		s.paymentBegun(r, b.event, &p)
+	}
+	return p, err
 }
 
 // checkoutResponse builds the API response for a payment. linkToken is the access token for the order's URL.

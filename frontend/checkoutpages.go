@@ -279,15 +279,7 @@ func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutReq
 	if err != nil {
 		return checkout.Payment{}, err
 	}
-	var payment checkout.Payment
-	err = s.useCode(p.r, details.Promo, checkout.IsPromoError, func() (err error) {
-		payment, err = s.checkout.Begin(p.r.Context(), p.event, b.id, h.ID, details, "")
-		return err
-	})
-	if err == nil {
-		s.paymentBegun(p.r, p.event, &payment)
-	}
-	return payment, err
+	return s.beginPayment(p.r, &b, h.ID, details, "")
 }
 
 // payAgainForm begins a new payment for an unpaid order, and redirects to payAgainPage, which asks for the card.

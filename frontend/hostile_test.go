@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -8,10 +9,12 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -149,6 +152,40 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	}
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", with("SESAME")).want(429)
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+}
+
+// watchedPayments calls begin when a request reaches the payment provider.
+type watchedPayments struct {
+	unpaidPayments
+	begin func()
+}
+
+func (p watchedPayments) Begin(context.Context, checkout.Attempt) (string, error) {
+	p.begin()
+	return "secret", nil
+}
+
+func TestValidCodesInFlightAreNotWrong(t *testing.T) {
+	var s *testFrontend
+	var left atomic.Int64
+	s = newTestCluster(t, pricedSpec()).serve(func(c *Config) {
+		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.wrongCodes))) }}
+	})
+	b := newBrowser(t)
+	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}}).want(201).hold()
+	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"}).want(200)
+	if left.Load() != wrongCodesPerHour {
+		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
+	}
+
+	// Three tries are earned, and no lookup ends.
+	r := &http.Request{RemoteAddr: "127.0.0.1:1"}
+	s.creditOnce(s.wrongCodes, r, command.AccessCodeOf("GOLD"))
+	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
+		if _, err := s.tryCode(r, code); (err == nil) != (i < 7) {
+			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)
+		}
+	}
 }
 
 func TestReleasedPaymentsCountAsFailed(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -116,19 +117,41 @@ func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) comman
 // IP network has already tried too many invalid codes. The callback "wrong" reports whether an error from f means that
 // the code was invalid.
 func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f func() error) error {
-	if code == "" {
-		return f()
+	done, err := s.tryCode(r, code)
+	if err != nil {
+		return err
 	}
-	from := s.address(r)
-	// Count the try before it runs, so that parallel guesses cannot exceed the limit.
-	if wait, ok := s.wrongCodes.Take(from); !ok {
-		return s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
-	}
-	err := f()
-	if !wrong(err) {
-		s.wrongCodes.Credit(from, 1)
-	}
+	err = f()
+	done(wrong(err))
 	return err
+}
+
+// tryCode returns an error if the visitor's IP network has tried too many invalid codes. Otherwise the caller looks the
+// code up, and calls done as soon as it knows the result. Only the first call of done counts.
+func (s *Server) tryCode(r *http.Request, code string) (done func(wrong bool), err error) {
+	if code == "" {
+		return func(bool) {}, nil
+	}
+	// Count the try before it runs, so that parallel guesses cannot exceed the limit. A presale code that was valid
+	// within creditInterval is no guess. It is still refused at the limit, or the refusal would reveal wrong codes.
+	from, admit := s.address(r), s.wrongCodes.Check
+	_, counted := s.credited.Check(command.AccessCodeOf(code))
+	if counted {
+		admit = s.wrongCodes.Take
+	}
+	if wait, ok := admit(from); !ok {
+		return nil, s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
+	}
+	var once sync.Once
+	return func(wrong bool) {
+		once.Do(func() {
+			if counted && !wrong {
+				s.wrongCodes.Credit(from, 1)
+			} else if wrong && !counted {
+				s.wrongCodes.Take(from)
+			}
+		})
+	}, nil
 }
 
 // creditOnce allows the visitor's network creditTokens more tries under the given limit. key identifies the valid code

@@ -27,6 +27,8 @@ type Service struct {
 type Buyer struct {
 	Mail, Name, Promo, Language string
 	Answers                     map[string]string // answers to the organizer's questions, keyed by AnswerKey
+	// PromoAccepted is optional. Begin calls it once the shard has accepted Promo, before it waits for the provider.
+	PromoAccepted func()
 }
 
 // Payment is the result of starting a checkout. It holds either the ClientSecret that the browser needs in order to
@@ -134,6 +136,9 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	if err != nil {
 		return p, err
+	}
+	if details.PromoAccepted != nil {
+		details.PromoAccepted()
 	}
 	p.Quote = quote
 	otherTotal := h.State == holdfast.HoldPaying && quote.Total != h.Amount
