@@ -102,7 +102,7 @@ func (s *Server) beginPayment(r *http.Request, b *buyer, id holdfast.HoldID, det
 	p, err := s.checkout.Begin(r.Context(), b.event, b.id, id, details, key)
 	done(checkout.IsPromoError(err))
 	if err == nil {
-		s.paymentBegun(r, b.event, &p)
+		s.paymentBegun(r, b.event, &p, false)
 	}
 	return p, err
 }
@@ -185,6 +185,7 @@ func (s *Server) payAgain(w http.ResponseWriter, r *http.Request) {
 		s.failEvent(w, r, err, event.Ref.ID)
 		return
 	}
+	s.paymentBegun(r, event, &p, true)
 	s.json(w, http.StatusOK, s.checkoutResponse(event, p, s.linkToken(r, order)))
 }
 
@@ -199,6 +200,7 @@ func (s *Server) getRepaymentStatus(w http.ResponseWriter, r *http.Request) {
 		s.failEvent(w, r, err, event.Ref.ID)
 		return
 	}
+	s.paymentChecked(order.ID.Hold(), status)
 	s.json(w, http.StatusOK, s.paymentStatusResponse(r, event.Ref, order.ID, s.linkToken(r, order), status, expires))
 }
 

@@ -298,9 +298,11 @@ func (s *Server) payAgainForm(w http.ResponseWriter, r *http.Request) {
 	}
 	token := s.linkToken(r, order)
 	next := payAgainPath(event.Ref.ID, order.ID, token)
-	if _, err := s.checkout.PayAgain(r.Context(), event, order, ""); err != nil {
+	if p, err := s.checkout.PayAgain(r.Context(), event, order, ""); err != nil {
 		s.setErrorNotice(w, r, err, event.Ref.ID)
 		next = orderPath(event.Ref.ID, order.ID, token)
+	} else {
+		s.paymentBegun(r, event, &p, true)
 	}
 	http.Redirect(w, r, next, http.StatusSeeOther)
 }
@@ -321,6 +323,7 @@ func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	status, expires, statusErr := s.checkout.RepaidStatus(r.Context(), event, order)
+	s.paymentChecked(h.ID, status)
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		http.Redirect(w, r, orderPath, http.StatusSeeOther)
 		return

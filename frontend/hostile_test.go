@@ -200,6 +200,64 @@ func TestReleasedPaymentsCountAsFailed(t *testing.T) {
 	}
 }
 
+func TestEveryFailedAttemptCounts(t *testing.T) {
+	g := newTestCluster(t, floorSpec(500))
+	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = unpaidPayments{}, 2 })
+	b := newBrowser(t)
+	hold := "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold().ID
+	// An attempt counts when the next one begins.
+	for _, status := range []int{200, 200, 200, 429} {
+		b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(status)
+		b.api(s, "PATCH", hold, oneGeneralTicket).want(200)
+	}
+}
+
+func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
+	g := newTestCluster(t, pricedSpec())
+	money, b := newBank(g), newBrowser(t)
+	settlement := money.settlement()
+	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 1 })
+	name, _ := unpaidOrder(t, s, money, b)
+	var c checkoutResponse
+	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
+	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
+	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
+	// The order's hold is sold, but that earns no credit.
+	_, id, _ := strings.Cut(name, "_")
+	b.api(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).want(200)
+	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(429)
+}
+
+// A payment begins at one frontend. At another, either its buyer pays, or releases the seat and a second buyer pays.
+func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
+	for _, own := range []bool{true, false} {
+		g := newTestCluster(t, pricedSpec())
+		money, b := newBank(g), newBrowser(t)
+		settlement := money.settlement()
+		limited := func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 1 }
+		one, two := g.serve(limited), g.serve(limited)
+		begin := func(s *testFrontend) (hold string, c checkoutResponse) {
+			seat := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
+			hold = "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID
+			b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(200).into(&c)
+			return hold, c
+		}
+		hold, c := begin(one)
+		if !own {
+			b.api(two, "DELETE", hold, nil).want(204)
+			b = newBrowser(t)
+			hold, c = begin(two)
+		}
+		money.pay(c.ClientSecret, "pm_card_visa")
+		b.api(two, "POST", hold+"/confirm", nil).want(200)
+		g.clock.advance(time.Hour)
+		one.countOverduePayments()
+		if _, ok := one.holds.MayPay(netip.MustParseAddr("127.0.0.1")); ok != own || len(one.holds.Overdue(one.now())) > 0 {
+			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
+		}
+	}
+}
+
 // A network may hold 20 of these 80 places. A hold counts with its current size, also after a repeat of the request
 // that made it smaller.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {

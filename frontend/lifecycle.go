@@ -98,6 +98,7 @@ func (s *Server) Open(ctx context.Context) error {
 	}
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
 	s.wg.Go(s.finder.run)
+	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {
 		s.wg.Go(s.sendMails)
 	}

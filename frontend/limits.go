@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
@@ -87,6 +88,8 @@ const (
 	mailInterval = 10 * time.Minute
 	// streamsPerNetworkMin is how many live update streams one IP network may always have open, even under high load.
 	streamsPerNetworkMin = 8
+	// overdueInterval is how often a frontend looks up the payments whose result it has not seen.
+	overdueInterval = 5 * time.Second
 )
 
 // limitMails returns an error if another sign-in link must not be mailed: either the mailbox has received too many, or
@@ -172,14 +175,45 @@ func (s *Server) limitPayments(r *http.Request) error {
 }
 
 // paymentBegun registers a new payment with the failed-payment limit (see limitPayments). It counts as a failure unless
-// it later succeeds.
-func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *checkout.Payment) {
-	switch {
-	case p.Order != nil:
-		s.holds.Sold(p.Hold.ID)
-	case len(p.Hold.Seats) > 0:
-		seat := p.Hold.Seats[0]
-		s.holds.PaymentBegun(event.Ref.ID, s.address(r), p.Hold.ID, p.Expires.Add(holdfast.GraceMax), s.now(), func() bool { return event.Sold(seat) })
+// it later succeeds. again is true for the payment of an unpaid order.
+func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *checkout.Payment, again bool) {
+	if p.Order != nil {
+		s.paymentEnded(p.Hold.ID, p.Order)
+		return
+	}
+	s.holds.PaymentBegun(s.address(r), overload.Attempt{Event: event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
+		Again: again, Until: p.Expires.Add(holdfast.GraceMax)}, s.now())
+}
+
+// paymentEnded counts a hold's payment as succeeded or failed. o is the hold's order, or zero if it has none. The state
+// of the seats would not tell: another buyer may have bought them.
+func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
+	if o.SaleKind == command.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
+		s.holds.Paid(id)
+	} else {
+		s.holds.End(id)
+	}
+}
+
+// watchOverduePayments calls countOverduePayments regularly until the server is closed.
+func (s *Server) watchOverduePayments() {
+	for tick := time.Tick(overdueInterval); ; {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-tick:
+			s.countOverduePayments()
+		}
+	}
+}
+
+// countOverduePayments looks up the payments whose time is over. After an error, the next call asks again.
+func (s *Server) countOverduePayments() {
+	for id, event := range s.holds.Overdue(s.now()) {
+		o, err := s.cfg.Client.GetOrder(s.ctx, client.EventRef{ID: event}, id.Order(), client.AllowStale())
+		if err == nil || errors.Is(err, holdfast.NotFound) {
+			s.paymentEnded(id, &o)
+		}
 	}
 }
 

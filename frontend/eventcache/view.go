@@ -84,13 +84,6 @@ func (s Stock) with(n client.Counts) Stock {
 	return Stock{s.Free + n.Free, s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
 }
 
-// Sold reports whether a seat is sold.
-func (e *Event) Sold(seat holdfast.SeatIndex) bool {
-	e.mu.RLock()
-	defer e.mu.RUnlock()
-	return int(seat) < len(e.states) && e.states[seat] == holdfast.Sold
-}
-
 // Over reports whether the sale or its queue has ended, so that no more visitors will be admitted.
 func (v *View) Over() bool {
 	return v.Sale == holdfast.SaleClosed || v.Queue != nil && v.Queue.State == holdfast.QueueOver

@@ -21,12 +21,13 @@ type Holds struct {
 }
 
 type openHold struct {
-	event  holdfast.EventID
-	addr   netip.Addr
-	seats  int64
-	until  time.Time
-	sold   func() bool // reports whether the hold was sold; nil until a payment begins
-	failed bool        // its payment was counted as failed
+	event   holdfast.EventID
+	addr    netip.Addr
+	seats   int64
+	until   time.Time
+	attempt holdfast.Attempt // the latest payment attempt; 0 until a payment begins
+	again   bool             // that attempt pays again for an unpaid order
+	failed  bool             // that attempt was counted as failed
 }
 
 const (
@@ -103,20 +104,49 @@ func (h *Holds) End(hold holdfast.HoldID) {
 // MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
 func (h *Holds) MayPay(addr netip.Addr) (wait time.Duration, ok bool) { return h.failures.Check(addr) }
 
-// PaymentBegun records that the payment for a hold has begun. The buyer may finish paying through another frontend, so
-// this one may never hear the result. In that case, the sold callback is called after the deadline to find out.
-func (h *Holds) PaymentBegun(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, until, now time.Time, sold func() bool) {
+// Attempt is an attempt to pay for a hold.
+type Attempt struct {
+	Event  holdfast.EventID
+	Hold   holdfast.HoldID
+	Number holdfast.Attempt
+	Again  bool      // it pays again for an unpaid order
+	Until  time.Time // when it can no longer succeed
+}
+
+// PaymentBegun records that an attempt has begun. If it replaces an earlier attempt, that one counts as failed.
+func (h *Holds) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
 	// The hold is not tracked yet if another frontend created it, or if the event has a waiting room.
-	if h.open[hold] == nil {
-		h.open[hold] = &openHold{event: event, addr: addr}
+	if h.open[a.Hold] == nil {
+		h.open[a.Hold] = &openHold{event: a.Event, addr: addr}
 	}
-	h.open[hold].sold, h.open[hold].until = sold, until
+	one := h.open[a.Hold]
+	if a.Number > one.attempt {
+		if one.attempt != 0 {
+			h.fail(one)
+		}
+		one.attempt, one.failed = a.Number, false
+	}
+	one.again, one.until = a.Again, a.Until
 }
 
-// Declined counts a failed payment after a card was declined, at most one for each hold.
+// Overdue returns the holds whose time to pay is over without a known result, each with its event. The buyer may have
+// finished paying through another frontend. The caller finds out, and calls Paid or End for each.
+func (h *Holds) Overdue(now time.Time) map[holdfast.HoldID]holdfast.EventID {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	overdue := map[holdfast.HoldID]holdfast.EventID{}
+	for id, one := range h.open {
+		if one.attempt != 0 && now.After(one.until) {
+			overdue[id] = one.event
+		}
+	}
+	return overdue
+}
+
+// Declined counts a failed payment after a card was declined, at most one for each attempt.
 func (h *Holds) Declined(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -126,20 +156,31 @@ func (h *Holds) Declined(hold holdfast.HoldID) {
 }
 
 // Sold stops tracking a hold that was sold. If it was paid for, the buyer's IP network earns successTokens, and Sold
-// returns the buyer's address and true. That happens at most once for each hold.
+// returns the buyer's address and true. That happens at most once for each hold. Sold ignores an attempt to pay again,
+// because the hold of an unpaid order is sold too: see Paid.
 func (h *Holds) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if one := h.open[hold]; one != nil {
-		buyer, paid = one.addr, one.sold != nil
+		if one.again {
+			return buyer, false
+		}
+		buyer, paid = one.addr, one.attempt != 0
 	}
 	h.succeed(hold)
 	return buyer, paid
 }
 
+// Paid stops tracking a hold whose order is known to be paid. The buyer's IP network earns successTokens.
+func (h *Holds) Paid(hold holdfast.HoldID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.succeed(hold)
+}
+
 // abandon stops tracking a hold that was not sold.
 func (h *Holds) abandon(hold holdfast.HoldID) {
-	if one := h.open[hold]; one != nil && one.sold != nil {
+	if one := h.open[hold]; one != nil && one.attempt != 0 {
 		h.fail(one)
 	}
 	h.end(hold)
@@ -153,8 +194,8 @@ func (h *Holds) fail(one *openHold) {
 }
 
 func (h *Holds) succeed(hold holdfast.HoldID) {
-	// Only real payments earn credit. A free order never begins a payment, so its sold callback is nil.
-	if one := h.open[hold]; one != nil && one.sold != nil {
+	// Only real payments earn credit. A free order begins no payment.
+	if one := h.open[hold]; one != nil && one.attempt != 0 {
 		h.failures.Credit(one.addr, successTokens)
 	}
 	h.end(hold)
@@ -169,7 +210,8 @@ func (h *Holds) end(hold holdfast.HoldID) {
 	}
 }
 
-// sweepAt removes expired holds, and events without holds, once every sweepInterval.
+// sweepAt removes expired holds, and events without holds, once every sweepInterval. An expired hold with a payment
+// only gives up its seats, and stays for Overdue.
 func (h *Holds) sweepAt(now time.Time) {
 	if now.Sub(h.swept) < sweepInterval {
 		return
@@ -178,10 +220,11 @@ func (h *Holds) sweepAt(now time.Time) {
 	for id, one := range h.open {
 		switch {
 		case !now.After(one.until):
-		case one.sold != nil && one.sold():
-			h.succeed(id)
-		default:
-			h.abandon(id)
+		case one.attempt == 0:
+			h.end(id)
+		case one.seats > 0:
+			h.events[one.event].Release(one.addr, one.seats)
+			one.seats = 0
 		}
 	}
 	for id, shares := range h.events {

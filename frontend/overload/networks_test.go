@@ -99,8 +99,7 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take(false)
 }
 
-// A payment whose result is not reported by its deadline counts as failed. The exception is when its seats were sold,
-// which means that the buyer finished paying through another frontend.
+// A payment whose result is not reported by its deadline is overdue, until the frontend has looked it up.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 	h, addr, now := NewHolds(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
 	for i, sold := range []bool{true, false} {
@@ -117,13 +116,20 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 			t.Errorf("from 2 to 4 seats %d are taken", taken)
 		}
 		h.Confirm(1, addr, id, 4, 2, now.Add(time.Minute))
-		h.PaymentBegun(1, addr, id, now.Add(time.Minute), now, func() bool { return sold })
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: id, Number: 1, Until: now.Add(time.Minute)}, now)
 		if _, ok := h.Take(1, addr, holdfast.HoldID{99}, 1, 16, 0, now); ok {
 			t.Error("the seats do not count while they are paid for")
 		}
 		now = now.Add(2 * time.Minute)
-		// As a side effect, PaymentBegun resolves earlier payments whose deadline has passed.
-		h.PaymentBegun(1, addr, holdfast.HoldID{9}, now, now, func() bool { return false })
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Until: now.Add(time.Hour)}, now)
+		if overdue := h.Overdue(now); len(overdue) != 1 || overdue[id] != 1 {
+			t.Errorf("overdue: %v", overdue)
+		}
+		if sold {
+			h.Paid(id)
+		} else {
+			h.End(id)
+		}
 		if _, ok := h.MayPay(addr); ok != sold {
 			t.Errorf("sold %t: another payment is allowed: %t", sold, ok)
 		}
