@@ -211,7 +211,7 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 		if err != nil {
 			return console.Usage(cmd, "--tls-cert: %v", err)
 		}
-		scheme = "https"
+		scheme, f.monitoring.publicCertificate = "https", pair.Get
 		f.TLS = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
 			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 )
 
@@ -25,7 +26,7 @@ func writeCertificate(t *testing.T, serial int64, cert, key string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := x509.Certificate{SerialNumber: big.NewInt(serial), NotAfter: time.Now().Add(time.Hour)}
+	template := x509.Certificate{SerialNumber: big.NewInt(serial), NotAfter: time.Unix(4e9+serial, 0)}
 	public, err := x509.CreateCertificate(rand.Reader, &template, &template, &private.PublicKey, private)
 	if err != nil {
 		t.Fatal(err)
@@ -65,6 +66,15 @@ func TestRenewedCertificateIsUsed(t *testing.T) {
 			t.Fatal("the renewed certificate is not used")
 		}
 	}
+	all := prometheus.NewRegistry()
+	f.monitoring.register(all, nil)
+	families, err := all.Gather()
+	for _, m := range families {
+		if m.GetName() == "holdfast_public_certificate_expires_seconds" && m.Metric[0].GetGauge().GetValue() == 4e9+2 {
+			return
+		}
+	}
+	t.Errorf("no metric says when the renewed certificate expires: %v, %v", families, err)
 }
 
 func TestPublicAddressWithoutTLSIsReported(t *testing.T) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"log/slog"
 	"math"
@@ -41,6 +42,8 @@ type monitoring struct {
 	provider *sdktrace.TracerProvider
 
 	server *admin.Server // set by serve
+
+	publicCertificate func() *tls.Certificate // returns the certificate that browsers see; nil without --tls-cert
 }
 
 func (m *monitoring) addFlags(c *cobra.Command) {
@@ -101,6 +104,13 @@ func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
 				return math.Inf(1)
 			}
 			return float64(own.NotAfter().Unix())
+		})
+	gauge("public_certificate_expires_seconds",
+		"When the certificate of --tls-cert expires, in Unix time; +Inf without one.", nil, func() float64 {
+			if m.publicCertificate == nil {
+				return math.Inf(1)
+			}
+			return float64(m.publicCertificate().Leaf.NotAfter.Unix())
 		})
 }
 

@@ -153,7 +153,10 @@ groups:
           summary: "Shard {{ $labels.shard }} was restored and waits for a reconciliation"
           runbook_url: https://github.com/holdfast-db/holdfast/blob/main/docs/runbook.md#holdfastsalessuspended
       - alert: HoldfastCertificateExpires
-        expr: holdfast_certificate_expires_seconds - time() < 7 * 86400
+        expr: |-
+          holdfast_certificate_expires_seconds - time() < 7 * 86400
+            or label_replace(holdfast_public_certificate_expires_seconds, "flag", "--tls-cert", "", "")
+              - time() < 7 * 86400
         for: 1m
         labels: {severity: warning}
         annotations:
