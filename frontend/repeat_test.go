@@ -36,6 +36,7 @@ type repeatWorld struct {
 	frontends []*testFrontend
 	buyers    []*browser
 	holds     []string
+	owners    map[string]int // index in buyers, by hold
 	sent      []sentRequest
 }
 
@@ -114,12 +115,15 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 	g.cluster.Advance(time.Second) // the clock of a real shard is never 0
 	rapid.Check(t, func(t *rapid.T) {
 		run++
-		w.buyers, w.holds, w.sent = nil, nil, nil
+		w.buyers, w.holds, w.owners, w.sent = nil, nil, map[string]int{}, nil
 		for i := range 3 {
 			b := newBrowser(g.t)
 			secret := sha256.Sum256(fmt.Append(nil, run, i))
 			b.header.Set("Authorization", "Visitor "+hex.EncodeToString(secret[:]))
 			w.buyers = append(w.buyers, b)
+		}
+		for range 8 { // begin with a history that is worth repeating
+			w.request(t)
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"request": w.request,
@@ -142,8 +146,13 @@ func (w *repeatWorld) request(t *rapid.T) {
 	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
 	kind := "hold"
 	if len(w.holds) > 0 {
-		kind = rapid.SampledFrom([]string{"hold", "change", "change", "price types", "release", "buy", "buy"}).Draw(t, "kind")
-		r.path = "/api/v1/holds/" + rapid.SampledFrom(w.holds).Draw(t, "hold")
+		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).Draw(t, "kind")
+		hold := rapid.SampledFrom(w.holds).Draw(t, "hold")
+		r.path = "/api/v1/holds/" + hold
+		// Most requests come from the hold's owner, or few runs would reach a second payment.
+		if kind != "hold" && rapid.IntRange(0, 9).Draw(t, "stranger") < 9 {
+			r.buyer = w.owners[hold]
+		}
 	}
 	switch kind {
 	case "hold":
@@ -164,6 +173,7 @@ func (w *repeatWorld) request(t *rapid.T) {
 	}
 	if kind == "hold" && r.first.status == 201 {
 		w.holds = append(w.holds, r.first.hold().ID)
+		w.owners[r.first.hold().ID] = r.buyer
 	}
 	w.sent = append(w.sent, r)
 }

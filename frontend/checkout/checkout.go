@@ -127,38 +127,21 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		return Payment{}, err
 	}
 	if h.State == holdfast.HoldSold {
-		order, err := s.Client.GetOrder(ctx, event.Ref, id.Order())
-		quote := Quote{LineItems: LineItems(event.Description(), order.LineItems, order.Seats, order.Prices, order.Amount), Total: order.Amount}
-		return Payment{Hold: h, Quote: quote, Order: &order}, err
+		return s.completed(ctx, event, h)
 	}
 	defer event.Checkouts.Record(began)
-	p := Payment{Hold: h, Expires: requestedAt.Add(Remaining(h))}
 	quote, err := s.Quote(ctx, event, h, details.Promo)
+	p := Payment{Hold: h, Expires: requestedAt.Add(Remaining(h)), Quote: quote}
 	if err != nil {
 		return p, err
 	}
 	if details.PromoAccepted != nil {
 		details.PromoAccepted()
 	}
-	p.Quote = quote
-	otherTotal := h.State == holdfast.HoldPaying && quote.Total != h.Amount
-	replaces := otherTotal && promoCode(details.Promo) != (holdfast.PromoCode{})
-	if replaces || h.State == holdfast.HoldOpen && h.Attempt > 0 {
-		// A repeated request must not cancel a later attempt, or store its details over later ones.
-		ref := client.HoldRef{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id}
-		if repeated, err := s.Client.KeyUsed(ctx, command.KindBeginPayment, ref); err != nil || repeated {
-			return p, cmp.Or(err, error(ErrAttemptOver))
-		}
+	if err := s.reviewEarlierAttempt(ctx, &p, details.Promo, key); err != nil {
+		return p, err
 	}
-	if replaces {
-		if h, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: event.Ref, Buyer: buyer, Hold: id}); err != nil {
-			return p, err
-		}
-		p.Hold = h
-	} else if otherTotal {
-		// No new promotion code was given, so keep the amount with which the attempt began.
-		p.Quote = FixedQuote(h)
-	}
+	h = p.Hold
 	// Store the buyer's details only before the payment starts. They cannot be changed while it is in progress.
 	if h.State == holdfast.HoldOpen {
 		if err := s.storePerson(ctx, event.Description(), &h, details); err != nil {
@@ -179,8 +162,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		Capture: s.Payments.Provider().Methods.Capture(quote.Total.Currency)}
 	begin := func() error {
 		requestedAt := s.Now()
-		p.Quote = quote
-		request.Attempt = p.Hold.Attempt + 1
+		p.Quote, request.Attempt = quote, p.Hold.Attempt+1
 		p.Hold, err = s.Client.BeginPayment(ctx, request)
 		p.Expires = requestedAt.Add(Remaining(p.Hold))
 		return err
@@ -192,12 +174,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold).withTerms(h.Quote, request.Capture))
 	if err == nil && h.State == holdfast.HoldPaying && key != "" {
-		// The request continues an attempt that exists. Use up its key, so that a repetition cannot begin another one.
-		// With the current attempt's number the command changes nothing, and a refusal uses up the key too.
-		request.Attempt = h.Attempt
-		if _, err := s.Client.BeginPayment(ctx, request); err != nil && !errors.As(err, new(*client.Refusal)) {
-			return p, err
-		}
+		return p, s.useUpKey(ctx, request, h.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptOver) {
 		return p, err
@@ -208,6 +185,44 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.Attempt(event, p.Hold))
 	return p, err
+}
+
+// completed returns the Payment of a hold that is sold.
+func (s *Service) completed(ctx context.Context, event *eventcache.Event, h client.Hold) (Payment, error) {
+	order, err := s.Client.GetOrder(ctx, event.Ref, h.ID.Order())
+	items := LineItems(event.Description(), order.LineItems, order.Seats, order.Prices, order.Amount)
+	return Payment{Hold: h, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
+}
+
+// reviewEarlierAttempt decides what a checkout does about the latest attempt of p.Hold, and updates p. An attempt in
+// progress keeps its amount, unless a promotion code changes the total: then it is cancelled.
+func (s *Service) reviewEarlierAttempt(ctx context.Context, p *Payment, promo, key string) (err error) {
+	h := p.Hold
+	otherTotal := h.State == holdfast.HoldPaying && p.Quote.Total != h.Amount
+	replaces := otherTotal && promoCode(promo) != (holdfast.PromoCode{})
+	if replaces || h.State == holdfast.HoldOpen && h.Attempt > 0 {
+		// A repeated request must not cancel a later attempt, or store its details over later ones.
+		ref := client.HoldRef{IdempotencyKey: key, Event: h.Event, Buyer: h.Buyer, Hold: h.ID}
+		if repeated, err := s.Client.KeyUsed(ctx, command.KindBeginPayment, ref); err != nil || repeated {
+			return cmp.Or(err, error(ErrAttemptOver))
+		}
+	}
+	if replaces {
+		p.Hold, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: h.Event, Buyer: h.Buyer, Hold: h.ID})
+	} else if otherTotal {
+		p.Quote = FixedQuote(h)
+	}
+	return err
+}
+
+// useUpKey stores the key of a request that continues the current attempt, so that a repetition cannot begin another
+// one. With that attempt's number the command changes nothing, and a refusal stores the key too.
+func (s *Service) useUpKey(ctx context.Context, q client.PaymentRequest, current holdfast.Attempt) error {
+	q.Attempt = current
+	if _, err := s.Client.BeginPayment(ctx, q); !errors.As(err, new(*client.Refusal)) {
+		return err
+	}
+	return nil
 }
 
 // keyConflictAsAttemptOver converts holdfast.CommandReused to ErrAttemptOver. Here CommandReused means that the
