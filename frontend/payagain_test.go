@@ -118,3 +118,28 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 		t.Errorf("%+v", k)
 	}
 }
+
+// A request that only continued an attempt must not begin another one when it is repeated after that attempt failed.
+func TestRepeatedRequestToPayAgainBeginsNoAttempt(t *testing.T) {
+	g := newTestCluster(t, pricedSpec())
+	money, b := newBank(g), newBrowser(t)
+	settlement := money.settlement()
+	s := g.serve(func(c *Config) { c.Payments = settlement })
+	name, _ := unpaidOrder(t, s, money, b)
+	pay := func(key string) answer {
+		return b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil, "Idempotency-Key", key)
+	}
+	var c checkoutResponse
+	pay("first").want(200)
+	pay("second").want(200).into(&c)
+	intent, _, _ := strings.Cut(c.ClientSecret, "_secret_")
+	if err := money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.Arguments{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{"first", "second"} {
+		if a := pay(key); a.code() != "payment_over" {
+			t.Errorf("the %s request was repeated, and got %s", key, a.body)
+		}
+	}
+	pay("third").want(200)
+}

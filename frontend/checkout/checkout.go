@@ -315,16 +315,19 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 	if p.Hold, err = s.UnpaidHold(ctx, event, o); err != nil {
 		return p, err
 	}
+	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: o.Buyer, Hold: p.Hold.ID,
+		Amount: p.Hold.Amount, Contact: o.Contact, Capture: s.Payments.Provider().Methods.Capture(o.Amount.Currency)}
 	p.ClientSecret, err = s.Payments.Begin(ctx, s.RepaymentAttempt(event, p.Hold))
-	if errors.Is(err, ErrAttemptOver) {
+	if err == nil && key != "" {
+		err = s.useUpKey(ctx, request, p.Hold.Attempt)
+	} else if errors.Is(err, ErrAttemptOver) {
 		var q client.Quote
 		if q, err = s.Client.Quote(ctx, event.Ref, p.Hold.ID, holdfast.PromoCode{}); err != nil {
 			return p, err
 		}
 		requestedAt = s.Now()
-		p.Hold, err = s.Client.BeginPayment(ctx, client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: o.Buyer, Hold: p.Hold.ID, Attempt: p.Hold.Attempt + 1,
-			Amount: q.Total, Contact: o.Contact, Capture: s.Payments.Provider().Methods.Capture(q.Total.Currency)})
-		if err != nil {
+		request.Attempt, request.Amount = p.Hold.Attempt+1, q.Total
+		if p.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return p, keyConflictAsAttemptOver(err)
 		}
 		p.ClientSecret, err = s.Payments.Begin(ctx, s.RepaymentAttempt(event, p.Hold))
