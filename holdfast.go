@@ -18,8 +18,8 @@ const Directory ShardID = 0
 // EventID is the number that the directory assigned to an event. String prints it as evt_7.
 type EventID uint32
 
-// SeatIndex is the index of one unit in its event, from 0 without gaps. A unit is what can be sold: a numbered seat, or
-// one place of a general-admission section. The units of a row are consecutive.
+// SeatIndex numbers the things that an event sells, from 0 without gaps: seats, places in general admission, and extras
+// such as parking. Comments call all three units. The seats of a row are consecutive.
 type SeatIndex uint32
 
 // SectionIndex is a zero-based index into an event's list of sections.

@@ -142,7 +142,7 @@ func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n u
 	return n
 }
 
-// RecentCallDivisor sets how long a called visitor is expected to show up: for the first 1/RecentCallDivisor of their
+// RecentCallDivisor says for how long a called visitor is still expected: during the first 1/RecentCallDivisor of their
 // turn. Pages near the front of the queue poll every few seconds, so most visitors show up soon or not at all.
 const RecentCallDivisor = 8
 

@@ -7,9 +7,10 @@
 //
 //   - A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking.
 //     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three.
-//   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order, and keeps its record,
+//   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units. If its money cannot be collected, the order is unpaid, and the buyer gets time to pay again.
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
+//   - The waitlist is for sold-out events. Seats that come back are offered to it: held for its first visitor.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
 //     also stores it. A worker executes it later, and reports the result by a command.
 //
@@ -17,7 +18,7 @@
 //
 // The hold clock is the sum of the clock deltas that leaders put into entries. It stops while there is no leader, so no
 // hold expires because of an outage. It measures deadlines, the validity of command ids, and cool-downs: the time that
-// a buyer must wait before the next hold.
+// a buyer who let a hold expire must wait before the next one.
 //
 // The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
 // a sale or queue opens, the cut-off for the draw, the deadline for a capture, and when old records may be dropped.
@@ -29,7 +30,7 @@
 //  1. The hold clock advances by the entry's clock delta. The wall clock advances to the entry's timestamp.
 //  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
 //  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
-//  4. Free units are offered to the waitlist (waitlist.go). Effects whose pause has ended become due (outbox.go).
+//  4. Free units are offered to the waitlist (waitlist.go). Effects that wait for a retry become due (outbox.go).
 //  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
 //  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the
 //     next command runs.

@@ -18,7 +18,7 @@
 //	worker.go       Worker, which leases effects and executes a limited number concurrently
 //	executor.go     Executor, which Worker calls for each effect, sync and webhook
 //	effects.go      the Executor's methods for captures, voids and refunds
-//	sync.go         syncs a payment, which sells the seats if the buyer has paid
+//	sync.go         syncs a payment, which sells the seats once the card is authorised
 //	webhook.go      receives the provider's webhooks, and syncs the payments that they name
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	differences.go  the mismatches that this comparison can find, and how to repair each

@@ -22,9 +22,9 @@ type operation[T any] struct {
 	key string
 	// call sends the operation once. The second result says whether Stripe replayed a stored answer.
 	call func(ctx context.Context, key string) (T, bool, error)
-	// check asks Stripe whether the operation is still needed. It returns true if the operation has already been
-	// executed, and true with an error if it is no longer possible.
-	check func(ctx context.Context) (T, bool, error)
+	// check asks Stripe for the operation's state. done is true if it must not be sent: it has already been executed,
+	// or it is no longer possible and err says why.
+	check func(ctx context.Context) (result T, done bool, err error)
 	// reload fetches the current state of the payment or refund that call returned.
 	reload func(ctx context.Context, made T) (T, error)
 }
