@@ -10,7 +10,7 @@
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units. If its money cannot be collected, the order is unpaid, and the buyer gets time to pay again.
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
-//   - The waitlist is for sold-out events. Seats that come back are offered to it: held for its first visitor.
+//   - The waitlist is for sold-out events. A returned seat is held for the first visitor on it, as an offer.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
 //     also stores it. A worker executes it later, and reports the result by a command.
 //
@@ -72,10 +72,10 @@
 //
 // # Phases
 //
-// A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, the
-// limits, and which allocations are on sale. An allocation is a set of seats kept for one group, such as sponsors. When
-// it goes on sale, seating.Inventory treats its seats as public ones, so the rest of this package need not know about
-// phases. Package accesscode counts the uses of access codes.
+// A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, how
+// many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors for
+// example. While a phase sells one, seating.Inventory treats its seats like all others, so the rest of this package
+// need not know about phases. Package accesscode counts the uses of access codes.
 //
 // # The queue
 //
@@ -88,10 +88,10 @@
 //
 // # Money
 //
-// An event takes payments if its spec has a Checkout section. Each attempt to pay then has a paymentRecord, with the
-// amounts captured, refunded and charged back. Every call that the shard needs to the payment provider is an effect:
-// read a payment's state, capture it, void it, or refund it. So are receipts and notifications. See docs/payments.md,
-// then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.
+// An event takes payments if its description (command.EventSpec) has Checkout rules. Each attempt to pay then has a
+// paymentRecord, with the amounts captured, refunded and charged back. Every call that the shard needs to the payment
+// provider is an effect: read a payment's state, capture it, void it, or refund it. So are receipts and notifications.
+// See docs/payments.md, then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.
 //
 // # State and indexes
 //

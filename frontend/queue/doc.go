@@ -7,15 +7,17 @@
 //	document.go     the public state of the queue, from which browsers compute their position and next poll
 //	wait.go         the expected wait, measured from how fast visitors are admitted
 //	challenge.go    proofs of work, delays and captchas before joining
-//	beacon.go       public randomness for the draw, the lottery that orders early visitors
+//	beacon.go       fetches a public random value from drand for the draw, the lottery that orders early visitors
 //
 // Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser or, if the event requires
 // signing in, of the visitor's identity. It also identifies the visitor as a buyer. Joining again at another frontend
-// can add a second queue entry for a key. That is no second chance: the draw computes a position from the key alone.
+// can add a second queue entry for a key. This gives no advantage: all entries of a key get the same position in the
+// draw, and an entry after the draw goes to the back. An entry's number is its order of arrival; its position is its
+// order of admission.
 //
 // The shard does not store the keys of waiting visitors. For each batch of joins, it stores only the root of a Merkle
 // tree of their keys. Each visitor keeps the path from their key to that root, the proof, and later shows with it that
 // the entry is theirs.
 //
-// Nothing here is kept when a frontend stops. Any other frontend can take over, because all have the same keys.
+// Nothing here is kept when a frontend stops. Any other frontend can take over.
 package queue

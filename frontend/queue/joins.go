@@ -13,8 +13,8 @@ import (
 )
 
 // JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
-// Visitors who arrive while one batch is being committed form the next batch. During a traffic spike, or when the queue
-// nears its limit on the number of batches, it collects joins for longer (see batchIntervals).
+// Visitors who arrive while one batch is being committed form the next batch. During a traffic spike, it collects joins for
+// longer. It does so too when the shard stores many batches already, because their number is limited (batchIntervals).
 //
 // After the commit, each visitor gets a queue number and a Merkle proof of being in the batch. If the commit fails,
 // each gets an error that says when to retry.
@@ -30,7 +30,7 @@ type JoinBatcher struct {
 	waiting []*pendingJoin
 	byKey   map[holdfast.QueueKey]*pendingJoin // pending joins, so that a second tab shares the first one's result
 	running bool                               // the run goroutine is active
-	recent  recentEntries
+	recent  recentEntries                      // answers a repeated join with the same queue entry
 	stats   JoinStats
 
 	lastBatch time.Time     // when the last batch was sent; accessed only by the run goroutine
