@@ -45,6 +45,7 @@ func unreachableServer(t *testing.T) mail.Sender {
 func TestEachProblemIsFound(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, spec := cluster.Client(), gala(t)
+	spec.Stage = command.StageDraft // only a draft can lose its venue
 	var sender mail.Sender
 	problems := func() string {
 		t.Helper()
