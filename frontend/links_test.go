@@ -205,6 +205,9 @@ func (discardMailer) Send(context.Context, string, string, string) error { retur
 
 // No link, form or button leads to a page that does not exist, in any state of an event, for any visitor.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("renders every page, one at a time")
+	}
 	const hour = int64(time.Hour / time.Millisecond)
 	hold := func(s *testFrontend, b *browser) string {
 		return b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{2}}).want(201).hold().ID

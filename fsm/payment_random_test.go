@@ -77,7 +77,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 		}
 		return &command.ReportUnmatchedPayment{Hold: hold, Attempt: attempt, Amount: eur(max(1, amount.AmountMinor)), Captured: r.IntN(2) == 0, Mode: holdfast.ModeTest, Account: "acct", Payment: ref}
 	case 16:
-		return &command.Dispute{State: holdfast.DisputeState(1 + r.IntN(3)), Amount: eur(1 + r.Int64N(amount.AmountMinor+1)), Payment: ref}
+		return &command.Dispute{State: holdfast.DisputeState(1 + r.IntN(3)), Amount: eur(1 + r.upTo(amount.AmountMinor)), Payment: ref}
 	case 17:
 		return &command.PutPerson{Hold: hold, Blob: make([]byte, 1+r.IntN(400))}
 	case 18:
@@ -97,8 +97,8 @@ func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, Code: "card closed"}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
-		if c.Refunded.AmountMinor = r.Int64N(c.RecordedMinor + 1); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
-			c.Refunded.AmountMinor = c.RecordedMinor + r.Int64N(p.Ledger.NetSales+p.Ledger.Kept+1)
+		if c.Refunded.AmountMinor = r.upTo(c.RecordedMinor); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
+			c.Refunded.AmountMinor = c.RecordedMinor + r.upTo(p.Ledger.NetSales+p.Ledger.Kept)
 		}
 	}
 	return c
@@ -276,3 +276,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 		}
 	}
 }
+
+// upTo returns a random amount from 0 to most. In the fuzz tests, most comes from a damaged snapshot and can have any
+// value.
+func (r *randomPayments) upTo(most int64) int64 { return r.Int64N(min(max(most, 0), 1<<62) + 1) }

@@ -115,6 +115,9 @@ func TestCrashAfterEveryStep(t *testing.T) {
 		}
 	}
 	for step, times := range steps {
+		if testing.Short() && step != "after capture" && step != "after sell" && step != "before ack done" {
+			continue
+		}
 		for nth := range min(times, 2) {
 			t.Run(fmt.Sprint(step, " ", nth+1), func(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
