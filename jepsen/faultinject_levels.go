@@ -231,8 +231,11 @@ func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinje
 		return s, err
 	}
 	var found []string
-	for _, target := range simTargets(rows) {
-		args := []string{b.harnessBinary(), "sim", "--fail-fast", "--duration", b.options.budget.String(), "--length", target.duration().String(), "--plan", target.plan, "--dir", b.outputDir(f, "sim"), "-o", "json"}
+	// A search for a fault has one plan. The control run without a fault has all plans, which share the budget.
+	targets := simTargets(rows)
+	for _, target := range targets {
+		duration := b.options.budget / time.Duration(len(targets))
+		args := []string{b.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", target.duration().String(), "--plan", target.plan, "--dir", b.outputDir(f, "sim"), "-o", "json"}
 		out, stderr, code, err := runProgram(ctx, b.options.dir, f, b.options.budget+startupMax, args...)
 		if err != nil || ctx.Err() != nil {
 			return s, cmp.Or(err, ctx.Err())
