@@ -149,9 +149,14 @@ func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
 	h := hold(t, c, event, bert, 9)
 
-	cluster.FailNext(&holdfast.Error{Kind: holdfast.Unknown}, 1)
-	// The client does not notice this clock jump, so the next command id that it generates has already expired.
-	cluster.Advance(2 * time.Minute)
+	// The command's id expires while its first attempt waits for an answer that never comes.
+	cluster.Stall(1)
+	go func() {
+		cluster.AwaitStalled()
+		cluster.Advance(2 * time.Minute)
+		cluster.StepDown()
+		_, _ = c.GetHold(t.Context(), event, h.ID) // makes the client follow the new leader
+	}()
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 	if !errors.Is(err, holdfast.Unknown) || errors.Is(err, holdfast.CommandExpired) {
 		t.Errorf("an expired id after an unknown attempt returned %v", err)
