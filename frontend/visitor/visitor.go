@@ -34,6 +34,9 @@ type Config struct {
 	Browser bool
 	// Cookies is the initial Cookie header. Set it to the result of Visitor.Cookies to resume an earlier visit.
 	Cookies string
+	// Patience is how long a request is repeated, and how long a browser waits for each response. Unlike a deadline of
+	// the context, it does not cut off the last repetition, so its answer is not lost. 0 means no limit.
+	Patience time.Duration
 	// OnRetry is called with the error of each attempt that is repeated; may be nil.
 	OnRetry func(error)
 }
@@ -93,19 +96,22 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 			return err
 		}
 	}
-	for {
+	for began := time.Now(); ; {
 		err := v.attempt(ctx, method, path, key, body, out)
 		var p *APIError
 		answered := errors.As(err, &p)
 		if err == nil || answered && !p.retryable() {
 			return err
 		}
-		if v.cfg.OnRetry != nil {
-			v.cfg.OnRetry(err)
-		}
 		wait := retryLeast
 		if answered {
 			wait = max(wait, p.RetryAfter)
+		}
+		if v.cfg.Patience > 0 && time.Since(began)+wait > v.cfg.Patience {
+			return err
+		}
+		if v.cfg.OnRetry != nil {
+			v.cfg.OnRetry(err)
 		}
 		if !answered || p.Status == http.StatusServiceUnavailable {
 			v.at = (v.at + 1) % len(v.cfg.Frontends)
@@ -121,9 +127,13 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 }
 
 func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, out any) error {
-	if !v.cfg.Browser { // only API clients time out; a browser keeps waiting for a slow frontend
+	timeout := attemptTime
+	if v.cfg.Browser { // a browser does not fail over; it keeps waiting for a slow frontend
+		timeout = v.cfg.Patience
+	}
+	if timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, attemptTime)
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	req, err := http.NewRequestWithContext(ctx, method, v.cfg.Frontends[v.at]+path, bytes.NewReader(body))

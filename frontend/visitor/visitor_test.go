@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-db/holdfast/frontend/visitor"
@@ -106,5 +107,34 @@ func TestAwaitTurn(t *testing.T) {
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})
 	if p, err := v.AwaitTurn(t.Context()); err != nil || p.State != "admitted" {
 		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+// The visitor's patience ends while the second attempt waits for its answer. That answer must still arrive. A frontend
+// that stays silent for the whole time must not count as having answered.
+func TestPatienceDoesNotCutOffTheLastAnswer(t *testing.T) {
+	for delay, wantAnswer := range map[time.Duration]bool{20 * time.Second: true, 31 * time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			v := visitor.New(visitor.Config{Frontends: []string{"http://shop"}, Event: "e", Browser: true,
+				Patience: 30 * time.Second, HTTP: &http.Client{Transport: slowRefusals(delay)}})
+			_, err := v.Join(t.Context())
+			if err == nil || errors.As(err, new(*visitor.APIError)) != wantAnswer {
+				t.Errorf("with refusals after %s, joining returned %v", delay, err)
+			}
+		})
+	}
+}
+
+// slowRefusals is a transport that answers "overloaded" after this time.
+type slowRefusals time.Duration
+
+func (d slowRefusals) RoundTrip(r *http.Request) (*http.Response, error) {
+	select {
+	case <-time.After(time.Duration(d)):
+		w := httptest.NewRecorder()
+		says(429, `{"error":{"code":"overloaded","retry_after_ms":5000}}`)(w)
+		return w.Result(), nil
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
 	}
 }

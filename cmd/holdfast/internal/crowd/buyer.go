@@ -39,7 +39,7 @@ const (
 	eagerAhead     = 10
 	eagerPoll      = 200 * time.Millisecond
 	reconnectDelay = 4 * time.Second       // pause after a poll has failed
-	requestTimeout = 30 * time.Second      // time limit for one request, including retries
+	patience       = 30 * time.Second      // see visitor.Config.Patience
 	queueTimeout   = 2 * queue.PollLongest // buyers give up if the queue does not move for this long
 )
 
@@ -66,7 +66,7 @@ func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	b, n := &buyer{Crowd: w, waiter: state}, state.number
 	b.rng = rand.New(&b.random)
 	b.Visitor = visitor.New(visitor.Config{Frontends: w.frontends[n%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
-		HTTP: w.http, Browser: true, Cookies: cookies, OnRetry: w.recordRetry,
+		HTTP: w.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: w.recordRetry,
 		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()})
 	return b
 }
@@ -170,10 +170,8 @@ func (b *buyer) reportBrokenPromise(format string, args ...any) {
 	b.record.BrokenPromises = append(b.record.BrokenPromises, fmt.Sprintf(format, args...))
 }
 
-// request sends a request, with retries, until it is answered or requestTimeout is over.
+// request sends a request, with retries, and counts its answer.
 func (b *buyer) request(ctx context.Context, send func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
 	err := send(ctx)
 	var p *visitor.APIError
 	switch {
