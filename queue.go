@@ -178,10 +178,11 @@ const (
 	// JoinBatchesMax limits the JoinBatch commands for one event. Each adds a group of visitors to the queue, and
 	// permanently uses 40 bytes of the shard's memory. Frontends send larger groups as the limit approaches.
 	JoinBatchesMax = 1 << 16
-	// JoinOnceBatchesMax keeps idempotent joins from using up JoinBatchesMax. A join that must be safe to repeat
-	// through another frontend needs a JoinBatch command of its own. This is allowed only while the queue has fewer
-	// than JoinOnceBatchesMax batches.
-	JoinOnceBatchesMax = JoinBatchesMax / 4
+	// JoinLeavesMax is the maximum number of visitors in a JoinBatch that lists them. Their proofs fill half a result.
+	JoinLeavesMax = 128
+	// ListedJoinsMax is the maximum number of visitors that one queue remembers from such batches, at about 100 bytes
+	// each. Further ones are refused with QueueFull.
+	ListedJoinsMax = 4_000_000
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
 	// PathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a JoinBatch. It

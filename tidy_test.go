@@ -45,7 +45,7 @@ var allowedImports = map[string][]string{
 	"fsm/moves":          {"fsm/frame"},
 	"fsm/pictures":       {"fsm/command", "fsm/frame"},
 	"fsm/sales":          {"fsm/command", "fsm/frame"},
-	"fsm/dedup":          {"fsm/container"},
+	"fsm/dedup":          {"fsm/command", "fsm/container", "fsm/draw"},
 	"fsm/accesscode":     {"fsm/command", "fsm/container"},
 	"fsm/seating":        {"fsm/command", "fsm/container"},
 	"fsm":                {"fsm/sales", "fsm/draw", "fsm/dedup", "fsm/auditlog", "fsm/pictures", "fsm/moves", "fsm/accesscode", "fsm/seating"},

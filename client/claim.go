@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -197,42 +196,24 @@ func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 	return a.hold(q.Buyer, holdfast.HoldOpen), err
 }
 
-// KeyUsed reports whether the shard has decided a command of this kind under q.IdempotencyKey for q.Buyer and q.Hold.
-// It changes nothing and does not use up the key. Call it before a step without a key that a repeated request must
-// skip.
-func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (used bool, err error) {
-	if q.IdempotencyKey == "" {
-		return false, nil
+// CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
+// command that follows under q.IdempotencyKey. If the shard has already decided that command, the call changes nothing
+// and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
+func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, q HoldRef) (Hold, error) {
+	a, err := c.prepare(ctx, "cancel payment", next, q, &command.CancelPayment{Buyer: q.Buyer, Hold: q.Hold})
+	return a.hold(q.Buyer, holdfast.HoldOpen), err
+}
+
+// prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
+// upgrade is finalized, the cluster cannot check that key, so cmd is then sent without it.
+func (c *Client) prepare(ctx context.Context, op string, next command.Kind, q HoldRef, cmd command.Command) (answer, error) {
+	*cmd.Head() = header(q.CommandID, q.IdempotencyKey, next, q.Buyer, q.Hold)
+	a, err := c.submit(ctx, op, q.Event, cmd)
+	if errors.Is(err, holdfast.UpgradePending) {
+		*cmd.Head() = command.Header{ID: q.CommandID}
+		return c.submit(ctx, op, q.Event, cmd)
 	}
-	const op = "look up key"
-	event, err := c.resolve(ctx, q.Event)
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	conn, err := c.shardConn(event.Shard)
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	validUntil, err := conn.validUntil(ctx, c.deadline(ctx))
-	if err != nil {
-		return false, withOp(op, err)
-	}
-	// The shard looks up a command's key before its id. So it answers a command with an invalid id with CommandReused
-	// if it knows the key, and never executes it. No id has expired yet on a shard whose clock has not started.
-	id := newID(0)
-	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
-		id = newID(validUntil.Add(24 * time.Hour))
-	}
-	probe := &command.Release{Header: header(id, q.IdempotencyKey, kind, q.Buyer, q.Hold), Buyer: q.Buyer,
-		Hold: holdfast.HoldID(id)}
-	a, err := c.submit(ctx, op, event, probe)
-	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
-		a, err = c.submit(ctx, op, event, probe)
-	}
-	if used = a.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(a.Outcome) {
-		return used, nil
-	}
-	return false, err
+	return a, err
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order. Idempotency keys are normally

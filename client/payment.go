@@ -211,6 +211,13 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 	return err
 }
 
+// PutPersonBefore is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
+// overwrite newer data. See CancelPaymentBefore for next, q and the refusal.
+func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, q HoldRef, blob []byte) error {
+	_, err := c.prepare(ctx, "put person", next, q, &command.PutPerson{Hold: q.Hold, Blob: blob})
+	return err
+}
+
 // ErasePerson deletes the encrypted personal data of a hold or an order from the shard's state.
 func (c *Client) ErasePerson(ctx context.Context, event EventRef, hold holdfast.HoldID) error {
 	_, err := c.submit(ctx, "erase person", event, &command.ErasePerson{Hold: hold})

@@ -40,8 +40,6 @@ type JoinBatchRequest struct {
 	Event     EventRef
 	Count     int // 1 to holdfast.JoinBatchEntriesMax
 	Root      draw.Hash
-	// If Once is set and Count is 1, a visitor who joins again gets the same queue number: see command.JoinBatch.
-	Once bool
 }
 
 // JoinWaitlistRequest puts a buyer on the waitlist for Count adjacent seats.
@@ -193,8 +191,31 @@ func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.Qu
 	if q.Count < 1 || q.Count > holdfast.JoinBatchEntriesMax {
 		return 0, holdfast.LogPosition{}, withOp(op, invalid("count", "%d entries; a batch has 1 to %d", q.Count, holdfast.JoinBatchEntriesMax))
 	}
-	a, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root, Once: q.Once})
+	a, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root})
 	return a.QueueNumber, a.logPosition, err
+}
+
+// JoinOnce adds 1 to holdfast.JoinLeavesMax visitors to a queue, and returns the entry of each key. A key that was
+// passed to JoinOnce before gets its first entry again, so the call is always safe to repeat. Unlike JoinBatch, it
+// costs the shard memory for each visitor: see holdfast.ListedJoinsMax.
+func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
+	const op = "join once"
+	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {
+		return nil, withOp(op, invalid("keys", "%d keys; a call takes 1 to %d", len(keys), holdfast.JoinLeavesMax))
+	}
+	event, err := c.resolve(ctx, event)
+	if err != nil {
+		return nil, withOp(op, err)
+	}
+	leaves := make([]draw.Hash, len(keys))
+	for i, key := range keys {
+		leaves[i] = draw.Leaf(event.ID, key)
+	}
+	a, err := c.submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
+	if err == nil && len(a.Entries) != len(keys) {
+		err = &holdfast.Error{Kind: holdfast.Unknown, Op: op, Shard: event.Shard, Message: "a new queue has opened meanwhile; repeat the request"}
+	}
+	return a.Entries, err
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. If the queue's rules name a public randomness

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
 // joinQueueRequest is the body of a request to join the waiting room.
@@ -98,7 +97,7 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	if err != nil {
 		return err
 	}
-	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Proof}
+	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
 		// Keep that position. The entry just added serves only to make the new token verifiable.
@@ -108,21 +107,18 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 	return nil
 }
 
-// addEntry adds the visitor to the queue. Joins are batched, and the shard stores only a hash of each batch. A request
-// with an Idempotency-Key gets a batch of its own, so that the shard recognises a retry from any frontend.
+// addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
+// that it recognises a retry from any frontend.
 func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (queue.Entry, error) {
 	key, err := idempotencyKey(r)
 	if err != nil {
 		return queue.Entry{}, err
 	}
-	if key != "" {
-		number, _, err := s.cfg.Client.JoinBatch(ctx, client.JoinBatchRequest{Event: q.event.Ref, Count: 1, Once: true,
-			Root: draw.Leaf(q.event.Ref.ID, q.token.Key)})
-		if !errors.Is(err, holdfast.QueueFull) && !errors.Is(err, holdfast.UpgradePending) {
-			return queue.Entry{Number: number}, err
-		}
+	entry, err := q.event.Joins.Join(ctx, q.token.Key, key != "")
+	if errors.Is(err, holdfast.UpgradePending) {
+		return q.event.Joins.Join(ctx, q.token.Key, false)
 	}
-	return q.event.Joins.Join(ctx, q.token.Key)
+	return entry, err
 }
 
 // findEarlierEntry looks up whether a signed-in visitor without a queue token has been in the queue before. The shard

@@ -115,8 +115,8 @@ paths:
         Joining again with the same secret, token or account returns the same entry. An expired token is exchanged for a new
         one of the same entry. A program should send a secret of its own: without it, a visitor whose first answer was lost
         becomes a new visitor. With an Idempotency-Key, the same secret gets the same entry at every frontend while the queue
-        lasts. That needs one of the first 16,384 batches of the queue. After these, or without the header, another frontend
-        may give the secret a second number; its position in the draw is the same.
+        lasts. A queue takes 4,000,000 such joins, and refuses further ones with `queue_full`. Without the header, another
+        frontend may give the secret a second number; its position in the draw is the same.
       parameters: [{$ref: "#/components/parameters/idempotency"}]
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/JoinQueue"}}}}
       responses:

@@ -5,9 +5,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -260,5 +263,65 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	b.header.Set("Authorization", "Queue "+token)
 	if p := b.poll(s); p.Page != "admitted" {
 		t.Errorf("the entry opens no session: %+v", p)
+	}
+}
+
+// Many visitors join at two frontends at once, so the copies of a request meet in the same and in different batches.
+func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
+	const visitors = 2*holdfast.JoinLeavesMax + 1
+	g := newTestCluster(t, queuedSpec("evening"))
+	many := func(c *Config) {
+		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6}
+	}
+	frontends := []*testFrontend{g.serve(many), g.serve(many)}
+	var answers [visitors][3]answer
+	var joining sync.WaitGroup
+	for v := range answers {
+		for i := range answers[v] {
+			b, in := newBrowser(t), joinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
+			joining.Go(func() {
+				answers[v][i] = b.api(frontends[i%2], "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join")
+			})
+		}
+	}
+	joining.Wait()
+	numbers := map[any]bool{}
+	for v := range answers {
+		first := answers[v][0].entry()
+		numbers[first.Number] = true
+		for _, a := range answers[v][1:] {
+			if again := a.entry(); again.Number != first.Number || !slices.Equal(again.Proof, first.Proof) {
+				t.Fatalf("visitor %d got the entries %+v and %+v", v, first, again)
+			}
+		}
+	}
+	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.Joined != visitors || len(numbers) != visitors {
+		t.Errorf("%d visitors have %d numbers in a queue of %d entries; %v", visitors, len(numbers), q.Joined, err)
+	}
+}
+
+// Each copy of a request can stall before any of its steps. The steps that prepare a checkout are sent here as a copy
+// would send them after the buyer has gone on.
+func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
+	w, b := newRepeatWorld(t), newBrowser(t)
+	s, seat := w.frontends[0], createHoldRequest{Seats: []holdfast.SeatIndex{0}}
+	w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
+	b.api(s, "POST", path, checkoutRequest{Mail: "ann@example.org", Name: "Ann"}, "Idempotency-Key", "first").want(200)
+	b.api(s, "POST", path, checkoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
+	id, _ := holdfast.ParseHoldID(strings.TrimSuffix(w.holds[0], ".1"))
+	h, err := w.client.GetHold(t.Context(), w.event, id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
+	_, err = w.client.CancelPaymentBefore(t.Context(), command.KindBeginPayment, ref)
+	for _, err := range []error{err, w.client.PutPersonBefore(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
+		if !errors.Is(err, holdfast.CommandReused) {
+			t.Errorf("a late step returned %v", err)
+		}
+	}
+	if after := w.state(); !reflect.DeepEqual(before, after) {
+		t.Errorf("the late steps changed\n%v to\n%v", before, after)
 	}
 }

@@ -336,6 +336,9 @@ func (c *checker) checkDraw(e *event) {
 	for i := range uint32(l.headers.Len()) {
 		h := l.headers.At(i)
 		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: header %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
+		if leaves := l.listed.Batch(h.Base); leaves != nil {
+			c.require(len(leaves) == int(h.Count) && draw.Root(leaves) == h.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
+		}
 		if !l.frozen || issued < l.cohort {
 			chain = draw.Extend(chain, h)
 		}

@@ -243,6 +243,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
 		return
 	}
+	hasKey = hasKey && !command.KindOf(cmd).Prepares() // a preparation leaves the key to the command that follows
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
 	firstOutcome, found, same := m.state.outcomes.Find(id, fingerprint)

@@ -49,9 +49,20 @@ type modelQueue struct {
 }
 
 type modelJoinBatch struct {
-	base  uint32
-	count uint32
-	root  [32]byte
+	base   uint32
+	count  uint32
+	root   [32]byte
+	listed []holdfast.QueueKey // empty unless the command listed its visitors
+}
+
+// listedEntry returns the entry of a visitor whom a JoinBatch has listed.
+func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
+	for _, b := range e.queue.enters {
+		if i := slices.Index(b.listed, key); i >= 0 {
+			return command.JoinedEntry{Number: holdfast.QueueNumber(b.base + uint32(i)), Index: uint16(i), Path: pathIn(e.id, b.listed, i)}, true
+		}
+	}
+	return command.JoinedEntry{}, false
 }
 
 type modelCall struct {
@@ -155,14 +166,43 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 		return holdfast.QueueNotOpen
 	case l.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
+	}
+	b := modelJoinBatch{base: l.issued, count: uint32(c.Count), root: c.Root}
+	for _, leaf := range c.Leaves {
+		if _, joined := e.listedEntry(m.keys[leaf]); !joined && !slices.Contains(b.listed, m.keys[leaf]) {
+			b.listed = append(b.listed, m.keys[leaf])
+			b.count, b.root = b.count+1, draw.Root(leavesOf(e.id, b.listed))
+			m.trees[b.root] = b.listed
+		}
+	}
+	switch {
+	case b.count == 0:
+		return holdfast.OK
 	case len(l.enters) == holdfast.JoinBatchesMax:
 		return holdfast.QueueFull
 	}
-	l.enters = append(l.enters, modelJoinBatch{l.issued, uint32(c.Count), c.Root})
-	l.issued += uint32(c.Count)
+	l.enters = append(l.enters, b)
+	l.issued += b.count
 	l.tail = max(l.tail, holdfast.QueuePosition(l.issued))
 	l.touched = true
 	return holdfast.OK
+}
+
+// fillJoined adds the entries of a JoinBatch that succeeded to its result.
+func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Result) {
+	r.CalledUpTo = e.queue.served
+	for _, h := range e.queue.enters {
+		if h.root == c.Root && h.count == uint32(c.Count) {
+			r.QueueNumber = holdfast.QueueNumber(h.base)
+		}
+	}
+	for _, leaf := range c.Leaves {
+		entry, joined := e.listedEntry(m.keys[leaf])
+		if r.Entries = append(r.Entries, entry); !joined { // the command was repeated after a new queue had opened
+			r.Entries = nil
+			return
+		}
+	}
 }
 
 // onTime applies the scheduled changes whose wall clock time has come.
@@ -830,12 +870,7 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, command.TimeMsMax))
 		}
 		if e != nil && r.Outcome == holdfast.OK && e.queue != nil {
-			for _, h := range e.queue.enters {
-				if h.root == c.Root && h.count == uint32(c.Count) {
-					r.QueueNumber = holdfast.QueueNumber(h.base)
-				}
-			}
-			r.CalledUpTo = e.queue.served
+			m.fillJoined(e, c, r)
 		}
 	case *command.AdvanceQueue:
 		if e != nil && e.queue != nil && r.Outcome == holdfast.OK {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
 // A simple model of a shard, to compare the machine with. It uses maps, slices and loops over everything, and has no
@@ -36,6 +37,7 @@ type model struct {
 	remembered map[holdfast.CommandID]modelOutcome
 	requests   map[modelKey]modelRequest
 	trees      map[[32]byte][]holdfast.QueueKey // the visitors' keys in each join batch, by the batch's Merkle root
+	keys       map[draw.Hash]holdfast.QueueKey  // the key of each leaf that a JoinBatch has listed
 }
 
 type modelOutcome struct {
@@ -82,7 +84,7 @@ func newModel(cfg fsm.Config) *model {
 		shard: cfg.Shard, outcomesMax: cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
 		events: map[holdfast.EventID]*modelEvent{}, holds: map[holdfast.HoldID]*modelHold{},
 		ended: map[holdfast.HoldID]holdfast.Outcome{}, remembered: map[holdfast.CommandID]modelOutcome{},
-		requests: map[modelKey]modelRequest{}, trees: map[[32]byte][]holdfast.QueueKey{},
+		requests: map[modelKey]modelRequest{}, trees: map[[32]byte][]holdfast.QueueKey{}, keys: map[draw.Hash]holdfast.QueueKey{},
 	}
 }
 
@@ -160,7 +162,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		// Make waitlist offers only after fillResult, because the result must show the state before them.
 		defer m.offerWaitlist()
 		m.remembered[id] = modelOutcome{packed, r.Outcome}
-		if key.key != (holdfast.IdempotencyKey{}) {
+		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.Keyed() {
 			m.requests[key] = modelRequest{id, contents, r.Outcome}
 		}
 	}

@@ -253,7 +253,7 @@ func (d *driver) command(t *rapid.T) command.Command {
 	}
 	c := d.fresh(t)
 	c.Append(nil) // encoding sets c.Head().Kind, which the next line needs
-	if c.Head().Kind.Keyed() && often(t, "keyed", 1, 4) {
+	if kind := c.Head().Kind; (kind.Keyed() || kind.Prepares()) && often(t, "keyed", 1, 4) {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: byte(uniform(30).Draw(t, "key"))}
 		d.keyed = c
 	}

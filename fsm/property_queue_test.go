@@ -63,6 +63,13 @@ func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
 	for range between(t, "joiners", 1, 6) {
 		tree = append(tree, keyOf(one(t, "joiner", peopleNames...)))
 	}
+	if often(t, "listed", 1, 3) {
+		leaves := leavesOf(id, tree)
+		for i, leaf := range leaves {
+			d.model.keys[leaf] = tree[i]
+		}
+		return &command.JoinBatch{Header: d.header(id), Leaves: leaves}
+	}
 	root := draw.Root(leavesOf(id, tree))
 	d.model.trees[root] = tree
 	return &command.JoinBatch{Header: d.header(id), Count: uint16(len(tree)), Root: root}

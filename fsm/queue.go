@@ -61,19 +61,23 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
-	switch _, joined := e.queue.findSingleJoin(c); {
-	case joined:
-		return holdfast.OK
-	case e.queue.headers.Len() == holdfast.JoinBatchesMax, c.Once && e.queue.headers.Len() >= holdfast.JoinOnceBatchesMax:
+	l := e.queue
+	h := draw.Header{Base: holdfast.QueueNumber(l.joined), Count: uint32(c.Count), Root: c.Root}
+	var listed []draw.Hash
+	if len(c.Leaves) > 0 {
+		if listed = l.listed.Missing(c.Leaves); len(listed) == 0 {
+			return holdfast.OK
+		}
+		h.Count, h.Root = uint32(len(listed)), draw.Root(listed)
+	}
+	if l.headers.Len() == holdfast.JoinBatchesMax || l.listed.Len()+len(listed) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
 		return holdfast.OK
 	}
 
-	l := e.queue
-	h := draw.Header{Base: holdfast.QueueNumber(l.joined), Count: uint32(c.Count), Root: c.Root}
-
+	l.listed.Add(h.Base, listed)
 	l.headers.Grow(l.headers.Len() + 1)
 	*l.headers.Edit(uint32(l.headers.Len() - 1)) = h
 	if l.state == holdfast.QueueOpen {
@@ -85,28 +89,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// findSingleJoin returns the existing queue number of a visitor who tries to join again. It applies only if c.Once is
-// set, which allows each visitor to join only once. Its lookup table is built on first use, so other queues do not pay
-// for it.
-func (l *queueRecord) findSingleJoin(c *command.JoinBatch) (number holdfast.QueueNumber, found bool) {
-	if !c.Once {
-		return 0, false
-	}
-	if l.singleJoins == nil {
-		l.singleJoins = map[draw.Hash]holdfast.QueueNumber{}
-	}
-	for ; l.indexed < min(l.headers.Len(), holdfast.JoinOnceBatchesMax); l.indexed++ {
-		h := l.headers.At(uint32(l.indexed))
-		if _, earlier := l.singleJoins[h.Root]; h.Count == 1 && !earlier {
-			l.singleJoins[h.Root] = h.Base
-		}
-	}
-	number, found = l.singleJoins[c.Root]
-	return number, found
-}
-
-// fillJoinBatchResult adds the queue number of the batch's first visitor to the result. It looks the batch up by its
-// Merkle root, so that a retry gets the same number.
+// fillJoinBatchResult adds the entries of listed visitors to the result, or else the queue number of the batch's first
+// visitor. It looks the batch up by its Merkle root, so that a retry gets the same number.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
 	r, e := &m.output.result, m.event(c.Event)
 	if e == nil {
@@ -118,15 +102,17 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 	if o != holdfast.OK || e.queue == nil {
 		return
 	}
-	var single bool
-	r.QueueNumber, single = e.queue.findSingleJoin(c)
-	for i := e.queue.headers.Len() - 1; i >= 0 && !single; i-- {
+	r.CalledUpTo = e.queue.calledUpTo
+	if len(c.Leaves) > 0 {
+		r.Entries = e.queue.listed.Entries(c.Leaves)
+		return
+	}
+	for i := e.queue.headers.Len() - 1; i >= 0; i-- {
 		if h := e.queue.headers.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
 			r.QueueNumber = h.Base
 			break
 		}
 	}
-	r.CalledUpTo = e.queue.calledUpTo
 }
 
 // applySchedule makes the event's scheduled changes that are due by the wall clock: opening the queue, closing entry to

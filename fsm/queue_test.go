@@ -336,18 +336,25 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// A JoinBatch command with the Once flag uses a whole batch for one visitor. Such joins are limited, so that they
-// cannot use up all of the queue's batches. At the limit, repeating an accepted join must still succeed.
-func TestJoinsWithOwnBatchesAreLimited(t *testing.T) {
+// The shard remembers a limited number of listed visitors. At the limit it refuses new ones instead of forgetting any.
+func TestListedJoinsAreLimited(t *testing.T) {
+	if testing.Short() {
+		t.Skip("stores four million visitors")
+	}
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
-	once := func(i int) *command.JoinBatch {
-		return &command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 1, Root: [32]byte{byte(i), byte(i >> 8)}, Once: true}
+	list := func(first, count int) *command.JoinBatch {
+		c := &command.JoinBatch{Header: command.Header{Event: theEvent}}
+		for i := first; i < first+count; i++ {
+			c.Leaves = append(c.Leaves, draw.Hash{byte(i), byte(i >> 8), byte(i >> 16)})
+		}
+		return c
 	}
-	for i := range holdfast.JoinOnceBatchesMax {
-		equal(t, "outcome", s.m.joinQueue(once(i)), holdfast.OK)
+	for i := 0; i < holdfast.ListedJoinsMax; i += holdfast.JoinLeavesMax {
+		equal(t, "outcome", s.m.joinQueue(list(i, holdfast.JoinLeavesMax)), holdfast.OK)
 	}
-	s.must(holdfast.QueueFull, once(holdfast.JoinOnceBatchesMax))
-	equal(t, "number of a repetition", s.must(holdfast.OK, once(7)).QueueNumber, 7)
-	equal(t, "number in a shared batch", s.must(holdfast.OK, &command.JoinBatch{Count: 2}).QueueNumber, holdfast.JoinOnceBatchesMax)
+	equal(t, "outcome of a new visitor", s.m.joinQueue(list(holdfast.ListedJoinsMax, 1)), holdfast.QueueFull)
+	equal(t, "outcome of a repetition", s.m.joinQueue(list(7, holdfast.JoinLeavesMax)), holdfast.OK)
+	equal(t, "outcome without a list", s.m.joinQueue(&command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 2}), holdfast.OK)
+	equal(t, "entries", s.m.event(theEvent).queue.joined, holdfast.ListedJoinsMax+2)
 }

@@ -78,9 +78,35 @@ func (l *queueRecord) write(f *frame.Writer) {
 	for i := range uint32(l.headers.Len()) {
 		f.Record()
 		h := l.headers.At(i)
-		f.U32(h.Count)
-		f.Bytes(h.Root[:])
+		leaves := l.listed.Batch(h.Base)
+		if leaves == nil {
+			f.U32(h.Count)
+			f.Bytes(h.Root[:])
+			continue
+		}
+		f.U32(h.Count | leavesFollow)
+		for i := range leaves {
+			f.Bytes(leaves[i][:])
+		}
 	}
+}
+
+// leavesFollow is a flag bit in the encoded size of a batch of joins. If it is set, the batch's leaves are stored
+// instead of its root.
+const leavesFollow = 1 << 31
+
+// readListed reads and stores the leaves of a batch of joins, and returns its root.
+func (l *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
+	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
+	for i := range leaves {
+		f.Bytes(leaves[i][:])
+	}
+	if count == 0 || uint32(len(l.listed.Missing(leaves))) != count {
+		f.Fail("a batch lists %d visitors, or lists one again", count)
+		return root
+	}
+	l.listed.Add(holdfast.QueueNumber(l.joined), leaves)
+	return draw.Root(leaves)
 }
 
 func (p *callHistory) write(f *frame.Writer) {
@@ -179,7 +205,12 @@ func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	l.history.read(f)
 	for range f.Count("headers", holdfast.JoinBatchesMax) {
 		h := draw.Header{Base: holdfast.QueueNumber(l.joined), Count: f.U32()}
-		f.Bytes(h.Root[:])
+		if h.Count&leavesFollow != 0 {
+			h.Count &^= leavesFollow
+			h.Root = l.readListed(f, h.Count)
+		} else {
+			f.Bytes(h.Root[:])
+		}
 		if h.Count == 0 || h.Count > holdfast.JoinBatchEntriesMax {
 			f.Fail("a header with %d entries", h.Count)
 		}

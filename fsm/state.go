@@ -236,6 +236,7 @@ type queueRecord struct {
 
 	joined  uint32                       // number of queue entries issued so far
 	headers container.Array[draw.Header] // one for each JoinBatch command
+	listed  dedup.Joins                  // the visitors that JoinBatch commands have listed
 
 	calledUpTo holdfast.QueuePosition // every position below this one has been given a turn
 	tail       holdfast.QueuePosition // one past the last position
@@ -256,11 +257,6 @@ type queueRecord struct {
 	counts       [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
 	idleSessions uint32                            // number of sessions without a hold
 
-	// singleJoins maps the Merkle root of a one-visitor batch to that visitor's queue number. findSingleJoin builds it
-	// lazily.
-	singleJoins map[draw.Hash]holdfast.QueueNumber
-	indexed     int // number of headers already scanned into singleJoins
-
 	changed bool // whether watchers must be notified at the end of the log entry
 }
 
@@ -273,8 +269,7 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 		return nil
 	}
 	c := *l
-	c.headers = l.headers.Freeze(lease)
-	c.singleJoins, c.indexed = nil, 0
+	c.headers, c.listed = l.headers.Freeze(lease), l.listed.Freeze(lease)
 	return &c
 }
 

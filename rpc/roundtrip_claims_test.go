@@ -243,14 +243,14 @@ func testQueues(t *testing.T, w *wire) {
 	})
 	type once struct {
 		Event client.EventRef
-		Root  [32]byte
+		Keys  [2]holdfast.QueueKey
 	}
-	claims(t, w, plain(func(c *client.Client, ctx context.Context, q once) error {
-		_, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: q.Event, Count: 1, Root: q.Root, Once: true})
-		return err
-	}), func(q once) command.Command {
-		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Count: 1, Root: q.Root, Once: true}
-	}, nothing)
+	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
+		return c.JoinOnce(ctx, q.Event, q.Keys[:]...)
+	}, func(q once) command.Command {
+		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event),
+			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
+	}, func(_ once, d decided) []command.JoinedEntry { return d.Result.Entries })
 	type round struct {
 		Event client.EventRef
 		Round holdfast.BeaconRound

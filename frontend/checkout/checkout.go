@@ -1,7 +1,6 @@
 package checkout
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -70,11 +69,7 @@ func (s *Service) change(ctx context.Context, kind command.Kind, q client.HoldRe
 		q.IdempotencyKey += " after the payment"
 	}
 	// A repeated request must not cancel: the buyer may have begun another payment since.
-	repeated, err := s.Client.KeyUsed(ctx, kind, q)
-	if err == nil && !repeated {
-		_, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: q.Event, Buyer: q.Buyer, Hold: q.Hold})
-	}
-	if err != nil {
+	if _, err := s.Client.CancelPaymentBefore(ctx, kind, q); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
 	return send(q.IdempotencyKey)
@@ -144,7 +139,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	h = p.Hold
 	// Store the buyer's details only before the payment starts. They cannot be changed while it is in progress.
 	if h.State == holdfast.HoldOpen {
-		if err := s.storePerson(ctx, event.Description(), &h, details); err != nil {
+		if err := s.storePerson(ctx, event.Description(), &h, details, key); err != nil {
 			return p, err
 		}
 	}
@@ -200,19 +195,18 @@ func (s *Service) reviewEarlierAttempt(ctx context.Context, p *Payment, promo, k
 	h := p.Hold
 	otherTotal := h.State == holdfast.HoldPaying && p.Quote.Total != h.Amount
 	replaces := otherTotal && promoCode(promo) != (holdfast.PromoCode{})
-	if replaces || h.State == holdfast.HoldOpen && h.Attempt > 0 {
-		// A repeated request must not cancel a later attempt, or store its details over later ones.
-		ref := client.HoldRef{IdempotencyKey: key, Event: h.Event, Buyer: h.Buyer, Hold: h.ID}
-		if repeated, err := s.Client.KeyUsed(ctx, command.KindBeginPayment, ref); err != nil || repeated {
-			return cmp.Or(err, error(ErrAttemptOver))
-		}
-	}
-	if replaces {
-		p.Hold, err = s.Client.CancelPayment(ctx, client.HoldRef{Event: h.Event, Buyer: h.Buyer, Hold: h.ID})
+	// The seats may have become free of charge since this request began a payment. Its repetition must not buy them.
+	nowFree := h.State == holdfast.HoldOpen && h.Attempt > 0 && p.Quote.Total.AmountMinor == 0
+	if replaces || nowFree {
+		p.Hold, err = s.Client.CancelPaymentBefore(ctx, command.KindBeginPayment, holdRef(&h, key))
 	} else if otherTotal {
 		p.Quote = FixedQuote(h)
 	}
-	return err
+	return keyConflictAsAttemptOver(err)
+}
+
+func holdRef(h *client.Hold, key string) client.HoldRef {
+	return client.HoldRef{IdempotencyKey: key, Event: h.Event, Buyer: h.Buyer, Hold: h.ID}
 }
 
 // useUpKey stores the key of a request that continues the current attempt, so that a repetition cannot begin another

@@ -112,7 +112,7 @@ func (s *Service) Contact(event holdfast.EventID, address string) holdfast.Conta
 
 // storePerson encrypts the buyer's details and stores them with the hold. Each write uses up one of a limited number of
 // encryption keys per hold, so unchanged details are not written again. If s.Persons is nil, nothing is stored.
-func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) error {
+func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer, key string) error {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
@@ -138,5 +138,10 @@ func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Ho
 	if err != nil {
 		return err
 	}
-	return s.Client.PutPerson(ctx, event, hold, blob)
+	// A repeated request must not overwrite newer details. It goes on, and BeginPayment gives it the first answer.
+	err = s.Client.PutPersonBefore(ctx, command.KindBeginPayment, holdRef(h, key), blob)
+	if errors.Is(err, holdfast.CommandReused) {
+		return nil
+	}
+	return err
 }

@@ -3,12 +3,14 @@ package queue
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
@@ -23,8 +25,9 @@ type JoinBatcher struct {
 	// joinBatch commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
 	// command.
 	joinBatch func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
-	ctx       context.Context // cancelled when the server closes
-	wg        *sync.WaitGroup // the server's WaitGroup
+	joinOnce  func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) // see Client.JoinOnce
+	ctx       context.Context                                                       // cancelled when the server closes
+	wg        *sync.WaitGroup                                                       // the server's WaitGroup
 
 	mu      sync.Mutex // guards the fields below
 	waiting []*pendingJoin
@@ -45,15 +48,12 @@ type JoinStats struct {
 }
 
 // Entry is a queue entry as the shard committed it.
-type Entry struct {
-	Number holdfast.QueueNumber
-	Index  uint16     // index within the join batch
-	Proof  [][32]byte // the Merkle path from the entry to the batch's root
-}
+type Entry = command.JoinedEntry
 
 // pendingJoin is a join that is not committed yet. All requests for the same key wait for one pendingJoin.
 type pendingJoin struct {
 	key   holdfast.QueueKey
+	once  bool // the shard must remember the key: see Join
 	done  chan struct{}
 	entry Entry
 	err   error
@@ -84,25 +84,33 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		joinBatch: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			firstNumber, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
 			return firstNumber, err
+		},
+		joinOnce: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
+			return c.JoinOnce(ctx, event, keys...)
 		}}
 }
 
 // Join adds a visitor's key to the queue and returns its entry. If the key has joined here recently or is joining right
 // now, it returns that entry instead of adding another.
-func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey) (Entry, error) {
+//
+// If once is set, the shard remembers the key instead of this frontend. All such joins of a key then get the same
+// entry, at any frontend.
+func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, once bool) (Entry, error) {
 	j.mu.Lock()
-	if entry, ok := j.recent.find(key); ok {
+	if entry, ok := j.recent.find(key); ok && !once {
 		j.mu.Unlock()
 		return entry, nil
 	}
 	pending := j.byKey[key]
-	if pending == nil {
+	if pending == nil || once {
 		if len(j.waiting) >= waitingMax {
 			j.mu.Unlock()
 			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetry, Message: TooManyJoins}
 		}
-		pending = &pendingJoin{key: key, done: make(chan struct{})}
-		j.byKey[key] = pending
+		pending = &pendingJoin{key: key, once: once, done: make(chan struct{})}
+		if !once {
+			j.byKey[key] = pending
+		}
 		j.waiting = append(j.waiting, pending)
 		if !j.running {
 			j.running = true
@@ -198,14 +206,56 @@ func (j *JoinBatcher) run() {
 	}
 }
 
-// commit sends one batch of joins to the shard, and stores the resulting queue entry or error in each pendingJoin.
-func (j *JoinBatcher) commit(batch []*pendingJoin) {
+// commit sends joins to the shard, and stores the resulting queue entry or error in each pendingJoin.
+func (j *JoinBatcher) commit(joins []*pendingJoin) {
+	var listed, others []*pendingJoin
+	for _, pending := range joins {
+		if pending.once {
+			listed = append(listed, pending)
+		} else {
+			others = append(others, pending)
+		}
+	}
+	var commands sync.WaitGroup
+	for batch := range slices.Chunk(listed, holdfast.JoinLeavesMax) {
+		commands.Go(func() { j.commitList(batch) })
+	}
+	if len(others) > 0 {
+		j.commitRoot(others)
+	}
+	commands.Wait()
+}
+
+// commitList commits a batch whose visitors the shard remembers.
+func (j *JoinBatcher) commitList(batch []*pendingJoin) {
+	keys := make([]holdfast.QueueKey, len(batch))
+	for i, pending := range batch {
+		keys[i] = pending.key
+	}
+	ctx, cancel := context.WithTimeout(j.ctx, joinAttemptTimeout)
+	defer cancel()
+	entries, err := j.joinOnce(ctx, keys...)
+	for i, pending := range batch {
+		if pending.err = err; err == nil {
+			pending.entry = entries[i]
+		}
+	}
+	if err == nil {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		j.stats.Batches++
+		j.stats.Entries += uint64(len(batch))
+	}
+}
+
+// commitRoot commits a batch of which the shard stores only the Merkle root.
+func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
 	for i, pending := range batch {
 		leaves[i] = draw.Leaf(j.event, pending.key)
 	}
-	tree := newMerkleTree(leaves)
-	firstNumber, err := j.commitWithRetries(len(batch), tree.root())
+	tree := draw.NewTree(leaves)
+	firstNumber, err := j.commitWithRetries(len(batch), tree.Root())
 	j.mu.Lock()
 	if err == nil {
 		j.recent.add(firstNumber, tree, batch)
@@ -215,7 +265,7 @@ func (j *JoinBatcher) commit(batch []*pendingJoin) {
 	for i, pending := range batch {
 		delete(j.byKey, pending.key)
 		if pending.err = err; err == nil {
-			pending.entry = Entry{Number: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Proof: tree.path(i)}
+			pending.entry = Entry{Number: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Path: tree.Path(i)}
 		}
 	}
 	j.mu.Unlock()
@@ -288,7 +338,7 @@ type recentEntries struct {
 type recentEntry struct {
 	firstNumber holdfast.QueueNumber
 	index       uint16
-	tree        *merkleTree
+	tree        *draw.Tree
 }
 
 // recentMax limits the size of an event's recentEntries cache; each entry takes about 200 bytes. A small cache is
@@ -300,10 +350,10 @@ func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	if !ok {
 		return Entry{}, false
 	}
-	return Entry{Number: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Proof: e.tree.path(int(e.index))}, true
+	return Entry{Number: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Path: e.tree.Path(int(e.index))}, true
 }
 
-func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *merkleTree, batch []*pendingJoin) {
+func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *draw.Tree, batch []*pendingJoin) {
 	if r.byKey == nil {
 		r.byKey = map[holdfast.QueueKey]recentEntry{}
 	}

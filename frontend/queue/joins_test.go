@@ -76,7 +76,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 		join := func(i int) {
 			wg.Go(func() {
 				var err error
-				if entries[i], err = d.Join(t.Context(), key(i)); err != nil {
+				if entries[i], err = d.Join(t.Context(), key(i), false); err != nil {
 					t.Error(err)
 				}
 			})
@@ -102,7 +102,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 			if i == 0 {
 				block, firstNumber = 0, 0
 			}
-			if p.Number-firstNumber != holdfast.QueueNumber(p.Index) || !draw.Includes(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Proof) {
+			if p.Number-firstNumber != holdfast.QueueNumber(p.Index) || !draw.Includes(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Path) {
 				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.Number, p.Index)
 			}
 		}
@@ -116,7 +116,7 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 		b := &fakeShard{fail: []error{lost(), lost(), lost()}, entered: []bool{true, false, false}}
 		d, stop := newTestJoins(t, b)
 		defer stop()
-		p, err := d.Join(t.Context(), key(1))
+		p, err := d.Join(t.Context(), key(1), false)
 		if err != nil || p.Number != 0 || b.next != 1 {
 			t.Fatalf("number %d of %d, %v", p.Number, b.next, err)
 		}
@@ -135,22 +135,22 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		var first, second Entry
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			if _, err := d.Join(impatient, key(1)); holdfast.KindOf(err) != holdfast.Unavailable {
+			if _, err := d.Join(impatient, key(1), false); holdfast.KindOf(err) != holdfast.Unavailable {
 				t.Errorf("a cancelled join returned %v", err)
 			}
 		})
-		wg.Go(func() { first, _ = d.Join(t.Context(), key(1)) })
+		wg.Go(func() { first, _ = d.Join(t.Context(), key(1), false) })
 		synctest.Wait()
 		<-impatient.Done()
 		synctest.Wait()
 		close(b.gate)
 		wg.Wait()
-		second, err := d.Join(t.Context(), key(1))
+		second, err := d.Join(t.Context(), key(1), false)
 		if err != nil || first.Number != second.Number || b.next != 1 || len(b.sizes) != 1 {
 			t.Fatalf("numbers %d and %d, %d in total, %v", first.Number, second.Number, b.next, err)
 		}
 		d.Remove(key(1))
-		if third, _ := d.Join(t.Context(), key(1)); third.Number != 1 {
+		if third, _ := d.Join(t.Context(), key(1), false); third.Number != 1 {
 			t.Errorf("joining after leaving gave number %d", third.Number)
 		}
 	})
@@ -181,14 +181,14 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 				counts[err.Error()]++
 			}
 		}
-		told.Go(func() { _, err := d.Join(t.Context(), key(0)); count(err) })
+		told.Go(func() { _, err := d.Join(t.Context(), key(0), false); count(err) })
 		synctest.Wait()
 		for i := 1; i <= waitingMax; i++ {
-			told.Go(func() { _, err := d.Join(t.Context(), key(i)); count(err) })
+			told.Go(func() { _, err := d.Join(t.Context(), key(i), false); count(err) })
 		}
 		synctest.Wait()
 		for i := range 10 {
-			full.Go(func() { _, err := d.Join(t.Context(), key(1<<20+i)); count(err) })
+			full.Go(func() { _, err := d.Join(t.Context(), key(1<<20+i), false); count(err) })
 		}
 		full.Wait()
 		close(b.gate)
@@ -208,12 +208,12 @@ func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 		defer stop()
 		d.SetBatches(holdfast.JoinBatchesMax / 2)
 		began := time.Now()
-		if _, err := d.Join(t.Context(), key(0)); err != nil || time.Since(began) > 0 {
+		if _, err := d.Join(t.Context(), key(0), false); err != nil || time.Since(began) > 0 {
 			t.Errorf("the first join waited %v, %v", time.Since(began), err)
 		}
 		var all sync.WaitGroup
 		for i := 1; i <= 30; i++ { // one join every 50 ms
-			all.Go(func() { _, _ = d.Join(t.Context(), key(i)) })
+			all.Go(func() { _, _ = d.Join(t.Context(), key(i), false) })
 			time.Sleep(50 * time.Millisecond)
 		}
 		all.Wait()
@@ -236,12 +236,12 @@ func TestMerkleTreeEqualsTheDrawsTree(t *testing.T) {
 		for i := range leaves {
 			leaves[i] = draw.Leaf(7, key(i))
 		}
-		tr := newMerkleTree(leaves)
-		if tr.root() != draw.Root(leaves) {
+		tr := draw.NewTree(leaves)
+		if tr.Root() != draw.Root(leaves) {
 			t.Fatalf("%d leaves: the root differs", n)
 		}
 		for i := range leaves {
-			if !draw.Includes(tr.root(), uint32(n), uint32(i), leaves[i], tr.path(i)) {
+			if !draw.Includes(tr.Root(), uint32(n), uint32(i), leaves[i], tr.Path(i)) {
 				t.Fatalf("%d leaves: the proof of leaf %d is invalid", n, i)
 			}
 		}
@@ -257,7 +257,7 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 		for i := range block {
 			block[i] = &pendingJoin{key: key(base + i)}
 		}
-		p.add(holdfast.QueueNumber(base), newMerkleTree(leaves), block)
+		p.add(holdfast.QueueNumber(base), draw.NewTree(leaves), block)
 	}
 	if len(p.byKey) > recentMax || len(p.byKey) < recentMax-size {
 		t.Errorf("%d entries are remembered, at most %d", len(p.byKey), recentMax)

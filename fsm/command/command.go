@@ -27,7 +27,7 @@ type Header struct {
 	ID    holdfast.CommandID
 	Event holdfast.EventID // 0 for commands without an event
 	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
-	// ID differs. Only buyers' commands can have one; see Kind.Keyed.
+	// ID differs. Only buyers' commands can have one; see Kind.Keyed and Kind.Prepares.
 	IdempotencyKey holdfast.IdempotencyKey
 }
 
@@ -251,7 +251,7 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	if n > kind.bytesMax() || long != kind.Long() {
 		return nil, nil, malformed("length", "a %s of %d bytes", kind, n)
 	}
-	if HasKey(b) && !kind.Keyed() {
+	if HasKey(b) && !kind.Keyed() && !kind.Prepares() {
 		return nil, nil, malformed("idempotency key", "a %s cannot have one", kind)
 	}
 	return b[:n:n], b[n:], nil

@@ -68,10 +68,10 @@ const pinnedKinds = `
 75 dispute priority
 76 retry_effect
 77 set_restore_epoch
-78 put_person
+78 put_person prepares
 79 erase_person
 80 mail_order
-81 cancel_payment priority
+81 cancel_payment priority prepares
 82 report_refunds priority
 83 mark_refunded
 90 put_codes
@@ -94,6 +94,9 @@ func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
 		}
 		if k.Keyed() {
 			got.WriteString(" keyed")
+		}
+		if k.Prepares() {
+			got.WriteString(" prepares")
 		}
 		got.WriteString("\n")
 	}

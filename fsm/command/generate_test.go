@@ -18,7 +18,7 @@ func id16(t *rapid.T, label string) [16]byte {
 
 func header(t *rapid.T, kind command.Kind) command.Header {
 	h := command.Header{Kind: kind, ID: id16(t, "id"), Event: holdfast.EventID(rapid.Uint32().Draw(t, "event"))}
-	if kind.Keyed() && rapid.Bool().Draw(t, "keyed") {
+	if (kind.Keyed() || kind.Prepares()) && rapid.Bool().Draw(t, "keyed") {
 		h.IdempotencyKey = id16(t, "idempotency key")
 	}
 	return h
@@ -509,6 +509,13 @@ func result(t *rapid.T) command.Result {
 		Position: holdfast.QueuePosition(rapid.Uint32().Draw(t, "position")), CalledUpTo: holdfast.QueuePosition(rapid.Uint32().Draw(t, "served")),
 		Session:    holdfast.Clock(rapid.Uint64().Draw(t, "session")),
 		OrderState: holdfast.OrderState(rapid.Uint8().Draw(t, "order state")), Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
+	}
+	for range rapid.IntRange(0, 3).Draw(t, "entries") {
+		e := command.JoinedEntry{Number: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index")}
+		for range rapid.IntRange(0, holdfast.PathMax).Draw(t, "hashes") {
+			e.Path = append(e.Path, id32(t, "hash"))
+		}
+		r.Entries = append(r.Entries, e)
 	}
 	if maybe("has hold") {
 		r.Hold = id16(t, "hold")

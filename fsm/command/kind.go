@@ -65,6 +65,7 @@ var kinds = [256]struct {
 	check     func(d *Decoder, cmd []byte) (Command, error) // decodes a command
 	priority  bool                                          // frees seats or completes a payment: see Priority
 	keyed     bool                                          // can have an idempotency key: see Keyed
+	prepares  bool                                          // can carry the key of another command: see Prepares
 	directory bool                                          // only the directory executes it, not a shard
 	long      bool                                          // may exceed holdfast.CommandBytesMax
 	audited   bool                                          // recorded in the audit log: see Audited
@@ -74,7 +75,7 @@ var kinds = [256]struct {
 	KindExtend:                 {name: "extend", check: checked((*Decoder).Extend), keyed: true},
 	KindRelease:                {name: "release", check: checked((*Decoder).Release), priority: true, keyed: true},
 	KindBeginPayment:           {name: "begin_payment", check: checked((*Decoder).BeginPayment), priority: true, keyed: true},
-	KindCancelPayment:          {name: "cancel_payment", check: checked((*Decoder).CancelPayment), priority: true},
+	KindCancelPayment:          {name: "cancel_payment", check: checked((*Decoder).CancelPayment), priority: true, prepares: true},
 	KindSetPriceTypes:          {name: "set_price_types", check: checked((*Decoder).SetPriceTypes), keyed: true},
 	KindSell:                   {name: "sell", check: checked((*Decoder).Sell), priority: true, keyed: true},
 	KindPutEvent:               {name: "put_event", check: checked((*Decoder).PutEvent), long: true, audited: true},
@@ -106,7 +107,7 @@ var kinds = [256]struct {
 	KindDispute:                {name: "dispute", check: checked((*Decoder).Dispute), priority: true},
 	KindRetryEffect:            {name: "retry_effect", check: checked((*Decoder).RetryEffect), audited: true},
 	KindSetRestoreEpoch:        {name: "set_restore_epoch", check: checked((*Decoder).SetRestoreEpoch), audited: true},
-	KindPutPerson:              {name: "put_person", check: checked((*Decoder).PutPerson)},
+	KindPutPerson:              {name: "put_person", check: checked((*Decoder).PutPerson), prepares: true},
 	KindErasePerson:            {name: "erase_person", check: checked((*Decoder).ErasePerson), audited: true},
 	KindReportRefunds:          {name: "report_refunds", check: checked((*Decoder).ReportRefunds), priority: true},
 	KindMarkRefunded:           {name: "mark_refunded", check: checked((*Decoder).MarkRefunded), audited: true},
@@ -161,6 +162,11 @@ func (k Kind) Priority() bool { return kinds[k].priority }
 // Keyed reports whether commands of this kind can have an idempotency key. These are commands of buyers that change
 // nothing when they are refused.
 func (k Kind) Keyed() bool { return kinds[k].keyed }
+
+// Prepares reports whether commands of this kind can carry the idempotency key of a command that follows them. If the
+// shard has already decided that command, the request is a repetition, and the shard refuses the preparation with
+// holdfast.CommandReused. Otherwise it executes the preparation and leaves the key unused.
+func (k Kind) Prepares() bool { return kinds[k].prepares }
 
 // bytesMax returns the limit of a command's length field.
 func (k Kind) bytesMax() int {

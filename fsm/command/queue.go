@@ -23,10 +23,17 @@ type JoinBatch struct {
 	Header
 	Count uint16 // number of entries, 1 to JoinBatchEntriesMax
 	Root  [32]byte
-	// Once prevents duplicates of a batch with a single visitor: if the queue already has a batch with this Root, the
-	// command returns the existing queue number. Otherwise the batch is added, or refused with QueueFull if the queue
-	// already has JoinOnceBatchesMax batches.
-	Once bool
+	// Leaves lists the visitors instead (draw.Leaf), at most JoinLeavesMax. Count and Root must then be zero. The shard
+	// remembers listed visitors, and adds only those that no earlier batch has listed. Result.Entries has the entry of
+	// each leaf, old or new.
+	Leaves [][32]byte
+}
+
+// JoinedEntry is a queue entry with the proof that it is part of a JoinBatch.
+type JoinedEntry struct {
+	Number holdfast.QueueNumber
+	Index  uint16     // index within the batch
+	Path   [][32]byte // Merkle path from the entry to the batch's root
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before the cut-off time
@@ -138,12 +145,20 @@ func (c *OpenQueue) Append(b []byte) []byte {
 func (c *JoinBatch) Append(b []byte) []byte {
 	c.Kind = KindJoinBatch
 	b, at := begin(b, c.Header)
-	b = binary.LittleEndian.AppendUint16(b, c.Count)
-	b = append(b, c.Root[:]...)
-	if c.Once { // omit the flag if false, to keep the encoding of releases that had no such field
-		b = append(b, 1)
+	if len(c.Leaves) == 0 {
+		return end(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
 	}
-	return end(b, at)
+	// The first leaf takes the place of the root. The byte 1 after it says that this is a list.
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Leaves)))
+	b = append(append(b, c.Leaves[0][:]...), 1)
+	return end(appendHashes(b, c.Leaves[1:]), at)
+}
+
+func appendHashes(b []byte, hashes [][32]byte) []byte {
+	for i := range hashes {
+		b = append(b, hashes[i][:]...)
+	}
+	return b
 }
 
 // Append appends the command's binary encoding to b. Without a beacon round it has no body.
@@ -229,11 +244,7 @@ func (c *LeaveWaitlist) Append(b []byte) []byte {
 func appendProof(b []byte, p *Proof) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(p.Number))
 	b = append(b, p.Key[:]...)
-	b = append(b, byte(len(p.Path)))
-	for i := range p.Path {
-		b = append(b, p.Path[i][:]...)
-	}
-	return b
+	return appendHashes(append(b, byte(len(p.Path))), p.Path)
 }
 
 // queueCommands has the structs into which a Decoder decodes the commands in this file.
@@ -266,12 +277,18 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 	r, c := open(cmd, KindJoinBatch), &d.queue.joinBatch
 	c.Header = r.header()
 	c.Count = r.u16()
-	c.Root = r.id32()
-	if c.Once = r.err == nil && len(r.b) > 0; c.Once && (!r.bool() || c.Count != 1) {
-		r.fail("body", "only a batch of one entry can have the flag once")
-	}
+	c.Root, c.Leaves = r.id32(), nil
 	if r.err == nil && (c.Count == 0 || c.Count > holdfast.JoinBatchEntriesMax) {
 		r.fail("count", "%d entries, 1 to %d", c.Count, holdfast.JoinBatchEntriesMax)
+	}
+	if r.err == nil && len(r.b) > 0 {
+		if !r.bool() || c.Count > holdfast.JoinLeavesMax {
+			r.fail("leaves", "not a list of at most %d leaves", holdfast.JoinLeavesMax)
+		}
+		for c.Leaves = append(c.Leaves, c.Root); r.err == nil && len(c.Leaves) < int(c.Count); {
+			c.Leaves = append(c.Leaves, r.id32())
+		}
+		c.Count, c.Root = 0, [32]byte{}
 	}
 	return c, r.done()
 }
@@ -387,18 +404,20 @@ func (d *Decoder) LeaveWaitlist(cmd []byte) (*LeaveWaitlist, error) {
 func (r *reader) id32() [32]byte { return [32]byte(r.take(32)) }
 
 func (r *reader) proof(p *Proof) {
-	p.Number, p.Key, p.Path = holdfast.QueueNumber(r.u32()), r.id32(), p.Path[:0]
-	if p.Path == nil {
+	p.Number, p.Key = holdfast.QueueNumber(r.u32()), r.id32()
+	if p.Path = r.path(p.Path[:0]); p.Path == nil {
 		p.Path = [][32]byte{} // never nil, so that new and reused decoders give equal results
 	}
+}
+
+// path reads a Merkle path and appends it to hashes.
+func (r *reader) path(hashes [][32]byte) [][32]byte {
 	n := int(r.u8())
 	if r.err == nil && n > holdfast.PathMax {
 		r.fail("path", "%d hashes, at most %d", n, holdfast.PathMax)
 	}
-	for range n {
-		if r.err != nil {
-			return
-		}
-		p.Path = append(p.Path, r.id32())
+	for i := 0; i < n && r.err == nil; i++ {
+		hashes = append(hashes, r.id32())
 	}
+	return hashes
 }

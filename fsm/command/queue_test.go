@@ -79,8 +79,9 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 		secret[0] |= 1
 		return &command.OpenQueue{Header: header(t, kind), Secret: secret}
 	case command.KindJoinBatch:
-		if rapid.Bool().Draw(t, "once") {
-			return &command.JoinBatch{Header: header(t, kind), Count: 1, Root: id32(t, "root"), Once: true}
+		if rapid.Bool().Draw(t, "listed") {
+			leaf := rapid.Custom(func(t *rapid.T) [32]byte { return id32(t, "leaf") })
+			return &command.JoinBatch{Header: header(t, kind), Leaves: rapid.SliceOfN(leaf, 1, holdfast.JoinLeavesMax).Draw(t, "leaves")}
 		}
 		return &command.JoinBatch{Header: header(t, kind), Count: rapid.Uint16Range(1, holdfast.JoinBatchEntriesMax).Draw(t, "count"), Root: id32(t, "root")}
 	case command.KindDraw:

@@ -43,6 +43,8 @@ type Result struct {
 	OrderState holdfast.OrderState
 	// Effect identifies the task, such as a refund, that the command added to the outbox.
 	Effect holdfast.EffectID
+	// Entries are the queue entries of JoinBatch.Leaves, in the same order.
+	Entries []JoinedEntry
 }
 
 // Reset empties the result and keeps the memory of its slices.
@@ -71,6 +73,7 @@ const (
 	hasSession
 	hasOrderState
 	hasEffect
+	hasEntries
 	hasAll = 1<<iota - 1
 )
 
@@ -88,6 +91,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasRemainingLimit, r.RemainingLimit != 0}, {hasRetryAfter, r.RetryAfterMs != 0}, {hasEvent, r.Event != 0}, {hasShard, r.Shard != 0},
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSession, r.Session != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
+		{hasEntries, len(r.Entries) > 0},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -137,6 +141,13 @@ func (r *Result) Append(b []byte) []byte {
 	if fields&hasVersion != 0 {
 		b = binary.LittleEndian.AppendUint32(b, r.Version)
 	}
+	b = r.appendQueueAndOrder(b, fields)
+	binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at-2))
+	return b
+}
+
+// appendQueueAndOrder appends the fields from QueueNumber on.
+func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasQueueNumber != 0 {
 		b = binary.LittleEndian.AppendUint32(b, uint32(r.QueueNumber))
 	}
@@ -155,7 +166,13 @@ func (r *Result) Append(b []byte) []byte {
 	if fields&hasEffect != 0 {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Effect))
 	}
-	binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at-2))
+	if fields&hasEntries != 0 {
+		b = append(b, byte(len(r.Entries)))
+		for _, e := range r.Entries {
+			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.Number)), e.Index)
+			b = appendHashes(append(b, byte(len(e.Path))), e.Path)
+		}
+	}
 	return b
 }
 
@@ -213,6 +230,15 @@ func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
 	if fields&hasVersion != 0 {
 		r.Version = rd.u32()
 	}
+	r.readQueueAndOrder(&rd, fields)
+	if rd.err == nil && (r.Outcome == 0 || r.fields() != fields) {
+		rd.fail("result", "outcome %d with fields %#x, of which %#x say something", r.Outcome, fields, r.fields())
+	}
+	return rest, rd.done()
+}
+
+// readQueueAndOrder reads the fields from QueueNumber on.
+func (r *Result) readQueueAndOrder(rd *reader, fields uint32) {
 	if fields&hasQueueNumber != 0 {
 		r.QueueNumber = holdfast.QueueNumber(rd.u32())
 	}
@@ -231,10 +257,12 @@ func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
 	if fields&hasEffect != 0 {
 		r.Effect = holdfast.EffectID(rd.u64())
 	}
-	if rd.err == nil && (r.Outcome == 0 || r.fields() != fields) {
-		rd.fail("result", "outcome %d with fields %#x, of which %#x say something", r.Outcome, fields, r.fields())
+	if fields&hasEntries != 0 {
+		r.Entries = make([]JoinedEntry, rd.u8())
+		for i := range r.Entries {
+			r.Entries[i] = JoinedEntry{Number: holdfast.QueueNumber(rd.u32()), Index: rd.u16(), Path: rd.path(nil)}
+		}
 	}
-	return rest, rd.done()
 }
 
 func appendSeats(b []byte, seats []holdfast.SeatIndex) []byte {

@@ -1,7 +1,7 @@
 // Package dedup remembers recent results, so that retries and late commands get the right answer. Table keeps the
 // outcome of every command while its id is valid: a retry gets the same outcome and changes nothing. EndedHolds keeps
 // how the latest holds ended, so that a command for an ended hold gets the reason. Requests keeps the first outcome of
-// each request with an idempotency key.
+// each request with an idempotency key. Joins keeps the queue entries of visitors who joined with such a key.
 package dedup
 
 import (

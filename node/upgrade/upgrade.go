@@ -54,7 +54,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if previous.supports(cmd) {
+		// Version Previous knows the field for idempotency keys, but not in commands that only prepare a request.
+		if previous.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).Prepares()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)

@@ -103,7 +103,7 @@ func TestPreviousCommandsStillExist(t *testing.T) {
 func TestNewKindsFieldsAndValuesAreWithheld(t *testing.T) {
 	defer func(s *schema) { previous = s }(previous)
 	previous = parseSchema(previousText + `
-command.Kind 1 4
+command.Kind 1 4 81
 command.Release Header Buyer Hold
 command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 	seats := command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{7}}
@@ -115,6 +115,8 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 		{&command.Release{}, true},
 		{&command.Release{CoolDown: true}, false},
 		{&command.Extend{}, false},
+		{&command.CancelPayment{}, true},
+		{&command.CancelPayment{Header: command.Header{IdempotencyKey: holdfast.IdempotencyKey{1}}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats, {Kind: command.SelectGeneral, Count: 1}}}, false},
 		{&command.Hold{Selections: []command.SeatSelection{seats}}, true},
 	} {

@@ -1,0 +1,74 @@
+package client_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// A visitor who joins again, even through another client, keeps the first entry.
+func ExampleClient_JoinOnce() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster, spec, ctx := clienttest.New(tb, clienttest.Config{}), concert, context.Background()
+	spec.Queue = command.QueueRules{Enabled: true}
+	event := cluster.LoadEvent(spec)
+	if err := cluster.Client().OpenQueue(ctx, event); err != nil {
+		log.Fatal(err)
+	}
+
+	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
+	if _, err := cluster.Client().JoinOnce(ctx, event, ada); err != nil {
+		log.Fatal(err)
+	}
+	entries, err := cluster.Client().JoinOnce(ctx, event, bob, ada)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("bob:", uint32(entries[0].Number), "ada:", uint32(entries[1].Number))
+	// Output:
+	// bob: 1 ada: 0
+}
+
+// To change seats during a payment, cancel the payment first. If the whole request is repeated later, it must not
+// cancel the buyer's next payment.
+func ExampleClient_CancelPaymentBefore() {
+	tb := &exampleTB{}
+	defer tb.cleanup()
+	cluster, ctx, buyer := clienttest.New(tb, clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
+	event, c := cluster.LoadEvent(concert), cluster.Client()
+	places := func(n uint8) []command.SeatSelection {
+		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: n}}
+	}
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: places(1)})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	const key = "two places instead"
+	for attempt := holdfast.Attempt(1); attempt <= 2; attempt++ {
+		pay := client.PaymentRequest{Event: event, Buyer: buyer, Hold: hold.ID, Attempt: attempt, Amount: hold.Amount}
+		if _, err := c.BeginPayment(ctx, pay); err != nil {
+			log.Fatal(err)
+		}
+		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
+		if _, err := c.CancelPaymentBefore(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+			log.Fatal(err)
+		}
+		swap := client.SwapRequest{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID, Selections: places(2)}
+		if hold, err = c.Swap(ctx, swap); err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(len(hold.Seats), "places; paying:", hold.State == holdfast.HoldPaying)
+	}
+	// Output:
+	// 2 places; paying: false
+	// 2 places; paying: true
+}
