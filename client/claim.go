@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -78,12 +80,15 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	Event          EventRef
-	Hold           holdfast.HoldID
-	SaleKind       command.SaleKind
-	Attempt        holdfast.Attempt
-	Amount         holdfast.Money
-	Payment        string
+	// KeyOwner is optional. If set, IdempotencyKey is shared with this buyer's calls of BeginPayment, so that one request
+	// either begins a payment or sells for free, never both. Otherwise the key belongs to the hold.
+	KeyOwner holdfast.BuyerID
+	Event    EventRef
+	Hold     holdfast.HoldID
+	SaleKind command.SaleKind
+	Attempt  holdfast.Attempt
+	Amount   holdfast.Money
+	Payment  string
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. They are
 	// required for a paid sale if the event has payment rules (EventSpec.Checkout).
 	Mode    holdfast.PaymentMode
@@ -205,22 +210,66 @@ func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, q H
 }
 
 // prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
-// upgrade is finalized, the cluster cannot check that key, so cmd is then sent without it.
+// upgrade is finalized, the cluster cannot check and execute in one step, so prepare then takes two.
 func (c *Client) prepare(ctx context.Context, op string, next command.Kind, q HoldRef, cmd command.Command) (answer, error) {
 	*cmd.Head() = header(q.CommandID, q.IdempotencyKey, next, q.Buyer, q.Hold)
 	a, err := c.submit(ctx, op, q.Event, cmd)
-	if errors.Is(err, holdfast.UpgradePending) {
-		*cmd.Head() = command.Header{ID: q.CommandID}
-		return c.submit(ctx, op, q.Event, cmd)
+	if !errors.Is(err, holdfast.UpgradePending) {
+		return a, err
 	}
-	return a, err
+	if used, err := c.KeyUsed(ctx, next, q); err != nil || used {
+		return answer{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
+	}
+	*cmd.Head() = command.Header{ID: q.CommandID}
+	return c.submit(ctx, op, q.Event, cmd)
 }
 
-// Sell turns a hold into an order. Repeating the same request returns the same order. Idempotency keys are normally
-// scoped to a buyer, but a SellRequest names no buyer, so its key is scoped to the hold.
+// KeyUsed reports whether the shard has decided a command of this kind under q.IdempotencyKey for q.Buyer and q.Hold.
+// It changes nothing and does not use up the key. Call it before a step outside the shard that a repeated request
+// must skip. Another copy of the request may still use the key right afterwards.
+func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (used bool, err error) {
+	if q.IdempotencyKey == "" {
+		return false, nil
+	}
+	const op = "look up key"
+	event, err := c.resolve(ctx, q.Event)
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	conn, err := c.shardConn(event.Shard)
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	validUntil, err := conn.validUntil(ctx, c.deadline(ctx))
+	if err != nil {
+		return false, withOp(op, err)
+	}
+	// The shard looks up a command's key before its id. So it answers a command with an invalid id with CommandReused
+	// if it knows the key, and never executes it. No id has expired yet on a shard whose clock has not started.
+	id := newID(0)
+	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
+		id = newID(validUntil.Add(24 * time.Hour))
+	}
+	probe := &command.Release{Header: header(id, q.IdempotencyKey, kind, q.Buyer, q.Hold), Buyer: q.Buyer,
+		Hold: holdfast.HoldID(id)}
+	a, err := c.submit(ctx, op, event, probe)
+	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
+		a, err = c.submit(ctx, op, event, probe)
+	}
+	if used = a.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(a.Outcome) {
+		return used, nil
+	}
+	return false, err
+}
+
+// Sell turns a hold into an order. Repeating the same request returns the same order.
 func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
+	head := header(q.CommandID, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold)
+	if q.KeyOwner != (holdfast.BuyerID{}) {
+		head = header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.KeyOwner, q.Hold)
+	}
 	a, err := c.submit(ctx, "sell", q.Event,
-		&command.Sell{Header: header(q.CommandID, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
+		&command.Sell{Header: head, Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
 			Mode: q.Mode, Account: q.Account, CaptureBeforeMs: unixMilli(q.CaptureBefore), Promo: q.Promo, Contact: q.Contact})
 	if err != nil {
 		return Order{}, err

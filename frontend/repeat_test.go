@@ -98,14 +98,36 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 			}
 			w.cluster.Advance(time.Second)
 			before := w.state()
-			if a := send(c.duplicate); a.status != 200 && a.code() != "payment_over" {
-				t.Errorf("the duplicate was answered with %s", a.body)
+			for range 10 { // more often than a hold has encryption keys
+				if a := send(c.duplicate); a.status != 200 && a.code() != "payment_over" {
+					t.Fatalf("the duplicate was answered with %s", a.body)
+				}
 			}
 			if after := w.state(); !reflect.DeepEqual(before, after) {
 				t.Errorf("the duplicate changed\n%v to\n%v", before, after)
 			}
 		})
 	}
+}
+
+// A checkout that is refused must leave the payment under way alone, and its key must not begin a payment later.
+func TestARefusedCheckoutChangesNothing(t *testing.T) {
+	w, b := newRepeatWorld(t), newBrowser(t)
+	s, seat := w.frontends[0], createHoldRequest{Seats: []holdfast.SeatIndex{0}}
+	w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+	refused := func(in checkoutRequest, key string) {
+		t.Helper()
+		before := w.state()
+		a := b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", in, "Idempotency-Key", key)
+		if after := w.state(); a.status < 400 || !reflect.DeepEqual(before, after) {
+			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v", in, a.body, before, after)
+		}
+	}
+	ann := checkoutRequest{Mail: "ann@example.org", Name: "Ann"}
+	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
+	refused(ann, "first")
+	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
+	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}}, "third")
 }
 
 // TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats, choose price types and begin
@@ -271,7 +293,7 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	const visitors = 2*holdfast.JoinLeavesMax + 1
 	g := newTestCluster(t, queuedSpec("evening"))
 	many := func(c *Config) {
-		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6}
+		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, InFlightMax: 1e5}
 	}
 	frontends := []*testFrontend{g.serve(many), g.serve(many)}
 	var answers [visitors][3]answer

@@ -14,9 +14,10 @@ import (
 // advancequeue.go decides when visitors get their turn, session.go handles their time in the shop, and waitlist.go
 // offers seats that become free again.
 //
-// The shard stores nothing per waiting visitor. Visitors join in batches, and for each batch the shard stores one
+// A waiting visitor needs no record in the shard. Visitors join in batches, and for each batch the shard stores one
 // draw.Header with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed. To
 // enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
+// Only if a batch lists its visitors does the shard remember them, to recognise a repeated join (dedup.Joins).
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"testing"
 	"unsafe"
 
@@ -334,6 +335,30 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The lists of joins span many frames of a snapshot. A restored shard must have the same state and give the same entries.
+func TestListedJoinsSurviveASnapshot(t *testing.T) {
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
+	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	var firsts []draw.Hash
+	for batch := range holdfast.JoinLeavesMax {
+		c := &command.JoinBatch{}
+		for i := range batch + 1 {
+			c.Leaves = append(c.Leaves, draw.Hash{byte(batch), byte(i)})
+		}
+		firsts = append(firsts, c.Leaves[0])
+		s.must(holdfast.OK, c)
+		s.must(holdfast.OK, &command.JoinBatch{Count: 2})
+	}
+	entries, snapshot := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshotOf(s.m)
+	restored, err := Restore(Config{Shard: s.m.shard}, bytes.NewReader(snapshot))
+	if err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "same snapshot", bytes.Equal(snapshotOf(restored), snapshot), true)
+	equal(t, "same entries", reflect.DeepEqual(restored.event(theEvent).queue.listed.Entries(firsts), entries), true)
+	equal(t, "last number", entries[127].Number, 127*128/2+2*127)
 }
 
 // The shard remembers a limited number of listed visitors. At the limit it refuses new ones instead of forgetting any.

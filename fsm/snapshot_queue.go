@@ -86,6 +86,7 @@ func (l *queueRecord) write(f *frame.Writer) {
 		}
 		f.U32(h.Count | leavesFollow)
 		for i := range leaves {
+			f.Record()
 			f.Bytes(leaves[i][:])
 		}
 	}

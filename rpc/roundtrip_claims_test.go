@@ -87,11 +87,15 @@ func testHolds(t *testing.T, w *wire) {
 		return c.Sell(ctx, fit(q))
 	}, func(q client.SellRequest) command.Command {
 		q = fit(q)
+		kind, owner := command.KindSell, holdfast.BuyerID(q.Hold)
+		if q.KeyOwner != (holdfast.BuyerID{}) {
+			kind, owner = command.KindBeginPayment, q.KeyOwner
+		}
 		captureBefore := int64(0)
 		if q.SaleKind == command.SoldByPayment {
 			captureBefore = q.CaptureBefore.UnixMilli()
 		}
-		return &command.Sell{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount,
+		return &command.Sell{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, kind, owner, q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount,
 			Payment: q.Payment, Mode: q.Mode, Account: q.Account, CaptureBeforeMs: captureBefore, Promo: q.Promo, Contact: q.Contact}
 	}, func(q client.SellRequest, d decided) client.Order {
 		q = fit(q)

@@ -1,6 +1,7 @@
 package checkout
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -127,34 +128,32 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	defer event.Checkouts.Record(began)
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	p := Payment{Hold: h, Expires: requestedAt.Add(Remaining(h)), Quote: quote}
+	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total,
+		Promo: promoCode(details.Promo), Contact: s.Contact(event.Ref.ID, details.Mail)}
+	if errors.As(err, new(*client.Refusal)) && key != "" {
+		request.Amount = h.Amount
+		err = cmp.Or(s.useUpKey(ctx, request, noAttempt), err)
+	}
 	if err != nil {
 		return p, err
 	}
 	if details.PromoAccepted != nil {
 		details.PromoAccepted()
 	}
-	if err := s.reviewEarlierAttempt(ctx, &p, details.Promo, key); err != nil {
-		return p, err
+	if err := s.prepare(ctx, event, &p, details, key); err != nil {
+		return p, keyConflictAsAttemptOver(err)
 	}
 	h = p.Hold
-	// Store the buyer's details only before the payment starts. They cannot be changed while it is in progress.
-	if h.State == holdfast.HoldOpen {
-		if err := s.storePerson(ctx, event.Description(), &h, details, key); err != nil {
-			return p, err
-		}
-	}
-	contact := s.Contact(event.Ref.ID, details.Mail)
 	if p.Quote.Total.AmountMinor == 0 {
-		order, err := s.Client.Sell(ctx, client.SellRequest{IdempotencyKey: key, Event: event.Ref, Hold: id, SaleKind: command.SoldFree, Amount: p.Quote.Total,
-			Promo: promoCode(details.Promo), Contact: contact})
+		order, err := s.Client.Sell(ctx, client.SellRequest{IdempotencyKey: key, KeyOwner: buyer, Event: event.Ref, Hold: id,
+			SaleKind: command.SoldFree, Amount: p.Quote.Total, Promo: request.Promo, Contact: request.Contact})
 		p.Order = &order
-		return p, err
+		return p, keyConflictAsAttemptOver(err)
 	}
 	if s.Payments == nil || !event.Spec().Checkout.Enabled() {
 		return p, ErrUnavailable
 	}
-	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total, Promo: promoCode(details.Promo), Contact: contact,
-		Capture: s.Payments.Provider().Methods.Capture(quote.Total.Currency)}
+	request.Capture = s.Payments.Provider().Methods.Capture(quote.Total.Currency)
 	begin := func() error {
 		requestedAt := s.Now()
 		p.Quote, request.Attempt = quote, p.Hold.Attempt+1
@@ -189,28 +188,45 @@ func (s *Service) completed(ctx context.Context, event *eventcache.Event, h clie
 	return Payment{Hold: h, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
 }
 
-// reviewEarlierAttempt decides what a checkout does about the latest attempt of p.Hold, and updates p. An attempt in
-// progress keeps its amount, unless a promotion code changes the total: then it is cancelled.
-func (s *Service) reviewEarlierAttempt(ctx context.Context, p *Payment, promo, key string) (err error) {
+// prepare stores the buyer's details and deals with the latest attempt of p.Hold, and updates p. An attempt in progress
+// keeps its amount and details, unless a promotion code changes the total: then it is cancelled.
+func (s *Service) prepare(ctx context.Context, event *eventcache.Event, p *Payment, details Buyer, key string) error {
 	h := p.Hold
 	otherTotal := h.State == holdfast.HoldPaying && p.Quote.Total != h.Amount
-	replaces := otherTotal && promoCode(promo) != (holdfast.PromoCode{})
-	// The seats may have become free of charge since this request began a payment. Its repetition must not buy them.
-	nowFree := h.State == holdfast.HoldOpen && h.Attempt > 0 && p.Quote.Total.AmountMinor == 0
-	if replaces || nowFree {
-		p.Hold, err = s.Client.CancelPaymentBefore(ctx, command.KindBeginPayment, holdRef(&h, key))
-	} else if otherTotal {
-		p.Quote = FixedQuote(h)
+	replaces := otherTotal && promoCode(details.Promo) != (holdfast.PromoCode{})
+	if h.State != holdfast.HoldOpen && !replaces {
+		if otherTotal {
+			p.Quote = FixedQuote(h)
+		}
+		return nil
 	}
-	return keyConflictAsAttemptOver(err)
+	// The commands below check the key themselves. But encrypting uses up one of the hold's few encryption keys, so a
+	// late repetition must stop before that.
+	ref := client.HoldRef{IdempotencyKey: key, Event: h.Event, Buyer: h.Buyer, Hold: h.ID}
+	if h.Attempt > 0 {
+		if repeated, err := s.Client.KeyUsed(ctx, command.KindBeginPayment, ref); err != nil || repeated {
+			return cmp.Or(err, error(ErrAttemptOver))
+		}
+	}
+	// Check the details first, so that a request with a mistake cancels nothing.
+	blob, err := s.encryptDetails(ctx, event.Description(), &h, details)
+	if err == nil && replaces {
+		p.Hold, err = s.Client.CancelPaymentBefore(ctx, command.KindBeginPayment, ref)
+	}
+	if err != nil || blob == nil {
+		return err
+	}
+	if err := s.Client.PutPersonBefore(ctx, command.KindBeginPayment, ref, blob); !errors.Is(err, holdfast.CommandReused) {
+		return err
+	}
+	return nil // another copy of the request was faster; the next command gets its answer
 }
 
-func holdRef(h *client.Hold, key string) client.HoldRef {
-	return client.HoldRef{IdempotencyKey: key, Event: h.Event, Buyer: h.Buyer, Hold: h.ID}
-}
+// noAttempt is an attempt number that the shard always refuses.
+const noAttempt = holdfast.AttemptsMax + 2
 
-// useUpKey stores the key of a request that continues the current attempt, so that a repetition cannot begin another
-// one. With that attempt's number the command changes nothing, and a refusal stores the key too.
+// useUpKey stores the key of a request that begins no attempt, so that a repetition cannot begin one either. Pass the
+// number of the current attempt, or noAttempt. The command then changes nothing, and a refusal stores the key too.
 func (s *Service) useUpKey(ctx context.Context, q client.PaymentRequest, current holdfast.Attempt) error {
 	q.Attempt = current
 	if _, err := s.Client.BeginPayment(ctx, q); !errors.As(err, new(*client.Refusal)) {

@@ -110,38 +110,28 @@ func (s *Service) Contact(event holdfast.EventID, address string) holdfast.Conta
 	return s.Persons.ContactID(event, address)
 }
 
-// storePerson encrypts the buyer's details and stores them with the hold. Each write uses up one of a limited number of
-// encryption keys per hold, so unchanged details are not written again. If s.Persons is nil, nothing is stored.
-func (s *Service) storePerson(ctx context.Context, e *client.Event, h *client.Hold, details Buyer, key string) error {
+// encryptDetails checks and encrypts the buyer's details. It returns nil if there is nothing to store: s.Persons is
+// nil, or the hold already has the same details. Each encryption uses up one of a limited number of keys per hold.
+func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case s.Persons == nil && answers != (person.Answers{}):
 		// Without s.Persons, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
 		// instead of losing them.
-		return ErrUnavailable
+		return nil, ErrUnavailable
 	case s.Persons == nil:
-		return nil
+		return nil, nil
 	}
-	event, hold := e.EventRef, h.ID
 	p, err := person.Clean(person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language, Answers: answers})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if h.Quote == nil || h.HasPerson {
-		if stored, found, err := s.Persons.Lookup(ctx, s.Client, event, hold); err == nil && found && stored == p {
-			return nil
+		if stored, found, err := s.Persons.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
+			return nil, nil
 		}
 	}
-	blob, err := s.Persons.Encrypt(ctx, event.ID, hold, p)
-	if err != nil {
-		return err
-	}
-	// A repeated request must not overwrite newer details. It goes on, and BeginPayment gives it the first answer.
-	err = s.Client.PutPersonBefore(ctx, command.KindBeginPayment, holdRef(h, key), blob)
-	if errors.Is(err, holdfast.CommandReused) {
-		return nil
-	}
-	return err
+	return s.Persons.Encrypt(ctx, e.ID, h.ID, p)
 }

@@ -17,7 +17,8 @@
 //
 // The shard does not store the keys of waiting visitors. For each batch of joins, it stores only the root of a Merkle
 // tree of their keys. Each visitor keeps the path from their key to that root, the proof, and later shows with it that
-// the entry is theirs.
+// the entry is theirs. Joins with an idempotency key are the exception: the shard stores a hash of each, so that a
+// repetition at another frontend gets the same entry.
 //
 // Nothing here is kept when a frontend stops. Any other frontend can take over.
 package queue

@@ -235,6 +235,11 @@ func (j *JoinBatcher) commitList(batch []*pendingJoin) {
 	ctx, cancel := context.WithTimeout(j.ctx, joinAttemptTimeout)
 	defer cancel()
 	entries, err := j.joinOnce(ctx, keys...)
+	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 { // those who have joined before must still get their entries
+		j.commitList(batch[:len(batch)/2])
+		j.commitList(batch[len(batch)/2:])
+		return
+	}
 	for i, pending := range batch {
 		if pending.err = err; err == nil {
 			pending.entry = entries[i]
