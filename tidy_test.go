@@ -62,7 +62,7 @@ var allowedImports = map[string][]string{
 	"client":                {"client/retry", "fsm/sales", "fsm/draw", "rpc/api", "fsm/command"},
 	"payment":               {"", "internal/filemode"},
 	"frontend":              {"frontend/checkout", "frontend/page", "frontend/dashboard", "frontend/ticket", "frontend/yamlfile", "frontend/eventinfo", "frontend/staff"}, // neither node nor fsm: a frontend is stateless
-	"frontend/checkout":     {"internal/loopback", "frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settle", "frontend/ordersummary", "tracing"},
+	"frontend/checkout":     {"internal/loopback", "frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settlement", "frontend/ordersummary", "tracing"},
 	"frontend/eventcache":   {"timezone", "frontend/queue", "frontend/httpcache"},
 	"frontend/queue":        {"client", "frontend/apierror", "frontend/mac", "frontend/locale"},
 	"frontend/eventinfo":    {"timezone", "frontend/locale"},
@@ -82,7 +82,7 @@ var allowedImports = map[string][]string{
 	"frontend/page":         {"frontend/locale", "frontend/httpcache"},
 	"frontend/httpcache":    {},
 	"node/outbox":           {"fsm", "payment"}, // needs payment for the provider's rate budget
-	"frontend/settle":       {"timezone", "client", "payment"},
+	"frontend/settlement":   {"timezone", "client", "payment"},
 	"frontend/person":       {"client", "frontend/secretfile"},
 	"frontend/secretfile":   {"", "frontend/reload", "internal/filemode"},
 	"frontend/reload":       {},

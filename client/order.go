@@ -54,8 +54,8 @@ type Order struct {
 	Serial uint16
 }
 
-// FailedRefund is a refund that failed permanently. The organizer still owes the money, and can settle it with
-// RetryEffect or MarkRefunded.
+// FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
+// RetryEffect, or pay it in another way and call MarkRefunded.
 type FailedRefund struct {
 	Effect      holdfast.EffectID
 	AmountMinor int64

@@ -227,8 +227,8 @@ func (s *Server) webhook(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// settle handles payment requests from frontends that do not have the payment provider's secret key.
-func (s *Server) settle(w http.ResponseWriter, r *http.Request) {
+// serveSettlement handles payment requests from frontends that do not have the payment provider's secret key.
+func (s *Server) serveSettlement(w http.ResponseWriter, r *http.Request) {
 	out, err := checkout.HandleSettlementRequest(r, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -66,7 +66,7 @@ func (b *bank) settlement() *checkout.Settlement {
 	b.g.t.Helper()
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settle.New(ctx, settle.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), EffectsAtOnce: 4})
+	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), EffectsAtOnce: 4})
 	if err != nil {
 		b.g.t.Fatal(err)
 	}

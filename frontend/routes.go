@@ -25,7 +25,7 @@ func (s *Server) routes() []route {
 		{"GET /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /webhooks/stripe", overload.Internal, s.webhook},
-		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.settle},
+		{"POST " + checkout.SettlementPath + "{action}", overload.Internal, s.serveSettlement},
 		{"GET /livez", overload.Internal, s.livez},
 		{"GET /readyz", overload.Internal, s.readyz},
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
@@ -31,7 +31,7 @@ func TestCheckoutIsShort(t *testing.T) {
 			return call(ctx, method, q, a, conn, opts...)
 		})))
 	money := newBank(g)
-	worker, err := settle.New(t.Context(), settle.Config{Client: c, Provider: money.provider, Name: "w",
+	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
 		Step: func(_ context.Context, step string) error { count(step); return nil }})
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func fsmTests(names ...string) testSuite     { return testSuite{"fsm", names} }
 func nodeTests(names ...string) testSuite    { return testSuite{"node", names} }
 func storageTests(names ...string) testSuite { return testSuite{"node/storage", names} }
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
-func settleTests(names ...string) testSuite  { return testSuite{"frontend/settle", names} }
+func settleTests(names ...string) testSuite  { return testSuite{"frontend/settlement", names} }
 
 // Groups of check names that several fault cases share.
 var (

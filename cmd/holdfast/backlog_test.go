@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 )
@@ -64,7 +64,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	// last 30 seconds, so a run at 80 would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
-		w, err := settle.New(ctx, settle.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
+		w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
 			Limits: payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 		if err != nil {
 			b.Fatal(err)

@@ -286,7 +286,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		least         int
 		code          bool // true if the row must start with the exact name in backticks
 	}{
-		{"frontend/settle/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
+		{"frontend/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
 		{"cmd/holdfast/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
 	} {

@@ -32,7 +32,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/reload"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -114,7 +114,7 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	flags.StringVar(&f.mailConfig, "mail-config", "", "file with the mail server")
 	flags.StringVar(&f.notifyConfig, "notify-config", "", "file with the organizers' webhooks that are notified of orders")
 	flags.StringVar(&f.settings, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
-	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settle.ReconcileEveryDefault, "how often payments are compared with the provider's; negative: never")
+	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settlement.ReconcileEveryDefault, "how often payments are compared with the provider's; negative: never")
 	flags.DurationVar(&f.drain, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
 	f.monitoring.addFlags(c)
 	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01, "share of requests that are traced, with --otlp-endpoint")
@@ -284,7 +284,7 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Name: f.Name, Limits: f.provider.Limits(), Handlers: handlers, Logger: f.Logger,
+	worker, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Name: f.Name, Limits: f.provider.Limits(), Handlers: handlers, Logger: f.Logger,
 		ReconcileEvery: f.reconcileEvery})
 	if err != nil {
 		closeHandlers()
@@ -352,7 +352,7 @@ func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) 
 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
-func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settle.EffectHandler, closeAll func(), err error) {
+func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
 	book := ordersummary.NewOrderReader(c)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger,
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string {
@@ -374,7 +374,7 @@ func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ 
 	if err != nil {
 		return nil, nil, err
 	}
-	return map[holdfast.EffectKind]settle.EffectHandler{holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}, hooks.Close, nil
+	return map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}, hooks.Close, nil
 }
 
 // public returns the payment provider's settings that are sent to browsers, such as the publishable key.

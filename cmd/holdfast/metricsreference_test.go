@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/metrics"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -40,7 +40,7 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	must(err)
 	defer shop.Close()
 	all := shop.Metrics()
-	all.MustRegister(append((&settle.Worker{}).Collectors(), metrics.Collector{}, server.Metrics())...)
+	all.MustRegister(append((&settlement.Worker{}).Collectors(), metrics.Collector{}, server.Metrics())...)
 	(&monitoring{}).register(all, nil)
 
 	described, rows := make(chan *prometheus.Desc, 1000), map[string]bool{}

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
@@ -32,7 +32,7 @@ type paidShell struct {
 	url    string
 	event  client.EventRef
 	pay    payment.Provider
-	worker *settle.Worker
+	worker *settlement.Worker
 }
 
 func newPaidShell(t *testing.T) *paidShell {
@@ -53,7 +53,7 @@ func newPaidShell(t *testing.T) *paidShell {
 	if s.pay, err = stripe.New(stripe.Config{Key: secret, Backend: web.URL}); err != nil {
 		t.Fatal(err)
 	}
-	if s.worker, err = settle.New(t.Context(), settle.Config{Client: s.client, Provider: s.pay, Name: "paidShell"}); err != nil {
+	if s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.worker.Close)

@@ -27,7 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/sim"
@@ -145,7 +145,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	secret, publishable := w.bank.Keys()
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: w.bank.Transport()})
 	w.must(err)
-	worker, err := settle.New(ctx, settle.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
+	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
 	w.must(err)
 	running.Go(func() { _ = worker.Run(ctx) })
 	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",

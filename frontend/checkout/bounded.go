@@ -19,7 +19,8 @@ type Bounded struct {
 }
 
 const (
-	// buyerTimeout is longer than settle.CallTimeout, so that a slow call to the provider hits its own timeout first.
+	// buyerTimeout is longer than settlement.CallTimeout, so that a slow call to the provider hits its own timeout
+	// first.
 	buyerTimeout   = 12 * time.Second
 	webhookTimeout = 4 * time.Second // short, since the provider repeats failed webhooks
 )

@@ -15,23 +15,23 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
 // Settlement implements Payments by calling the payment provider directly, with its secret key. It shares the
-// provider's rate limits with the settle.Worker that captures and refunds payments in the background.
+// provider's rate limits with the settlement.Worker that captures and refunds payments in the background.
 type Settlement struct {
 	client   *client.Client
 	provider payment.Provider
-	worker   *settle.Worker
+	worker   *settlement.Worker
 	public   Provider
 	log      *slog.Logger
 	refs     refCache
 }
 
 // NewSettlement returns a Settlement. The last argument holds the provider settings that are sent to browsers.
-func NewSettlement(c *client.Client, p payment.Provider, w *settle.Worker, public Provider) *Settlement {
+func NewSettlement(c *client.Client, p payment.Provider, w *settlement.Worker, public Provider) *Settlement {
 	public.TestMode = p.Mode() != holdfast.ModeLive
 	public.OrdersPerSecond = w.RateLimiter().Limits().OrdersPerSecond()
 	return &Settlement{client: c, provider: p, worker: w, public: public, log: w.Logger()}

@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
@@ -82,7 +82,7 @@ func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 	secret, publishable := bank.Keys()
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: web.URL})
 	s.must(err)
-	worker, err := settle.New(s.tb.Context(), settle.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
+	worker, err := settlement.New(s.tb.Context(), settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

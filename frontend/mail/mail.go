@@ -39,7 +39,7 @@ func (l Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)
 func (l Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
 // Sender sends messages. For a permanent failure, such as an unknown mailbox, Deliver must return a payment.Error of
-// kind Invalid. That tells the caller, package settle, not to retry.
+// kind Invalid. That tells the caller, package settlement, not to retry.
 type Sender interface {
 	Deliver(ctx context.Context, l Message) error
 }

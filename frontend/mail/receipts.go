@@ -50,7 +50,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	return &Receipts{cfg: cfg, templates: t}, err
 }
 
-// Handle sends the mail requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
+// Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
 func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 	return r.Send(ctx, ordersummary.NotificationFor(e))
 }

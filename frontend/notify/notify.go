@@ -103,7 +103,7 @@ func (w *Webhooks) Close() {
 	w.any.CloseIdleConnections()
 }
 
-// Handle sends the webhook requested by e, a task from the shard's outbox. It is a settle.EffectHandler.
+// Handle sends the webhook requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
 	return w.Send(ctx, ordersummary.NotificationFor(e))
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/notify"
 	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/frontend/person"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/sim"
@@ -266,7 +266,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		if err != nil {
 			t.Fatal(err)
 		}
-		var carry settle.EffectHandler = receipts.Handle
+		var carry settlement.EffectHandler = receipts.Handle
 		if err := carry(t.Context(), receipt); err != nil {
 			t.Fatal(err)
 		}
@@ -293,7 +293,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		t.Fatal(err)
 	}
 	defer hooks.Close()
-	var carry settle.EffectHandler = hooks.Handle
+	var carry settlement.EffectHandler = hooks.Handle
 	if err := carry(t.Context(), note); err != nil {
 		t.Fatal(err)
 	}

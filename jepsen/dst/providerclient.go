@@ -16,7 +16,7 @@ type providerClient struct {
 
 var _ payment.Provider = (*providerClient)(nil)
 
-const callTimeout = 10 * time.Second // same as settle.CallTimeout
+const callTimeout = 10 * time.Second // same as settlement.CallTimeout
 
 // request simulates one call to the provider and waits for the answer. The act function runs when the request arrives.
 // Under faults it may run twice, or after the sender has given up.

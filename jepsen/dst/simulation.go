@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
@@ -30,7 +30,7 @@ type simulation struct {
 	provider  *paymentProvider
 	workers   []*worker
 	frontends []*clusterClient
-	stats     settle.Stats
+	stats     settlement.Stats
 	checker   checker
 
 	randomUses map[uint64]uint64 // number of calls of randomFor, by argument

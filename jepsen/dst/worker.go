@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/outbox"
@@ -18,7 +18,7 @@ import (
 )
 
 // worker simulates a payment worker process. It fetches pending tasks (effects), such as captures and refunds, from the
-// leader, and executes them with the real code of package settle.
+// leader, and executes them with the real code of package settlement.
 type worker struct {
 	w               *simulation
 	name            string
@@ -36,7 +36,7 @@ type worker struct {
 	spareBudgetAt time.Duration
 }
 
-// These constants mirror those of package settle.
+// These constants mirror those of package settlement.
 const (
 	pollEvery          = 200 * time.Millisecond
 	inFlightEffectsMax = 16
@@ -139,14 +139,14 @@ func (k *worker) onWebhook(i *storedPayment, h payment.WebhookEvent, answer func
 		f.deadline = k.w.now + webhookTimeout
 		k.w.trace("webhook", k.name, uint64(h.Kind), 0)
 		err := k.executor(f).HandleWebhook(k.w.ctx, h)
-		taken = k.w.injected == WebhookAcknowledgedEarly || err == nil || errors.Is(err, settle.ErrForeignPayment)
+		taken = k.w.injected == WebhookAcknowledgedEarly || err == nil || errors.Is(err, settlement.ErrForeignPayment)
 	})
 }
 
-// executor returns a real settle.Executor, connected to the simulated cluster and provider.
-func (k *worker) executor(f *coroutine) *settle.Executor {
+// executor returns a real settlement.Executor, connected to the simulated cluster and provider.
+func (k *worker) executor(f *coroutine) *settlement.Executor {
 	w := k.w
-	return &settle.Executor{
+	return &settlement.Executor{
 		Cluster: &settleClient{f: f, c: k.caller}, Provider: &providerClient{f: f, b: w.provider}, Stats: &w.stats, Log: silent, Now: w.wall,
 		Account:  func(context.Context) (string, error) { return accountID, nil },
 		Identity: func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error) { return clusterIdentity, nil },
@@ -213,13 +213,13 @@ func clientEffect(e fsm.EffectView) client.Effect {
 	return x
 }
 
-// settleClient is a settle.Cluster that sends a coroutine's commands to the simulated shard.
+// settleClient is a settlement.Cluster that sends a coroutine's commands to the simulated shard.
 type settleClient struct {
 	f *coroutine
 	c *clusterClient
 }
 
-var _ settle.Cluster = (*settleClient)(nil)
+var _ settlement.Cluster = (*settleClient)(nil)
 
 // submit sends a command, and returns a refusal as an error, as the client does.
 func (d *settleClient) submit(cmd command.Command) (command.Result, error) {

@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/jepsen/workload"
@@ -146,7 +146,7 @@ func (s *shop) reconcile(ctx context.Context, event string) (differences []strin
 			if worker == nil {
 				continue
 			}
-			report, err := worker.Reconcile(ctx, client.EventRef{Name: event}, settle.ReconcileOptions{})
+			report, err := worker.Reconcile(ctx, client.EventRef{Name: event}, settlement.ReconcileOptions{})
 			for _, d := range report.Differences {
 				differences = append(differences, fmt.Sprintf("%+v", d))
 			}
@@ -240,11 +240,11 @@ type frontendHost struct {
 
 	mu       sync.Mutex
 	kill     context.CancelFunc // stops the frontend process; nil while it is down
-	payments *settle.Worker     // the process's payment worker; nil until it is ready
+	payments *settlement.Worker // the process's payment worker; nil until it is ready
 	down     int                // number of active faults that keep the frontend stopped
 }
 
-func (f *frontendHost) worker() *settle.Worker {
+func (f *frontendHost) worker() *settlement.Worker {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.payments
@@ -303,8 +303,8 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	if sabotage.Provider != nil {
 		provider = sabotage.Provider(provider)
 	}
-	worker, err := settle.New(ctx, settle.Config{Client: c, Provider: provider, Name: name, EffectsAtOnce: 16, ReconcileEvery: reconcileEvery, Logger: logger,
-		Handlers: map[holdfast.EffectKind]settle.EffectHandler{holdfast.EffectReceipt: s.sendReceipt}})
+	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: name, EffectsAtOnce: 16, ReconcileEvery: reconcileEvery, Logger: logger,
+		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: s.sendReceipt}})
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ var SentBy = map[command.Kind]string{
 
 	command.KindSetRestoreEpoch: "", // not sent: it only affects a shard restored from a backup
 	// No workload sends the next two, because simulated refunds never fail after the provider has accepted them.
-	// Package frontend/settle tests them.
+	// Package frontend/settlement tests them.
 	command.KindReportRefunds: "",
 	command.KindMarkRefunded:  "",
 	// The next three are not sent, because the workloads use only one shard.

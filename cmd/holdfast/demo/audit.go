@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
@@ -28,11 +28,11 @@ type evidence struct {
 	brokenPromises []string
 
 	queue            client.Queue
-	drawError        error         // error from verifying the queue's lottery, or nil
-	queueNumbers     int           // number of distinct queue numbers that buyers received
-	duplicateNumbers int           // queue numbers that two buyers received
-	lostEntries      int           // buyers who were told that their queue entry does not exist
-	reconciliation   settle.Report // the provider's records compared with the cluster's
+	drawError        error             // error from verifying the queue's lottery, or nil
+	queueNumbers     int               // number of distinct queue numbers that buyers received
+	duplicateNumbers int               // queue numbers that two buyers received
+	lostEntries      int               // buyers who were told that their queue entry does not exist
+	reconciliation   settlement.Report // the provider's records compared with the cluster's
 	payments         []client.Payment
 }
 

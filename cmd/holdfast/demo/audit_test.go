@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -106,7 +106,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"the record of the draw is invalid", func(e *evidence) { e.drawError = errors.New("an example") }, "the draw can be verified"},
 		{"money was taken without an order", func(e *evidence) { e.reconciliation.Captured++ }, "money taken equals the value of seats sold"},
 		{"an order was never paid", func(e *evidence) { e.reconciliation.Captured -= e.orders[0].Amount.AmountMinor }, "money taken equals the value of seats sold"},
-		{"the provider has another payment", func(e *evidence) { e.reconciliation.Differences = make([]settle.Difference, 1) }, "payments match the provider's records"},
+		{"the provider has another payment", func(e *evidence) { e.reconciliation.Differences = make([]settlement.Difference, 1) }, "payments match the provider's records"},
 		{"a payment stays in progress", func(e *evidence) { e.reconciliation.InProgress = 1 }, "payments match the provider's records"},
 		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {

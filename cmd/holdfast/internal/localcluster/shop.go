@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
@@ -211,14 +211,14 @@ func RespondsOK(ctx context.Context, url string) bool {
 }
 
 // Reconcile compares the sandbox's payments of an event with the cluster's.
-func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settle.Report, error) {
-	w, err := settle.New(ctx, settle.Config{Client: c, Provider: s.client, Name: "audit",
+func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settlement.Report, error) {
+	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: s.client, Name: "audit",
 		Limits: s.limits})
 	if err != nil {
-		return settle.Report{}, err
+		return settlement.Report{}, err
 	}
 	defer w.Close()
-	return w.Reconcile(ctx, event, settle.ReconcileOptions{})
+	return w.Reconcile(ctx, event, settlement.ReconcileOptions{})
 }
 
 // Close stops the payment sandbox, and is safe to call even if StartShop failed partway. The frontends are stopped by

@@ -14,12 +14,12 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 )
 
 func (a *app) paymentsReconcile() *cobra.Command {
 	var provider ProviderFlags
-	var span settle.ReconcileOptions
+	var span settlement.ReconcileOptions
 	c := &cobra.Command{
 		Use:   "reconcile EVENT --payments stripe|sandbox",
 		Short: "Compare the payment provider's records with the cluster's",
@@ -39,7 +39,7 @@ counted separately. Exit code 3: there are differences.`,
 				return err
 			}
 			host, _ := os.Hostname()
-			w, err := settle.New(cmd.Context(), settle.Config{Client: c, Provider: p, Limits: provider.Limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
+			w, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Limits: provider.Limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
 			if err != nil {
 				return err
 			}
@@ -95,7 +95,7 @@ type differenceOutput struct {
 	Repaired      bool              `json:"repaired"`
 }
 
-func newReconcileOutput(r settle.Report) reconcileOutput {
+func newReconcileOutput(r settlement.Report) reconcileOutput {
 	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
 		Known: r.InShard, Listed: r.AtProvider, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.InShard),
 		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyMinor: r.RefundedManually, Differences: []differenceOutput{}}

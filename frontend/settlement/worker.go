@@ -1,4 +1,4 @@
-package settle
+package settlement
 
 import (
 	"cmp"
@@ -25,7 +25,8 @@ type Config struct {
 	Name     string         // process name, for logs; New appends a random suffix
 	Limits   payment.Limits // rate limits of our account at the provider; default 80 reads and 80 writes per second
 
-	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means EffectsAtOnceDefault.
+	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means
+	// EffectsAtOnceDefault.
 	EffectsAtOnce int
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler

@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
@@ -57,9 +57,9 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		bank := &counting{captured: map[payment.Ref]int{}, seconds: map[int64]int{}, latency: 300 * time.Millisecond}
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
-		var all []*settle.Worker
+		var all []*settlement.Worker
 		for i := range workers {
-			w, err := settle.New(ctx, settle.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
+			w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
 				Limits: payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 			if err != nil {
 				t.Fatal(err)

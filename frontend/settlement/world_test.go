@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
@@ -37,8 +37,8 @@ type world struct {
 	capacity int
 
 	mu     sync.Mutex
-	worker *settle.Worker // nil while no worker is running
-	stop   func()         // stops the worker and waits until it has ended
+	worker *settlement.Worker // nil while no worker is running
+	stop   func()             // stops the worker and waits until it has ended
 	step   func(ctx context.Context, step string) error
 	hints  map[int]int // number of webhooks by response status
 	online bool        // if false, webhook deliveries fail
@@ -47,7 +47,7 @@ type world struct {
 
 	// These settings apply from the next call of start. Reconciliation is off by default, since its repairs could hide
 	// bugs.
-	handlers       map[holdfast.EffectKind]settle.EffectHandler
+	handlers       map[holdfast.EffectKind]settlement.EffectHandler
 	reconcileEvery time.Duration
 }
 
@@ -166,7 +166,7 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	worker, err := settle.New(ctx, settle.Config{Client: w.client, Provider: w.provider, Name: "w" + time.Now().Format("150405.000000"), EffectsAtOnce: 16, Handlers: w.handlers, Logger: testLog(), ReconcileEvery: w.reconcileEvery,
+	worker, err := settlement.New(ctx, settlement.Config{Client: w.client, Provider: w.provider, Name: "w" + time.Now().Format("150405.000000"), EffectsAtOnce: 16, Handlers: w.handlers, Logger: testLog(), ReconcileEvery: w.reconcileEvery,
 		Step: func(ctx context.Context, step string) error {
 			w.mu.Lock()
 			hook := w.step
@@ -320,12 +320,12 @@ func (w *world) quiet() bool {
 
 // settled waits until all work is finished, then compares the sandbox's payments with the orders, and expects a
 // reconciliation without differences.
-func (w *world) settled(within time.Duration) settle.Report {
+func (w *world) settled(within time.Duration) settlement.Report {
 	w.t.Helper()
 	w.await("everything is settled", within, w.quiet)
 	ctx, cancel := context.WithTimeout(w.ctx, time.Hour)
 	defer cancel()
-	r, err := w.worker.Reconcile(ctx, w.event, settle.ReconcileOptions{})
+	r, err := w.worker.Reconcile(ctx, w.event, settlement.ReconcileOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -393,7 +393,7 @@ func (w *world) moneyEqualsSeats() {
 	}
 }
 
-var settleSpan settle.ReconcileOptions
+var reconcileOptions settlement.ReconcileOptions
 
 func places(n uint8) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectGeneral, Count: n}}

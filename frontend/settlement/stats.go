@@ -1,4 +1,4 @@
-package settle
+package settlement
 
 import (
 	"sync/atomic"

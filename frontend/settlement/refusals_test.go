@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -101,7 +101,7 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		w.halt()
 		var silent atomic.Int32
-		w.handlers = map[holdfast.EffectKind]settle.EffectHandler{holdfast.EffectNotify: func(ctx context.Context, _ client.Effect) error {
+		w.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectNotify: func(ctx context.Context, _ client.Effect) error {
 			silent.Add(1)
 			defer silent.Add(-1)
 			<-ctx.Done()

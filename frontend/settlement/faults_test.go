@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
@@ -87,7 +87,7 @@ func (w *world) startIn(fault sandbox.Fault) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := settle.New(w.ctx, settle.Config{Client: w.client, Provider: strange, Name: "strange"}); payment.KindOf(err) != payment.WrongAccount {
+	if _, err := settlement.New(w.ctx, settlement.Config{Client: w.client, Provider: strange, Name: "strange"}); payment.KindOf(err) != payment.WrongAccount {
 		t.Errorf("keys of an unknown account: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -228,7 +228,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		if o := w.order(b); o.OwedMinor != 5150 {
 			t.Errorf("the order is %+v", o)
 		}
-		r, err := w.worker.Reconcile(t.Context(), w.event, settleSpan)
+		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 1 || r.Differences[0].Kind != "effect_dead_lettered" || r.Differences[0].Effect != deadLettered.ID {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
 		}
@@ -256,7 +256,7 @@ func TestDisputeReachesOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
-		r, err := w.worker.Reconcile(t.Context(), w.event, settleSpan)
+		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
 		}

@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/frontend/settle"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
@@ -248,20 +248,20 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				make(w)
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				r, err := w.worker.Reconcile(ctx, w.event, settleSpan)
+				r, err := w.worker.Reconcile(ctx, w.event, reconcileOptions)
 				if err != nil || len(r.Differences) != 1 || string(r.Differences[0].Kind) != kind || r.Differences[0].Repair == "" {
 					t.Fatalf("got %+v, %v", r.Differences, err)
 				}
-				span := settleSpan
+				span := reconcileOptions
 				span.Repair, span.AcceptRefunds = kind != "refunded_outside", kind == "refunded_outside"
 				if r, err = w.worker.Reconcile(ctx, w.event, span); err != nil || len(r.Differences) != 1 || !r.Differences[0].Repaired {
 					t.Fatalf("the repair returned %+v, %v", r.Differences, err)
 				}
 				w.await("the difference is gone", 5*time.Minute, func() bool {
-					r, err := w.worker.Reconcile(w.ctx, w.event, settleSpan)
+					r, err := w.worker.Reconcile(w.ctx, w.event, reconcileOptions)
 					// If only the failed refund is left, resolve it as an organizer would: mark it as paid by bank
 					// transfer.
-					if err == nil && len(r.Differences) == 1 && r.Differences[0].Kind == settle.EffectDeadLettered {
+					if err == nil && len(r.Differences) == 1 && r.Differences[0].Kind == settlement.EffectDeadLettered {
 						if err := w.client.MarkRefunded(w.ctx, w.event, r.Differences[0].Effect, "transfer 7"); err != nil {
 							t.Error(err)
 						}
@@ -297,7 +297,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		r, err := w.worker.Reconcile(t.Context(), w.event, settleSpan)
+		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.RefundedManually != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
 			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" || o.ManualRefunds[0].At.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)

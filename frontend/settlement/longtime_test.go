@@ -1,4 +1,4 @@
-package settle_test
+package settlement_test
 
 import (
 	"testing"

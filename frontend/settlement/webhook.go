@@ -1,4 +1,4 @@
-package settle
+package settlement
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 )
 
 // A webhook is only a trigger to read the payment from the provider: webhooks may be late, duplicate or in any order.
-// The frontend answers only after the shard has committed the result, so that the provider redelivers webhooks that were
-// lost.
+// The frontend answers only after the shard has committed the result, so that the provider redelivers webhooks that
+// were lost.
 
 // Webhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
 // If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider should

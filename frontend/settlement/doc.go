@@ -1,4 +1,5 @@
-// Package settle executes payment work: it talks to the payment provider and reports the results to the shards.
+// Package settlement captures, voids and refunds payments at the payment provider, and reports the results to the
+// shards. It has nothing to do with payouts to organizers.
 //
 // An effect is a piece of work that a shard has recorded in its outbox, such as a capture or a refund. A Worker leases
 // the effect, which reserves it for a limited time. The worker executes it, and then acknowledges it: it sends the
@@ -33,4 +34,4 @@
 //
 // Code behind faultinject.Active is a deliberate bug that shows whether the tests notice it. Normal builds do not
 // contain it.
-package settle
+package settlement
