@@ -56,7 +56,7 @@ type EffectKind uint8
 
 // The kinds of effects. The numbers are stored in snapshots and sent on the wire.
 const (
-	EffectSyncPayment EffectKind = 1 // fetch the payment's state from the provider, then send Sell or ReportPaymentFailure
+	EffectCheckStatus EffectKind = 1 // fetch the payment's state from the provider, then send Sell or ReportPaymentFailure
 	EffectCapture     EffectKind = 2 // capture the authorised payment of an order
 	EffectVoid        EffectKind = 3 // cancel a payment that is unused or whose hold is being cancelled
 	EffectRefund      EffectKind = 4 // refund a payment, wholly or in part
@@ -64,7 +64,7 @@ const (
 	EffectNotify      EffectKind = 6 // call the organizer's webhook
 )
 
-var effectKindNames = []string{"", "sync_payment", "capture", "void", "refund", "receipt", "notify"}
+var effectKindNames = []string{"", "check_status", "capture", "void", "refund", "receipt", "notify"}
 
 func (k EffectKind) String() string { return name(effectKindNames, "effect_kind_", uint8(k)) }
 

@@ -78,7 +78,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 		current := hold != 0
 		switch hold {
 		case holdfast.HoldClosing:
-			ok = kind == holdfast.EffectSyncPayment || kind == 0
+			ok = kind == holdfast.EffectCheckStatus || kind == 0
 		case holdfast.HoldCancelling:
 			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAutomatic
 		case holdfast.HoldOpen: // ok stays false: an open hold must not have a payment in progress
@@ -104,7 +104,7 @@ func (c *checker) checkEffects() {
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
-		aboutMoney := x.Kind >= holdfast.EffectSyncPayment && x.Kind <= holdfast.EffectRefund
+		aboutMoney := x.Kind >= holdfast.EffectCheckStatus && x.Kind <= holdfast.EffectRefund
 		c.require(aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID, RuleOutbox, "%s is a %s of payment %d", x.ID, x.Kind, x.Payment)
 		if x.Payment != 0 {
 			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot

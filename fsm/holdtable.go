@@ -175,7 +175,7 @@ func (m *Machine) beginGrace(slot uint32) {
 	m.setDeadline(slot, h.Deadline.Add(holdfast.GraceMax))
 	m.state.holds.Edit(slot).State = holdfast.HoldClosing
 	if payment != 0 && !m.state.payments.At(payment).isFree() {
-		m.enqueueEffect(payment, holdfast.EffectSyncPayment, true)
+		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)
 	}
 }
 

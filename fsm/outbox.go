@@ -140,7 +140,7 @@ func (m *Machine) activateDelayedEffects() {
 func effectPriority(x *effectRecord) container.Priority {
 	r := container.Priority{ID: uint64(x.ID)}
 	switch {
-	case x.Kind == holdfast.EffectSyncPayment:
+	case x.Kind == holdfast.EffectCheckStatus:
 		r.Class = 0
 	case x.Urgent:
 		r.Class = 1

@@ -175,11 +175,11 @@ func (x *situation) applyAction(what string) {
 		}
 	case "a refund at the provider":
 		x.must(holdfast.OK, &command.ReportRefunds{Payment: ref, Refunded: eur(100)})
-	case "the sync is done", "the void is done":
+	case "the status check is done", "the void is done":
 		ack(holdfast.EffectDone, 0)
 	case "the capture is done", "the refund is done":
 		ack(holdfast.EffectDone, x.hold.Amount.AmountMinor)
-	case "the sync fails: not tried", "the void fails", "the capture fails", "the refund fails":
+	case "the status check fails: not tried", "the void fails", "the capture fails", "the refund fails":
 		ack(holdfast.EffectFailed, 0)
 	case "the void fails: captured":
 		ack(holdfast.EffectFailed, x.hold.Amount.AmountMinor)

@@ -311,7 +311,7 @@ func (x *explorer) do(i int) bool {
 	j := &x.s.jobs[i]
 	in := &x.s.intents[j.attempt]
 	switch j.kind {
-	case holdfast.EffectSyncPayment:
+	case holdfast.EffectCheckStatus:
 		if j.result = 1; in.status == unconfirmed {
 			j.result = 2 // report failure, because the buyer has not confirmed the payment
 		}
@@ -358,7 +358,7 @@ func (x *explorer) ack(i int) bool {
 	case j.kind == holdfast.EffectCapture || j.kind == holdfast.EffectRefund:
 		c.Amount = eur(j.amount)
 	}
-	if j.kind == holdfast.EffectSyncPayment || x.s.intents[j.attempt].status == unmade {
+	if j.kind == holdfast.EffectCheckStatus || x.s.intents[j.attempt].status == unmade {
 		c.Payment = ""
 	}
 	j.result = 0
@@ -452,7 +452,7 @@ func (x *explorer) adoptJobs() {
 			return false
 		}
 		settled := x.s.intents[j.attempt].status == captured || x.s.intents[j.attempt].status == cancelled
-		return j.kind == holdfast.EffectSyncPayment || j.made || settled && j.kind != holdfast.EffectRefund
+		return j.kind == holdfast.EffectCheckStatus || j.made || settled && j.kind != holdfast.EffectRefund
 	})
 }
 

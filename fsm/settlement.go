@@ -363,12 +363,12 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 	}
 }
 
-// failEffect handles an outbox task that failed permanently. For a status query (EffectSyncPayment), failure means that
+// failEffect handles an outbox task that failed permanently. For a status check, failure means that
 // the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money stays owed.
 // A void is also dead-lettered if it failed for an unknown reason.
 func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	switch x := *m.state.effects.At(slot); {
-	case x.Kind == holdfast.EffectSyncPayment:
+	case x.Kind == holdfast.EffectCheckStatus:
 		m.dropEffect(slot)
 		m.closeUnpaidHold(x.Payment)
 	case x.Kind == holdfast.EffectCapture:

@@ -41,7 +41,7 @@ func init() {
 			holdfast.Blocked),
 		reflect.TypeFor[holdfast.CaptureMethod](): oneOf(holdfast.CaptureManual, holdfast.CaptureAutomatic),
 		reflect.TypeFor[holdfast.PaymentMode]():   oneOf(holdfast.ModeTest, holdfast.ModeLive),
-		reflect.TypeFor[holdfast.EffectKind](): oneOf(holdfast.EffectSyncPayment, holdfast.EffectCapture,
+		reflect.TypeFor[holdfast.EffectKind](): oneOf(holdfast.EffectCheckStatus, holdfast.EffectCapture,
 			holdfast.EffectVoid, holdfast.EffectRefund, holdfast.EffectReceipt, holdfast.EffectNotify),
 		reflect.TypeFor[holdfast.EffectState](): oneOf(holdfast.EffectPending, holdfast.EffectDeadLettered),
 		reflect.TypeFor[holdfast.EffectResult](): oneOf(holdfast.EffectDone, holdfast.EffectFailed,

@@ -91,8 +91,8 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if v, err := s.worker.Sync(ctx, p.Ref, q.ClusterIdentity); err != nil || v.Order == nil {
-		s.t.Fatalf("Sync returned %+v, %v", v, err)
+	if v, err := s.worker.CheckStatus(ctx, p.Ref, q.ClusterIdentity); err != nil || v.Order == nil {
+		s.t.Fatalf("CheckStatus returned %+v, %v", v, err)
 	}
 	return hold.Order()
 }

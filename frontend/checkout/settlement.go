@@ -131,7 +131,7 @@ func (s *Settlement) Check(ctx context.Context, a Attempt) (PaymentStatus, error
 	if err != nil {
 		return PaymentStatus{}, buyerError(err)
 	}
-	v, err := s.worker.Sync(ctx, ref, id)
+	v, err := s.worker.CheckStatus(ctx, ref, id)
 	switch {
 	case err != nil:
 		return PaymentStatus{}, buyerError(err)

@@ -8,19 +8,19 @@
 //
 // # Terms
 //
-//	capture  charge a payment that the buyer's bank has authorised
-//	void     cancel a payment that is not captured
-//	sync     read a payment's state from the provider, and report it to the shard
-//	attempt  a buyer's attempt to pay for a hold; it has one payment at the provider
-//	try      one execution of an effect by a worker; the capture of one attempt can take several tries
+//	capture       charge a payment that the buyer's bank has authorised
+//	void          cancel a payment that is not captured
+//	status check  read a payment's status from the provider, and report it to the shard
+//	attempt       a buyer's attempt to pay for a hold; it has one payment at the provider
+//	try           one execution of an effect by a worker; the capture of one attempt can take several tries
 //
 // # Files
 //
 //	worker.go       Worker, which leases effects and executes a limited number concurrently
-//	executor.go     Executor, which Worker calls for each effect, sync and webhook
+//	executor.go     Executor, which Worker calls for each effect, status check and webhook
 //	effects.go      the Executor's methods for captures, voids and refunds
-//	sync.go         syncs a payment, which sells the seats once the card is authorised
-//	webhook.go      receives the provider's webhooks, and syncs the payments that they name
+//	status.go       the status check, which sells the seats once the card is authorised
+//	webhook.go      receives the provider's webhooks, and checks the payments that they name
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	differences.go  the mismatches that this comparison can find, and how to repair each
 //	ratelimiter.go  keeps this process within its share of the provider's rate limits

@@ -28,8 +28,8 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
 	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, StartedAt: e.StartedAt}
 	switch e.Kind {
-	case holdfast.EffectSyncPayment:
-		return c.syncAtDeadline(ctx, e, a)
+	case holdfast.EffectCheckStatus:
+		return c.checkAtDeadline(ctx, e, a)
 	case holdfast.EffectCapture:
 		return c.capture(ctx, e, a)
 	case holdfast.EffectVoid:
@@ -51,10 +51,11 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 	return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 }
 
-// syncAtDeadline executes EffectSyncPayment: it syncs a payment when the buyer's time to pay has run out. If the buyer
-// has not tried to pay, the attempt fails. If the payment is still being processed, the sync is repeated later.
-func (c *Executor) syncAtDeadline(ctx context.Context, e client.Effect, a paymentAttempt) error {
-	result, err := c.syncAttempt(ctx, a)
+// checkAtDeadline executes EffectCheckStatus: it checks a payment's status when the buyer's time to pay has run out. If
+// the buyer has not tried to pay, the attempt fails. If the payment is still being processed, the check is repeated
+// later.
+func (c *Executor) checkAtDeadline(ctx context.Context, e client.Effect, a paymentAttempt) error {
+	result, err := c.checkAttempt(ctx, a)
 	switch {
 	case err != nil && isProviderError(err):
 		return c.ackRetry(ctx, e, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Executor does the work on individual payments: captures, voids, refunds, syncs and webhooks. It runs in the
+// Executor does the work on individual payments: captures, voids, refunds, status checks and webhooks. It runs in the
 // caller's goroutine and keeps no state between calls, so it may be interrupted at any point. Its dependencies are
 // fields, so that simulations can replace the cluster and the provider.
 type Executor struct {

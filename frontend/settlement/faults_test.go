@@ -108,7 +108,7 @@ func TestCrashAfterEveryStep(t *testing.T) {
 		w.onStep(nil)
 		w.settled(time.Minute)
 	})
-	for _, step := range []string{"begin sync_payment", "begin capture", "begin void", "begin refund", "after capture", "after void", "after refund", "after fetch",
+	for _, step := range []string{"begin check_status", "begin capture", "begin void", "begin refund", "after capture", "after void", "after refund", "after fetch",
 		"after sell", "after fail", "after unmatched", "before ack done", "after ack done", "after ack failed", "after ack retry"} {
 		if steps[step] == 0 {
 			t.Errorf("the worker never reached the step %q", step)
@@ -170,8 +170,9 @@ func (w *world) everyEnding() {
 	}
 	// Ignore the error: a worker may have cancelled the first payment already.
 	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"})
-	// Sync before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the worker.
-	_, _ = w.worker.Sync(w.ctx, first.Ref, twice.quote.ClusterIdentity)
+	// Check the status before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the
+	// worker.
+	_, _ = w.worker.CheckStatus(w.ctx, first.Ref, twice.quote.ClusterIdentity)
 	w.pay(twice, "pm_card_visa")
 	time.Sleep(20 * time.Second)
 	if w.order(paid).State == holdfast.OrderPaid {
@@ -241,7 +242,7 @@ type plan struct {
 	thinks   time.Duration // delay before paying; may exceed the payment window
 	method   string        // if empty, the buyer leaves without paying
 	attempts int
-	returns  bool // whether the buyer returns to the shop after paying, which triggers a sync
+	returns  bool // whether the buyer returns to the shop after paying, which triggers a status check
 	refunds  bool
 }
 
@@ -289,8 +290,8 @@ func (w *world) buyer(p plan) {
 		w.mu.Unlock()
 		if worker != nil {
 			ctx, cancel := context.WithTimeout(w.ctx, 10*time.Second)
-			// Ignore the error: if this sync fails, a worker syncs the payment later.
-			_, _ = worker.Sync(ctx, b.paying.Ref, b.quote.ClusterIdentity)
+			// Ignore the error: if this status check fails, a worker repeats it later.
+			_, _ = worker.CheckStatus(ctx, b.paying.Ref, b.quote.ClusterIdentity)
 			cancel()
 		}
 	}

@@ -19,7 +19,7 @@ func (w *Worker) Collectors() (all []prometheus.Collector) {
 	}
 	counter("leases_total", "Requests for effects.", nil, s.Leases.Load)
 	counter("lease_failures_total", "Requests for effects that failed.", nil, s.LeaseFailures.Load)
-	for kind := holdfast.EffectSyncPayment; kind <= holdfast.EffectNotify; kind++ {
+	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
 		e := &s.Effects[kind]
 		counter("effects_total", "Effects that were handled.", prometheus.Labels{"kind": kind.String(), "end": "acknowledged"}, e.Acknowledged.Load)
 		counter("effects_total", "Effects that were handled.", prometheus.Labels{"kind": kind.String(), "end": "abandoned"}, e.Abandoned.Load)

@@ -231,8 +231,8 @@ func inProgress(p *client.Payment) bool {
 	return p.State == holdfast.PaymentBegun || p.Effect != 0
 }
 
-// awaitsProvider reports whether a sync, a capture or a void is pending. Refunds do not count, since they may take
-// days.
+// awaitsProvider reports whether a status check, a capture or a void is pending. Refunds do not count, since they may
+// take days.
 func awaitsProvider(p *client.Payment) bool {
 	switch p.State {
 	case holdfast.PaymentBegun, holdfast.PaymentVoidPending, holdfast.PaymentCapturing:

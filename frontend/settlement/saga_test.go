@@ -29,7 +29,7 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 	})
 }
 
-func TestSyncAtDeadlineSellsWithoutWebhook(t *testing.T) {
+func TestStatusCheckAtDeadlineSellsWithoutWebhook(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 1, manual))
 		w.pay(b, "pm_card_visa")
@@ -41,13 +41,13 @@ func TestSyncAtDeadlineSellsWithoutWebhook(t *testing.T) {
 func TestReturningBuyerGetsOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 		b := w.must(w.begin(1, 1, manual))
-		if v, err := w.worker.Sync(t.Context(), b.paying.Ref, b.quote.ClusterIdentity); err != nil || !v.Pending {
-			t.Errorf("before the payment Sync returned %+v, %v", v, err)
+		if v, err := w.worker.CheckStatus(t.Context(), b.paying.Ref, b.quote.ClusterIdentity); err != nil || !v.Pending {
+			t.Errorf("before the payment CheckStatus returned %+v, %v", v, err)
 		}
 		w.pay(b, "pm_card_visa")
-		v, err := w.worker.Sync(t.Context(), b.paying.Ref, b.quote.ClusterIdentity)
+		v, err := w.worker.CheckStatus(t.Context(), b.paying.Ref, b.quote.ClusterIdentity)
 		if err != nil || v.Order == nil || v.Order.ID != b.hold.ID.Order() {
-			t.Fatalf("Sync returned %+v, %v", v, err)
+			t.Fatalf("CheckStatus returned %+v, %v", v, err)
 		}
 		w.settled(time.Minute)
 	})
@@ -83,7 +83,7 @@ func TestPaymentAtDeadline(t *testing.T) {
 			var owed, paid atomic.Bool
 			w.onStep(func(ctx context.Context, step string) error {
 				switch {
-				case step == "begin sync_payment":
+				case step == "begin check_status":
 					owed.Store(true)
 				case step == "after fetch" && owed.Load() && !paid.Swap(true):
 					w.pay(b, "pm_card_visa")

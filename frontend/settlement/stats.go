@@ -22,8 +22,8 @@ type Stats struct {
 	UnmatchedPayments  atomic.Uint64 // captured or authorised money without an order, reported to the shard
 	UnreportedPayments atomic.Uint64 // unmatched payments whose report the shard refused; an operator must act
 
-	// Webhook counts by result. Handled ones caused a sync, foreign ones belong to another cluster, forged ones had a
-	// bad signature, deferred ones got status 503, and ignored ones were not about a payment.
+	// Webhook counts by result. Handled ones caused a status check, foreign ones belong to another cluster, forged ones
+	// had a bad signature, deferred ones got status 503, and ignored ones were not about a payment.
 	WebhooksHandled, WebhooksForeign, WebhooksForged, WebhooksDeferred, WebhooksIgnored atomic.Uint64
 
 	Reconciled atomic.Int64 // time of the last complete reconciliation, Unix milliseconds

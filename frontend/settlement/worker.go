@@ -181,9 +181,9 @@ func (w *Worker) awaitAccount(ctx context.Context) {
 	}
 }
 
-// Sync reads a payment and reports it to the shard: see Executor.Sync.
-func (w *Worker) Sync(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (SyncResult, error) {
-	return w.executor.Sync(ctx, ref, id)
+// CheckStatus reads a payment and reports it to the shard: see Executor.CheckStatus.
+func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (CheckResult, error) {
+	return w.executor.CheckStatus(ctx, ref, id)
 }
 
 // Logger returns the worker's logger.
@@ -209,7 +209,7 @@ func (w *Worker) splitByService() []service {
 	var all []service
 	if w.cfg.Provider != nil {
 		all = append(all, service{worker: w.name, kinds: []holdfast.EffectKind{
-			holdfast.EffectSyncPayment, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
+			holdfast.EffectCheckStatus, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
 		all = append(all, service{worker: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}})

@@ -196,7 +196,7 @@ func (b *buyer) returnToShop(ref payment.Ref) {
 		b.f.deadline = w.now + webhookTimeout
 		executor := k.executor(b.f)
 		executor.Cluster = &settleClient{f: b.f, c: b.frontend}
-		v, err := executor.Sync(w.ctx, ref, clusterIdentity)
+		v, err := executor.CheckStatus(w.ctx, ref, clusterIdentity)
 		b.f.deadline = 0
 		if err == nil && !v.Pending {
 			return

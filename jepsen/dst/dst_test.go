@@ -75,7 +75,7 @@ func TestManySeeds(t *testing.T) {
 			t.Errorf("nobody %s", c)
 		}
 	}
-	for _, what := range []string{"leader elected", "leader lost", "late entry proposed", "effect sync_payment", "effect capture", "effect void", "effect refund", "captured", "refunded", "cancelled",
+	for _, what := range []string{"leader elected", "leader lost", "late entry proposed", "effect check_status", "effect capture", "effect void", "effect refund", "captured", "refunded", "cancelled",
 		"capture declined", "card declined", "disputed", "dispute decided", "worker dies", "webhook"} {
 		if met[what] == 0 {
 			t.Errorf("no %q in any trace: %v", what, met)

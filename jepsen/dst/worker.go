@@ -100,7 +100,7 @@ func (k *worker) poll() {
 	}
 	k.pollNumber++
 	m := s.members[s.leader]
-	kinds := uint32(1<<holdfast.EffectSyncPayment | 1<<holdfast.EffectCapture | 1<<holdfast.EffectVoid | 1<<holdfast.EffectRefund)
+	kinds := uint32(1<<holdfast.EffectCheckStatus | 1<<holdfast.EffectCapture | 1<<holdfast.EffectVoid | 1<<holdfast.EffectRefund)
 	given := m.leases.Due(s.machine, m.monotonic+w.now, outbox.Query{Worker: k.name, Number: k.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
 		Kinds: kinds, Max: inFlightEffectsMax - len(k.inFlightEffects), InProgress: k.inFlightEffects})
 	w.checker.checkLeases(w, m)

@@ -113,7 +113,7 @@ func countEffects(cmd *cobra.Command, c *client.Client, events []client.EventRef
 		}
 	}
 	out.Effects = []effectCounts{}
-	for kind := holdfast.EffectSyncPayment; kind <= holdfast.EffectNotify; kind++ {
+	for kind := holdfast.EffectCheckStatus; kind <= holdfast.EffectNotify; kind++ {
 		if n := byKind[kind]; n != nil {
 			out.Effects = append(out.Effects, *n)
 		}
@@ -231,13 +231,13 @@ func (a *app) paymentsEffects() *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed for good")
-	c.Flags().StringVar(&kind, "kind", "", "only this kind: sync_payment, capture, void, refund, receipt or notify")
+	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt or notify")
 	return c
 }
 
 func checkEffectKind(cmd *cobra.Command, kind string) error {
 	var names []string
-	for k := holdfast.EffectSyncPayment; k <= holdfast.EffectNotify; k++ {
+	for k := holdfast.EffectCheckStatus; k <= holdfast.EffectNotify; k++ {
 		names = append(names, k.String())
 	}
 	if kind != "" && !slices.Contains(names, kind) {

@@ -13,9 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// This file syncs payments: it reads a payment's state from the provider and sends the matching command to the shard,
-// such as a sale if the buyer has paid. A sync is triggered by a webhook, the buyer's browser or an effect.
-// Syncs may be repeated any number of times, in any order.
+// A status check reads a payment from the provider and sends the matching command to the shard, such as a sale if the
+// buyer has paid. A webhook, the buyer's browser or an effect triggers it. Status checks may be repeated any number of
+// times, in any order.
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
@@ -42,10 +42,10 @@ func (a paymentAttempt) clientRef() client.AttemptRef {
 	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
 }
 
-// SyncResult describes a payment after Sync has read it from the provider and reported it to the shard.
-type SyncResult struct {
+// CheckResult describes a payment after CheckStatus has read it from the provider and reported it to the shard.
+type CheckResult struct {
 	Payment payment.Payment
-	Order   *client.Order // the order that the payment bought, in this sync or an earlier one
+	Order   *client.Order // the order that the payment bought, in this check or an earlier one
 	Pending bool          // the provider has not decided yet
 	Failed  bool          // the attempt failed and nothing was charged
 	// Unmatched means that the buyer paid, but the shard refused the sale, for example because the hold had expired.
@@ -54,15 +54,15 @@ type SyncResult struct {
 	Refused   holdfast.Outcome // why the shard refused to sell
 }
 
-// Sync reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
+// CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
-func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (SyncResult, error) {
+func (c *Executor) CheckStatus(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (CheckResult, error) {
 	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
-		return SyncResult{}, err
+		return CheckResult{}, err
 	}
 	if p.Key.Cluster != id.Cluster || p.Key.RestoreEpoch != id.RestoreEpoch {
-		return SyncResult{Payment: p}, ErrForeignPayment
+		return CheckResult{Payment: p}, ErrForeignPayment
 	}
 	return c.applyPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}, p)
 }
@@ -70,15 +70,15 @@ func (c *Executor) Sync(ctx context.Context, ref payment.Ref, id client.ClusterI
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
 var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
 
-// syncAttempt is Sync for a caller that knows the attempt, but perhaps not the provider's id of its payment.
-func (c *Executor) syncAttempt(ctx context.Context, a paymentAttempt) (SyncResult, error) {
+// checkAttempt is CheckStatus for a caller that knows the attempt, but perhaps not the provider's id of its payment.
+func (c *Executor) checkAttempt(ctx context.Context, a paymentAttempt) (CheckResult, error) {
 	p, err := c.fetchOrCreatePayment(ctx, a)
 	if payment.KindOf(err) == payment.Missing {
 		// This is final: the provider does not know the payment's id, or the attempt is too old to get a payment.
-		return c.failAttempt(ctx, a, SyncResult{})
+		return c.failAttempt(ctx, a, CheckResult{})
 	}
 	if err != nil {
-		return SyncResult{}, err
+		return CheckResult{}, err
 	}
 	return c.applyPayment(ctx, a, p)
 }
@@ -120,8 +120,8 @@ func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (
 const clockSlack = 10 * time.Minute
 
 // applyPayment sends the shard the command that follows from the payment's state.
-func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (SyncResult, error) {
-	result := SyncResult{Payment: p}
+func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (CheckResult, error) {
+	result := CheckResult{Payment: p}
 	otherAttempt := p.Key != a.Key
 	mixesTestAndLive := p.Mode != c.Provider.Mode()
 	if otherAttempt || mixesTestAndLive {
@@ -151,7 +151,7 @@ func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment
 
 // sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
 // unmatched, that is, paid but without an order.
-func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result SyncResult) (SyncResult, error) {
+func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result CheckResult) (CheckResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
 	if result.Order = c.knownOrder(ctx, a); result.Order != nil {
 		return result, nil
@@ -226,7 +226,7 @@ var temporaryRefusals = map[holdfast.Outcome]bool{
 }
 
 // failAttempt reports that the attempt has failed.
-func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result SyncResult) (SyncResult, error) {
+func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result CheckResult) (CheckResult, error) {
 	err := c.Command(ctx, "fail", func(ctx context.Context) error {
 		return c.Cluster.ReportPaymentFailure(ctx, a.clientRef())
 	})
