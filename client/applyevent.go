@@ -412,10 +412,10 @@ func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason 
 	switch {
 	case e.Queue != nil && e.Queue.Commitment != (draw.Hash{}) && !nextQueue.SameDraw(&queue):
 		return "queue", "the draw depends on it, and the queue has published its commitment: keep its times and rules"
-	case sold && next.Checkout.Mode != before.Checkout.Mode:
+	case sold && next.PaymentRules.Mode != before.PaymentRules.Mode:
 		return "checkout.mode", "buyers have paid or are paying"
-	case sold && next.Checkout.Account != before.Checkout.Account:
-		return "checkout.account", fmt.Sprintf("buyers have paid to %q or are paying", before.Checkout.Account)
+	case sold && next.PaymentRules.Account != before.PaymentRules.Account:
+		return "checkout.account", fmt.Sprintf("buyers have paid to %q or are paying", before.PaymentRules.Account)
 	}
 	return "", ""
 }

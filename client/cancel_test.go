@@ -109,7 +109,7 @@ func TestCancelledCallsCanBeRepeated(t *testing.T) {
 // sellSeats tests cancellation of the calls for events, holds, payments and orders.
 func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1"}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	var event client.EventRef
 	q.call("create event", holdfast.Directory, nil, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
 		applied, err := q.ApplyEvent(ctx, spec)
@@ -263,7 +263,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		return err
 	}
 	spec := hall("paid", 10, 10)
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1"}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: time.Second}

@@ -66,10 +66,10 @@ type PaymentRequest struct {
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Attempt        holdfast.Attempt // counts from 1; starting a higher attempt cancels the previous one
-	// Amount must equal the Total of the hold's Quote or, if the event has no payment rules (EventSpec.Checkout), the
+	// Amount must equal the Total of the hold's Quote or, if the event has no payment rules, the
 	// hold's Amount.
 	Amount holdfast.Money
-	// The remaining fields apply only to events with payment rules (EventSpec.Checkout).
+	// The remaining fields apply only to events with payment rules.
 	Capture holdfast.CaptureMethod // defaults to CaptureManual
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the email address that gets the receipt
@@ -90,13 +90,13 @@ type SellRequest struct {
 	Amount   holdfast.Money
 	Payment  string
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. They are
-	// required for a paid sale if the event has payment rules (EventSpec.Checkout).
+	// required for a paid sale if the event has payment rules.
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and Contact are used only for free and invoiced sales of events with payment rules (EventSpec.Checkout). A
+	// Promo and Contact are used only for free and invoiced sales of events with payment rules. A
 	// paid sale takes them from its PaymentRequest.
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the email address that gets the receipt
@@ -121,7 +121,7 @@ type Hold struct {
 	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
 	// Quote is the price without a promotion code. HasPerson is true if the buyer's personal data is stored. GetHold
 	// includes both so that the checkout page needs only one read. They are set only if the hold is open and the event
-	// has payment rules (EventSpec.Checkout).
+	// has payment rules.
 	Quote     *Quote
 	HasPerson bool
 	// Extended is true if the deadline has been extended (set only by GetHold).

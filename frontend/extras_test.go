@@ -17,7 +17,7 @@ import (
 // checkout questions.
 func dinnerSpec() command.EventSpec {
 	spec := familySpec()
-	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.Checkout.Account = 2, 2, pricedSpec().Checkout.Account
+	spec.Sections[0].Rows[0].Seats, spec.Rules.SeatsPerHold, spec.PaymentRules.Account = 2, 2, pricedSpec().PaymentRules.Account
 	spec.AddExtra("Parking", 800, 3, 2)
 	spec.Questions = []command.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
 		{Name: "meal", Label: "Meal", Kind: command.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},

@@ -15,14 +15,14 @@ import (
 // is refused before a payment begins, so the buyer can continue at once. The minimum itself is paid as usual.
 func TestEveryWayToPayLittle(t *testing.T) {
 	spec := pricedSpec() // a seat costs 50.00 plus 1.50 in fees
-	spec.Checkout.LeastMinor = 0
+	spec.PaymentRules.LeastMinor = 0
 	code := func(name string, bps uint16, off int64) command.Promo {
 		return command.Promo{Code: command.PromoOf(name), Bps: bps, AmountMinor: off}
 	}
-	spec.Checkout.Promos = []command.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
-	spec.Checkout.FeePerUnitMinor = 0
-	spec.Checkout.Promos = append(spec.Checkout.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
-	slices.SortFunc(spec.Checkout.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
+	spec.PaymentRules.Promos = []command.Promo{code("PRESS", 10_000, 0), code("PRICE", 0, 5000), code("VOUCHER", 0, 9000)}
+	spec.PaymentRules.FeePerUnitMinor = 0
+	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
+	slices.SortFunc(spec.PaymentRules.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
 	g := newTestCluster(t, spec)
 	money := newBank(g)
 	settlement := money.settlement()
@@ -70,7 +70,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 // Submitting the checkout form with a 100% promotion code leads straight to the order.
 func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
-	spec.Checkout.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
 	g := newTestCluster(t, spec)
 	settlement := newBank(g).settlement()
 	s := g.serve(func(c *Config) { c.Payments = settlement })
@@ -86,7 +86,7 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 // enter a promotion code.
 func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	spec := pricedSpec()
-	spec.Checkout.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
+	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
 	g := newTestCluster(t, spec)
 	money := newBank(g)
 	settlement := money.settlement()

@@ -65,7 +65,7 @@ func (s *Server) sendMails() {
 
 // mailsOrders reports whether buyers of an event get their tickets by mail.
 func (s *Server) mailsOrders(event *eventcache.Event) bool {
-	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().Checkout.Enabled()
+	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().PaymentRules.Enabled()
 }
 
 // mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the

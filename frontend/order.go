@@ -197,7 +197,7 @@ func (s *Server) getOrder(w http.ResponseWriter, r *http.Request) {
 // promisedRefunds returns the amount that the buyer has got back, or will get without anyone's action. Money that the
 // organizer has yet to return by hand does not count.
 func promisedRefunds(o client.Order, spec *command.EventSpec) int64 {
-	if o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled() {
+	if o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled() {
 		return o.RefundedMinor
 	}
 	return o.RefundedMinor + o.OwedMinor - failedRefunds(o)

@@ -78,7 +78,7 @@ func (b *bank) settlement() *checkout.Settlement {
 
 func pricedSpec() command.EventSpec {
 	spec := hallSpec("evening")
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, LeastMinor: 50,
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, LeastMinor: 50,
 		Promos: []command.Promo{{Code: command.PromoOf("FRIENDS"), Bps: 1000}}}
 	return spec
 }
@@ -210,12 +210,12 @@ func TestKeysOfTwoModesAreRefused(t *testing.T) {
 // A frontend with the payment provider's test keys must refuse checkout for an event that takes real money. It must
 // also refuse an event that uses a different account at the provider.
 func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
-	for what, change := range map[string]func(*command.Checkout){
-		"live":            func(c *command.Checkout) { c.Mode = holdfast.ModeLive },
-		"another account": func(c *command.Checkout) { c.Account = "acct_other" },
+	for what, change := range map[string]func(*command.PaymentRules){
+		"live":            func(c *command.PaymentRules) { c.Mode = holdfast.ModeLive },
+		"another account": func(c *command.PaymentRules) { c.Account = "acct_other" },
 	} {
 		spec := pricedSpec()
-		change(&spec.Checkout)
+		change(&spec.PaymentRules)
 		g := newTestCluster(t, spec)
 		money := newBank(g)
 		settlement := money.settlement()

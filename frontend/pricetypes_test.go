@@ -14,9 +14,9 @@ import (
 // familySpec sells seats for 20.00, and for 12.00 to children, with a booking fee of 1.00 a seat.
 func familySpec() command.EventSpec {
 	return command.EventSpec{Name: "family", Title: "For all", Currency: "eur", Tiers: []command.Tier{{Name: "Stalls", PriceMinor: 2000}},
-		Sections: []command.Section{{Name: "Floor", Rows: []command.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
-		Prices:   command.Prices{Types: []command.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
+		Sections:     []command.Section{{Name: "Floor", Rows: []command.Row{{Label: "1", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
+		Prices:       command.Prices{Types: []command.PriceType{{Name: "Adult"}, {Name: "Child", PerOrderMax: 2, TierMinor: []int64{1200}}}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeeName: "Booking fee", FeePerUnitMinor: 100}}
 }
 
 // Without JavaScript, a buyer sees both prices, reserves three seats, and chooses a price for each at the checkout.

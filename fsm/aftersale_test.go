@@ -125,7 +125,7 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 }
 
 func TestRefundByHandWithoutAPayment(t *testing.T) {
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.Checkout.Invoices = true })
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.Invoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
 	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}).Hold.Order()

@@ -190,7 +190,7 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 }
 
 // notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
-// call to the organizer, if the event has Checkout.Notify set.
+// call to the organizer, if the event has PaymentRules.Notify set.
 func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
@@ -199,16 +199,16 @@ func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
 		x.Kind = holdfast.EffectReceipt
 		m.addEffect(x)
 	}
-	if e.checkout.Enabled() && e.checkout.Notify {
+	if e.paymentRules.Enabled() && e.paymentRules.Notify {
 		x.Kind = holdfast.EffectNotify
 		m.addEffect(x)
 	}
 }
 
-// hasAddress reports whether an order's buyer has a mail address. Events without Checkout rules store no contact id, so
+// hasAddress reports whether an order's buyer has a mail address. Events without payment rules store no contact id, so
 // for those it looks for stored personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
-	if e.checkout.Enabled() {
+	if e.paymentRules.Enabled() {
 		return m.state.totalsOf(o).Contact != holdfast.ContactID{}
 	}
 	return m.rulesVersion >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0

@@ -66,7 +66,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs = 2000, 2000, 2000
+			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs = 2000, 2000, 2000
 		})
 		r := s.hold(1, 1)
 		c := begin(r, 1)
@@ -112,8 +112,8 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 		want holdfast.Outcome
 	}{{4950, holdfast.OK}, {4951, holdfast.AmountTooSmall}, {4999, holdfast.AmountTooSmall}} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
-			spec.Checkout.LeastMinor = 0
-			spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: c.off}}
+			spec.PaymentRules.LeastMinor = 0
+			spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: c.off}}
 		})
 		r := s.hold(1, 1)
 		q, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{1})
@@ -134,7 +134,7 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newCheckout(t, func(spec *command.EventSpec) {
 				promo.Code, promo.UsesMax = holdfast.PromoCode{1}, 1
-				spec.Checkout.Promos, spec.Checkout.FeePerOrderMinor, spec.Checkout.FeePerUnitMinor = []command.Promo{promo}, 200, 100
+				spec.PaymentRules.Promos, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.FeePerUnitMinor = []command.Promo{promo}, 200, 100
 			})
 			r, late := s.hold(1, 1), s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {

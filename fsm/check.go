@@ -175,7 +175,7 @@ func (c *checker) checkOrderMoney() {
 			continue // skip orders with a broken reference; checkOrders reports them
 		}
 		h := c.state.holds.At(o.Hold)
-		rules := c.state.events[h.Event].checkout.Enabled()
+		rules := c.state.events[h.Event].paymentRules.Enabled()
 		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
 		if o.Totals != 0 && !c.state.totals.Has(o.Totals) {
 			continue // checkOrders reports the missing totals record

@@ -241,7 +241,7 @@ func (c *checker) checkEvents() {
 		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d", e.id, i, index)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d", e.id, e.units.Len(), e.spec.Units())
 		rules, _ := e.spec.RulesIn(e.phase)
-		c.require(e.rules == rules.WithDefaults() && e.checkout.Mode == e.spec.Checkout.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
+		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
 		c.require(int(e.currentPrices) < len(e.prices) && slices.Equal(e.prices[e.currentPrices], e.spec.NormalPrices()), RuleEvent, "%s uses price list %d of %v", e.id, e.currentPrices, e.prices)
 		c.require(e.holds == holds[i] && e.orders == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holds, e.orders, holds[i], orders[i])
 		c.require(e.sale <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.sale, e.version)

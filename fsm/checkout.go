@@ -34,21 +34,21 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldAlreadySold
 	case !again && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
-	case !e.checkout.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
+	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
 		return holdfast.AmountMismatch
 	// The command repeats an attempt, but the hold is open again, so that attempt must have been cancelled.
-	case !e.checkout.Enabled() && again && h.State == holdfast.HoldOpen:
+	case !e.paymentRules.Enabled() && again && h.State == holdfast.HoldOpen:
 		return holdfast.AttemptOver
 	}
 	var quote command.Quote
-	if e.checkout.Enabled() {
+	if e.paymentRules.Enabled() {
 		if quote, o = m.checkAttempt(e, h, c, again); o != holdfast.OK {
 			return o
 		}
 	}
 
 	open, first := h.State == holdfast.HoldOpen, h.Attempt == 0
-	if e.checkout.Enabled() && !again {
+	if e.paymentRules.Enabled() && !again {
 		m.beginAttempt(e, slot, c, quote)
 	}
 	m.state.holds.Edit(slot).Attempt = c.Attempt
@@ -59,7 +59,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	if first {
 		window := e.rules.PayWindowMs
 		if c.Capture == holdfast.CaptureAutomatic {
-			window = e.checkout.AtOnceMs
+			window = e.paymentRules.AtOnceMs
 		}
 		deadline := m.state.clock + fromMs(window)
 		if m.rulesVersion >= 1 {
@@ -107,7 +107,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	current := m.currentPayment(h)
 	promo := (*command.Promo)(nil)
 	if c.Promo != (holdfast.PromoCode{}) {
-		promo = e.checkout.Promo(c.Promo)
+		promo = e.paymentRules.Promo(c.Promo)
 	}
 	q = m.quote(e, h, promo, m.rulesVersion)
 	if again && current != 0 {
@@ -136,10 +136,10 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 // smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
 func (e *event) smallestCharge(rules uint8) int64 {
 	if rules == 0 {
-		return e.checkout.LeastMinor
+		return e.paymentRules.LeastMinor
 	}
 	rule, _ := e.spec.Currency.Rule()
-	return max(e.checkout.LeastMinor, rule.ChargeMin)
+	return max(e.paymentRules.LeastMinor, rule.ChargeMin)
 }
 
 // quote returns the price of a hold. For an order that is being paid again after a failed capture, it returns the
@@ -149,7 +149,7 @@ func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uin
 		live := m.state.totalsOf(m.state.orders.At(h.Order)).Remaining
 		return command.Quote{SeatsMinor: live, TotalMinor: live}
 	}
-	return e.checkout.Quote(h.Amount, e.paidUnits(h, rules), promo)
+	return e.paymentRules.Quote(h.Amount, e.paidUnits(h, rules), promo)
 }
 
 // repeatAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if the
@@ -210,7 +210,7 @@ func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
 }
 
 // sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
-// pay. If the event has Checkout rules, it also enqueues the capture of the payment.
+// pay. If the event has payment rules, it also enqueues the capture of the payment.
 func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -233,7 +233,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	case h.State == holdfast.HoldSold:
 		m.replacePayment(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
-	case !e.checkout.Enabled():
+	case !e.paymentRules.Enabled():
 		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultTotals(h.Amount), c.Payment)
 	case c.SaleKind == command.SoldByPayment:
 		m.sellPaid(e, slot, payment, c.Payment)
@@ -251,11 +251,11 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
-	paid, rules := c.SaleKind == command.SoldByPayment, e.checkout.Enabled()
+	paid, rules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
 	// free is true for an attempt with nothing to pay. A paid sale of such an attempt is refused below, so that any
 	// money reported for it gets refunded.
 	free := payment != 0 && m.state.payments.At(payment).isFree() && m.state.payments.At(payment).Captured == 0
-	promo := e.checkout.Promo(c.Promo)
+	promo := e.paymentRules.Promo(c.Promo)
 	known := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
 	due := total
@@ -284,9 +284,9 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.PaymentsPaused
 	case paid && !m.state.payments.At(payment).isOpen():
 		return holdfast.AttemptOver
-	case paid && (c.Mode != e.checkout.Mode || c.Account != e.checkout.Account):
+	case paid && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
 		return holdfast.PaymentAccountMismatch
-	case c.SaleKind == command.SoldByInvoice && !e.checkout.Invoices:
+	case c.SaleKind == command.SoldByInvoice && !e.paymentRules.Invoices:
 		return holdfast.InvoiceRefused
 	}
 	return holdfast.OK
@@ -298,7 +298,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *comm
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
-	case e.checkout.Enabled():
+	case e.paymentRules.Enabled():
 		return m.quote(e, h, promo, m.rulesVersion).TotalMinor
 	}
 	return h.Amount
@@ -363,7 +363,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	totals := orderTotals{Quote: m.quote(e, &h, e.checkout.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
+	totals := orderTotals{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)

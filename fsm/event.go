@@ -248,7 +248,7 @@ func (m *Machine) removeUnusedPicture(hash [32]byte) {
 
 // samePaymentAccount reports whether the payment account is unchanged.
 func samePaymentAccount(next, before *command.EventSpec) bool {
-	return next.Checkout.Mode == before.Checkout.Mode && next.Checkout.Account == before.Checkout.Account
+	return next.PaymentRules.Mode == before.PaymentRules.Mode && next.PaymentRules.Account == before.PaymentRules.Account
 }
 
 // setSale opens, pauses or closes the event's sale.

@@ -25,7 +25,7 @@ func FuzzApply(f *testing.F) {
 			{Name: "floor", Capacity: 5}},
 		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
 	withCheckout := spec
-	withCheckout.Name, withCheckout.Checkout = "paid", command.Checkout{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AtOnceMs: 300,
+	withCheckout.Name, withCheckout.PaymentRules = "paid", command.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AtOnceMs: 300,
 		Promos: []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}}}
 	through := func(n byte) command.Header { return command.Header{ID: id(n), Event: 3} }
 	larger := spec

@@ -143,7 +143,7 @@ func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	e := m.state.events[h.Event]
 	r.Deadline, r.Attempt = h.Deadline, h.Attempt
 	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
-	if h.State == holdfast.HoldSold && e.checkout.Enabled() {
+	if h.State == holdfast.HoldSold && e.paymentRules.Enabled() {
 		r.OrderState = m.state.orders.At(h.Order).State
 	}
 	r.Seats = e.unitsOf(h, r.Seats)

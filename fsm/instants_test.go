@@ -140,7 +140,7 @@ var instants = map[string]func(t *testing.T) *history{
 	},
 	"payments time out": func(t *testing.T) *history {
 		h := record(newCheckout(t, func(spec *command.EventSpec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
+			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
 		}))
 		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 			r := h.hold(1, holdfast.SeatIndex(seat))
@@ -153,7 +153,7 @@ var instants = map[string]func(t *testing.T) *history{
 		return h
 	},
 	"an unpaid order expires": func(t *testing.T) *history {
-		h := record(newCheckout(t, func(spec *command.EventSpec) { spec.Checkout.PayAgainMs = 1500 }))
+		h := record(newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.PayAgainMs = 1500 }))
 		r := h.order(1, "pi_1")
 		h.must(holdfast.OK, &command.AckEffect{Effect: r.Effect, Result: holdfast.EffectFailed, Amount: eur(0)})
 		o, _ := h.m.Order(r.Hold.Order())

@@ -88,7 +88,7 @@
 //
 // # Money
 //
-// An event takes payments if its description (command.EventSpec) has Checkout rules. Each attempt to pay then has a
+// An event takes payments if its description (command.EventSpec) has payment rules. Each attempt to pay then has a
 // paymentRecord, with the amounts captured, refunded and charged back. Every call that the shard needs to the payment
 // provider is an effect: read a payment's state, capture it, void it, or refund it. So are receipts and notifications.
 // See docs/payments.md, then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.

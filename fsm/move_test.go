@@ -29,7 +29,7 @@ func (s *shard) addNeighbour() {
 		return s.must(holdfast.OK, c)
 	}
 	spec := hall()
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct"}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	must(&command.PutEvent{Spec: spec})
 	must(&command.SetSale{State: holdfast.SaleOpen})
 	must(&command.PutCodes{Codes: []holdfast.AccessCode{{1}}})

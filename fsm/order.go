@@ -40,7 +40,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	}
 	o.State = holdfast.OrderUnpaid
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.checkout.PayAgainMs)
+	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.paymentRules.PayAgainMs)
 	m.deadlines.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
 		// The order still counts towards its promotion code's usage limit, unless it is later cancelled. Track that on
@@ -193,7 +193,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 			amount += fee
 		}
 		totals.Remaining, totals.Fee = totals.Remaining-amount, totals.Fee-fee
-		if reason == holdfast.RefundBuyer && e.checkout.KeepFees {
+		if reason == holdfast.RefundBuyer && e.paymentRules.KeepFees {
 			kept, amount = kept+fee, amount-fee
 		}
 		owed += amount
@@ -415,7 +415,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
-	if !m.hasAddress(e, o) && (!e.checkout.Enabled() || c.Contact == holdfast.ContactID{}) {
+	if !m.hasAddress(e, o) && (!e.paymentRules.Enabled() || c.Contact == holdfast.ContactID{}) {
 		return holdfast.OrderWithoutMail
 	}
 

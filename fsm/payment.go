@@ -48,8 +48,8 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	return m.paymentByRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
-// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without a
-// Checkout configuration have no payment records.
+// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
+// payment rules have no payment records.
 func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
 	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
 		p := m.state.payments.At(slot)

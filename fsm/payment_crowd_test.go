@@ -30,9 +30,9 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", Seats: 6, Tier: holdfast.AnyTier}}}}
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
-		spec.Checkout.AtOnceMs, spec.Checkout.PayAgainMs, spec.Checkout.FeePerOrderMinor, spec.Checkout.TaxBps = 5000, 9000, 150, 700
-		spec.Checkout.KeepFees, spec.Checkout.Notify, spec.Checkout.Invoices = true, true, seed%2 == 0
-		spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
+		spec.PaymentRules.AtOnceMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
+		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.Invoices = true, true, seed%2 == 0
+		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 		spec.Queue = command.QueueRules{Enabled: true, CeilingMax: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
 	})
 	q := &queue{shard: s}

@@ -190,7 +190,7 @@ func (b *bank) agree(s *shard) {
 	if ledger.Captured != b.captured || ledger.Refunded != b.refunded || ledger.ChargedBack != b.chargeback {
 		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v", s.index, b.captured, b.refunded, b.chargeback, ledger)
 	}
-	for _, p := range s.m.event(theEvent).checkout.Promos {
+	for _, p := range s.m.event(theEvent).paymentRules.Promos {
 		if uses := s.m.promoUses(0, p.Code); uses > p.UsesMax {
 			s.Fatalf("entry %d: promotion code %s was used %d times, the limit is %d", s.index, p.Code, uses, p.UsesMax)
 		}
@@ -204,9 +204,9 @@ func (b *bank) agree(s *shard) {
 func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
-		spec.Checkout.AtOnceMs, spec.Checkout.PayAgainMs, spec.Checkout.FeePerOrderMinor, spec.Checkout.TaxBps = 5000, 9000, 150, 700
-		spec.Checkout.KeepFees, spec.Checkout.Notify, spec.Checkout.Invoices = true, true, seed%2 == 0
-		spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
+		spec.PaymentRules.AtOnceMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
+		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.Invoices = true, true, seed%2 == 0
+		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 	})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}
 	for range entries {

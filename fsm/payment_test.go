@@ -17,7 +17,7 @@ import (
 // newCheckout is like newSale, but configures a test payment account for the event.
 func newCheckout(t testing.TB, change ...func(*command.EventSpec)) *shard {
 	return newSale(t, append([]func(*command.EventSpec){func(spec *command.EventSpec) {
-		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct"}
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 		spec.Rules.ManyOpenHolds = true
 	}}, change...)...)
 }
@@ -97,8 +97,8 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	}
 	elsewhere := command.Header{Event: 99}
 	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.Checkout.LeastMinor = 4000
-		spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
+		spec.PaymentRules.LeastMinor = 4000
+		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
 	})
 	pay := func(h command.Result, attempt holdfast.Attempt, minor int64, promo byte) *command.BeginPayment {
 		return &command.BeginPayment{Buyer: buyerNo(1), Hold: h.Hold, Attempt: attempt, Amount: eur(minor), Promo: holdfast.PromoCode{promo}}
@@ -271,7 +271,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newCheckout(t, func(spec *command.EventSpec) {
-				spec.Checkout.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
+				spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
 			})
 			capturing, refunding := s.order(1, "pi_1"), s.order(2, "pi_2")
 			s.must(holdfast.OK, &command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)})
@@ -432,11 +432,11 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 	s := newCheckout(t)
 	spec := hall()
 	spec.Rules.ManyOpenHolds = true
-	for _, c := range []command.Checkout{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
-		spec.Checkout = c
+	for _, c := range []command.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
+		spec.PaymentRules = c
 		s.must(holdfast.EventConflict, &command.PutEvent{Expect: 1, Spec: spec})
 	}
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1}
 	s.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
 }
 
@@ -446,9 +446,9 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	s := newSale(t, func(spec *command.EventSpec) { spec.Rules.ManyOpenHolds = true })
 	spec, version := hall(), uint32(1)
 	spec.Rules.ManyOpenHolds = true
-	set := func(want holdfast.Outcome, c command.Checkout) {
+	set := func(want holdfast.Outcome, c command.PaymentRules) {
 		t.Helper()
-		spec.Checkout = c
+		spec.PaymentRules = c
 		s.must(want, &command.CorrectEvent{Expect: version, Spec: spec})
 		if want == holdfast.OK {
 			version++
@@ -456,23 +456,23 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 		equalAll(t, "violations", s.m.Check())
 	}
 	s.hold(1, 3)
-	set(holdfast.OK, command.Checkout{Mode: holdfast.ModeTest, Account: "wrong"})
-	set(holdfast.OK, command.Checkout{})
-	set(holdfast.OK, command.Checkout{Mode: holdfast.ModeTest, Account: "acct"})
+	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "wrong"})
+	set(holdfast.OK, command.PaymentRules{})
+	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"})
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
-	set(holdfast.EventConflict, command.Checkout{Mode: holdfast.ModeTest, Account: "other"})
+	set(holdfast.EventConflict, command.PaymentRules{Mode: holdfast.ModeTest, Account: "other"})
 	s.must(holdfast.OK, paidBy(r, 1, "pi_1"))
-	set(holdfast.EventConflict, command.Checkout{Mode: holdfast.ModeLive, Account: "acct"})
-	set(holdfast.OK, command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
+	set(holdfast.EventConflict, command.PaymentRules{Mode: holdfast.ModeLive, Account: "acct"})
+	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1})
 }
 
-// TestPaymentsWithoutCheckoutRulesKeepThemOut: an event created without a Checkout configuration cannot be given one
+// TestPaymentsWithoutPaymentRulesKeepThemOut: an event created without payment rules cannot be given any
 // after a buyer has started paying.
-func TestPaymentsWithoutCheckoutRulesKeepThemOut(t *testing.T) {
+func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s := newSale(t)
 	spec := hall()
-	spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct"}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: spec})
@@ -511,7 +511,7 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		s := newCheckout(t, func(spec *command.EventSpec) {
 			spec.Tiers[0].PriceMinor, spec.Tiers[1].PriceMinor = 1+r.Int64N(9999), 1+r.Int64N(9999)
-			spec.Checkout.FeePerOrderMinor, spec.Checkout.TaxBps, spec.Checkout.KeepFees = r.Int64N(777), uint16(r.IntN(2500)), r.IntN(2) == 0
+			spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps, spec.PaymentRules.KeepFees = r.Int64N(777), uint16(r.IntN(2500)), r.IntN(2) == 0
 		})
 		seats := []holdfast.SeatIndex{1, 2, 11, 12, 45}
 		held := s.hold(1, seats...)

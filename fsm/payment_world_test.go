@@ -118,7 +118,7 @@ func (x *explorer) open() {
 		spec.Rules = command.Rules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []command.Section{{Name: "floor", Capacity: 1}}
-		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AtOnceMs: 300}
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AtOnceMs: 300}
 	})
 	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
 	x.m, x.s = sale.m, scene{parent: -1}

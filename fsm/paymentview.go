@@ -102,7 +102,7 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 	}
 	var promo *command.Promo
 	if code != (holdfast.PromoCode{}) {
-		if promo = e.checkout.Promo(code); promo == nil {
+		if promo = e.paymentRules.Promo(code); promo == nil {
 			return QuoteView{}, holdfast.PromoUnknown
 		}
 		if h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(m.currentPayment(h), code)) {
@@ -110,7 +110,7 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 		}
 	}
 	q := m.quote(e, h, promo, command.RulesVersion)
-	view := QuoteView{LineItems: q.LineItems(), Total: e.money(q.TotalMinor), Mode: e.checkout.Mode, Account: e.checkout.Account,
+	view := QuoteView{LineItems: q.LineItems(), Total: e.money(q.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
 		TooSmall: q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(command.RulesVersion)}
 	if now := m.currentPayment(h); now != 0 {
 		view.Capture = m.state.payments.At(now).Capture
@@ -222,7 +222,7 @@ func (s *state) effect(slot uint32) EffectView {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
 	v := EffectView{ID: x.ID, Event: e.id, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
-		LatestMs: x.LatestMs, Tries: int(x.Tries), Urgent: x.Urgent, Code: string(x.lastCode()), Mode: e.checkout.Mode, Account: e.checkout.Account}
+		LatestMs: x.LatestMs, Tries: int(x.Tries), Urgent: x.Urgent, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID

@@ -12,7 +12,7 @@ import (
 // used a card.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *command.EventSpec) {
-		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.Checkout.AtOnceMs = 5_000, 5_000, 5_000
+		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs = 5_000, 5_000, 5_000
 	})
 	r = s.hold(1, 1)
 	first := begin(r, 1)

@@ -107,7 +107,7 @@ func (e *event) isCancelledOrPostponed() bool {
 // pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause, because
 // there may be no worker to drain their tasks.
 func (e *event) canAnnounce() bool {
-	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.checkout.Enabled())
+	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.paymentRules.Enabled())
 }
 
 // continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
@@ -420,7 +420,7 @@ func (e *event) publish() {
 func (e *event) setRules() {
 	var rules command.Rules
 	rules, e.queueSpec = e.spec.RulesIn(e.phase)
-	e.rules, e.checkout, e.needsSession = rules.WithDefaults(), e.spec.Checkout.WithDefaults(), e.queueSpec.Enabled
+	e.rules, e.paymentRules, e.needsSession = rules.WithDefaults(), e.spec.PaymentRules.WithDefaults(), e.queueSpec.Enabled
 	e.priceTypes = e.spec.PriceTypes()
 	e.audience = command.ForEveryone
 	if phase := e.currentPhase(); phase != nil {

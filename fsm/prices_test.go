@@ -8,11 +8,11 @@ import (
 )
 
 // newFamilySale creates a sale with adult and child prices: 50.00 and 20.00 in gold, 30.00 and free in silver.
-func newFamilySale(t testing.TB, checkout command.Checkout) *shard {
+func newFamilySale(t testing.TB, rules command.PaymentRules) *shard {
 	return newCheckout(t, func(spec *command.EventSpec) {
 		spec.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
-		checkout.Mode, checkout.Account = holdfast.ModeTest, "acct"
-		spec.Checkout = checkout
+		rules.Mode, rules.Account = holdfast.ModeTest, "acct"
+		spec.PaymentRules = rules
 	})
 }
 
@@ -28,7 +28,7 @@ func (s *shard) setChildren(h command.Result, seats ...holdfast.SeatIndex) comma
 // TestFeesOfOrdersWithFreeSeats: a free child ticket incurs no per-seat fee, so adding one does not change the total.
 // Log entries with an older rules version still charge the fee for both seats.
 func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
-	s := newFamilySale(t, command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
+	s := newFamilySale(t, command.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	h := s.hold(1, 10, 11) // two seats in the silver tier, where children are free
 	equal(t, "price with a child", s.setChildren(h, 11).Amount, eur(3000))
 	quote, _ := s.m.Quote(theEvent, h.Hold, holdfast.PromoCode{})
@@ -36,7 +36,7 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 	h.Amount = eur(3150)
 	s.must(holdfast.OK, begin(h, 1))
 
-	old := newFamilySale(t, command.Checkout{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
+	old := newFamilySale(t, command.PaymentRules{FeePerUnitMinor: 100, FeePerOrderMinor: 50})
 	old.oldRules = true
 	h = old.hold(1, 10, 11)
 	old.setChildren(h, 11)
@@ -46,7 +46,7 @@ func TestFeesOfOrdersWithFreeSeats(t *testing.T) {
 
 // TestRefundsFollowThePriceTypes: refunding a child's or an adult's seat returns the price paid for that seat.
 func TestRefundsFollowThePriceTypes(t *testing.T) {
-	s := newFamilySale(t, command.Checkout{})
+	s := newFamilySale(t, command.PaymentRules{})
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 0).Amount
 	equal(t, "price", h.Amount, eur(7000))
@@ -61,7 +61,7 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 
 // TestLatePaymentsKeepThePriceTypes: a payment that arrives after its hold has ended buys the same tickets.
 func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
-	s := newFamilySale(t, command.Checkout{AtOnceMs: 1000})
+	s := newFamilySale(t, command.PaymentRules{AtOnceMs: 1000})
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 1).Amount
 	pay := begin(h, 1)
@@ -83,7 +83,7 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 func TestMoneyOfExtras(t *testing.T) {
 	var parking command.SeatSelection
 	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AtOnceMs: 1000, KeepFees: true}
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AtOnceMs: 1000, KeepFees: true}
 		spec.AddExtra("parking", 800, 2, 1)
 		parking = command.SeatSelection{Kind: command.SelectExtra, Section: spec.Extras()[0], Count: 1}
 	})

@@ -25,7 +25,7 @@ func (m *Machine) reportUnmatchedPayment(c *command.ReportUnmatchedPayment) hold
 		return holdfast.AmountMismatch
 	case payment != 0 && m.state.payments.At(payment).Event != e.index:
 		return holdfast.PaymentReused
-	case !e.checkout.Enabled() || c.Mode != e.checkout.Mode || c.Account != e.checkout.Account:
+	case !e.paymentRules.Enabled() || c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account:
 		return holdfast.PaymentAccountMismatch
 	case payment != 0 && m.isMatched(payment):
 		return holdfast.PaymentInUse
@@ -131,7 +131,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if buyerSlot != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyerSlot).Tickets) {
 		return false
 	}
-	if promo := e.checkout.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
+	if promo := e.paymentRules.Promo(p.Promo); p.Promo != (holdfast.PromoCode{}) && (promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}
 	if m.picker.Pick(&e.units, &seating.Request{Allocation: allocation, Selections: selections, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {

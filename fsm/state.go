@@ -36,7 +36,7 @@ type state struct {
 	// Garbage collection checks a few records in each log entry. Each cursor is the last slot checked in its table.
 	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
 
-	// The fields below store payments and effects. They are used by events whose spec has a Checkout section.
+	// The fields below store payments and effects. They are used by events whose spec has payment rules.
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool // set by a restore; blocks holds and payments until reconciliation with the provider
 	payments           container.Slab[paymentRecord]
@@ -176,14 +176,14 @@ type event struct {
 	version      uint32 // version of spec, starting at 1
 	revision     holdfast.Revision
 	spec         *command.EventSpec
-	rules        command.Rules      // the current phase's rules, with defaults filled in
-	checkout     command.Checkout   // spec.Checkout with defaults filled in
-	priceTypes   int                // number of price types in spec, such as adult and child
-	phase        int                // index of the current or next phase; len(Phases) if there is none
-	queueSpec    command.QueueRules // the current phase's waiting room rules
-	audience     command.Audience   // who may buy in the current phase
-	needsSession bool               // whether buyers must pass the waiting room before they can hold seats
-	queue        *queueRecord       // nil until OpenQueue
+	rules        command.Rules        // the current phase's rules, with defaults filled in
+	paymentRules command.PaymentRules // spec.PaymentRules with defaults filled in
+	priceTypes   int                  // number of price types in spec, such as adult and child
+	phase        int                  // index of the current or next phase; len(Phases) if there is none
+	queueSpec    command.QueueRules   // the current phase's waiting room rules
+	audience     command.Audience     // who may buy in the current phase
+	needsSession bool                 // whether buyers must pass the waiting room before they can hold seats
+	queue        *queueRecord         // nil until OpenQueue
 
 	// prices holds every price list that the event has had, in the format of command.EventSpec.PriceList, because holds
 	// and orders keep the prices at which they were created. currentPrices is the index of the current regular prices.

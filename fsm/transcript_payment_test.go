@@ -142,10 +142,10 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 // rules executes a "rules" line of a transcript: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
 	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
-		Rules:    command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
-		Sections: []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct", AtOnceMs: 120_000, PayAgainMs: 60_000}}
-	c := &spec.Checkout
+		Rules:        command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
+		Sections:     []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AtOnceMs: 120_000, PayAgainMs: 60_000}}
+	c := &spec.PaymentRules
 	for _, word := range words {
 		key, value, _ := strings.Cut(word, "=")
 		switch key {
@@ -176,7 +176,7 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "per-buyer":
 			spec.Rules.SeatsPerBuyer = uint16(s.number(value))
 		case "none":
-			*c = command.Checkout{}
+			*c = command.PaymentRules{}
 		case "promo":
 			parts := strings.Split(value, ":")
 			p := command.Promo{Code: promoNamed(parts[0]), UsesMax: uint32(s.number(parts[2]))}

@@ -142,7 +142,7 @@ func (p *shop) sale() {
 	p.create(command.EventSpec{Title: "sale", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}},
 		Sections: []command.Section{{Name: "floor", Capacity: 100}},
 		Rules:    command.Rules{ManyOpenHolds: true, SkipCoolDown: true},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
 			Promos: []command.Promo{{Code: promo, AmountMinor: 300}}}})
 	p.must(c.OpenSale(ctx, p.event))
 	hold := func(count uint8) client.Hold {

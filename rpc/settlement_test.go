@@ -16,7 +16,7 @@ import (
 func (s *served) paidConcert(c *client.Client) client.EventRef {
 	s.t.Helper()
 	spec := command.EventSpec{Name: "paid", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}}, Sections: []command.Section{{Name: "Floor", Capacity: 100}},
-		Rules: command.Rules{ManyOpenHolds: true}, Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct_1"}}
+		Rules: command.Rules{ManyOpenHolds: true}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}}
 	applied, err := c.ApplyEvent(s.t.Context(), spec)
 	if err == nil {
 		err = c.OpenSale(s.t.Context(), applied.EventRef)

@@ -46,7 +46,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		b.Fatal(err)
 	}
 	spec := command.EventSpec{Name: "backlog", Currency: "eur", Tiers: []command.Tier{{Name: "a", PriceMinor: 4900}},
-		Sections: []command.Section{{Name: "floor", Capacity: places}}, Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
+		Sections: []command.Section{{Name: "floor", Capacity: places}}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
 	applied, err := c.ApplyEvent(b.Context(), spec)
 	if err == nil {
 		err = c.OpenSale(b.Context(), applied.EventRef)

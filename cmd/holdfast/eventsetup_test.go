@@ -67,7 +67,7 @@ func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	missing := strings.Replace(paidEvent, "checkout: {mode: test, account: main}\n", "", 1)
 	s.apply(missing)
 	if code, _, errs := s.run("event", "open", "gala"); code != exitUsage || !strings.Contains(errs, "checkout: is missing") {
-		t.Errorf("opening an event without checkout rules gives exit code %d, %s", code, errs)
+		t.Errorf("opening an event without payment rules gives exit code %d, %s", code, errs)
 	}
 	right := strings.Replace(paidEvent, "main", "acct_sandbox", 1)
 	if code, errs := s.apply(right); code != exitOK || errs != "" {

@@ -150,7 +150,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		p.Order = &order
 		return p, keyConflictAsAttemptOver(err)
 	}
-	if s.Payments == nil || !event.Spec().Checkout.Enabled() {
+	if s.Payments == nil || !event.Spec().PaymentRules.Enabled() {
 		return p, ErrUnavailable
 	}
 	request.Capture = s.Payments.Provider().Methods.Capture(quote.Total.Currency)
@@ -247,12 +247,12 @@ func keyConflictAsAttemptOver(err error) error {
 // Attempt returns the current attempt to pay for a hold.
 func (s *Service) Attempt(event *eventcache.Event, h client.Hold) Attempt {
 	spec := event.Spec()
-	return s.attempt(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.Checkout.WithDefaults().AtOnceMs))
+	return s.attempt(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AtOnceMs))
 }
 
 // RepaymentAttempt returns the current attempt to pay for an unpaid order.
 func (s *Service) RepaymentAttempt(event *eventcache.Event, h client.Hold) Attempt {
-	return s.attempt(event, h, event.Spec().Checkout.WithDefaults().PayAgainMs)
+	return s.attempt(event, h, event.Spec().PaymentRules.WithDefaults().PayAgainMs)
 }
 
 // attempt returns the hold's current payment attempt. windowMs is the total time allowed for paying, from which the

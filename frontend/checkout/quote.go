@@ -48,7 +48,7 @@ func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.S
 // Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
 // below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
 func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.Hold, promo string) (Quote, error) {
-	if !event.Spec().Checkout.Enabled() {
+	if !event.Spec().PaymentRules.Enabled() {
 		if promo != "" {
 			return Quote{}, &client.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
 		}
@@ -80,7 +80,7 @@ func Total(event *client.Event, h *client.Hold) holdfast.Money {
 			paidTickets++
 		}
 	}
-	total.AmountMinor = event.Spec.Checkout.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
+	total.AmountMinor = event.Spec.PaymentRules.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
 	return total
 }
 

@@ -67,8 +67,8 @@ func (r *record) String() string {
 
 func newSite(t *testing.T, changes ...func(*command.EventSpec)) *site {
 	spec := command.EventSpec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct_test", Invoices: true},
-		Tiers:    []command.Tier{{Name: "stalls", PriceMinor: 25_00}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", Invoices: true},
+		Tiers:        []command.Tier{{Name: "stalls", PriceMinor: 25_00}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{
 			{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
 	for _, change := range changes {

@@ -67,7 +67,7 @@ func description(s *command.EventSpec) string {
 // only if mustRun is set.
 func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
-	wanted := holdfast.PaymentAccount{Name: s.Checkout.Account, Mode: s.Checkout.Mode}
+	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
 	if !priced || len(accounts) == 0 && !mustRun || slices.Contains(accounts, wanted) {
 		return nil
 	}
@@ -80,7 +80,7 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun b
 		served = "the frontends take money for " + strings.Join(all, " and ")
 	}
 	field, is := "checkout", "is missing"
-	if s.Checkout.Enabled() {
+	if s.PaymentRules.Enabled() {
 		field, is = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
 	}
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field,

@@ -27,8 +27,8 @@ func gala(t *testing.T) command.EventSpec {
 	}
 	s := command.EventSpec{Name: "gala", Title: "Gala", Currency: "eur", Stage: command.StagePublished,
 		Tiers: []command.Tier{{Name: "all", PriceMinor: 2500}}, Sections: []command.Section{{Name: "Floor", Capacity: 20}},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "main"},
-		TimeZone: command.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: command.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main"},
+		TimeZone:     command.TimeZone{Name: "Europe/Berlin", QueueSale: sale.Local}, Queue: command.QueueRules{Enabled: true, SaleMs: sale.UnixMs}}
 	s.Details.Venue.Name, s.Details.Starts = "City Hall", command.LocalTime{UnixMs: sale.UnixMs + 1e9}
 	s.Details.Contact = command.Contact{Name: "Box office", Mail: "box@example.org"}
 	return s
@@ -81,7 +81,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "times" {
 		t.Errorf("problems with an old instant: %s", got)
 	}
-	spec.Details.Venue.Name, spec.Checkout.Account = "", "other"
+	spec.Details.Venue.Name, spec.PaymentRules.Account = "", "other"
 	if got := problems(); got != "description, payment account, times" {
 		t.Errorf("problems without a venue: %s", got)
 	}

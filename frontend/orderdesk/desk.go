@@ -63,7 +63,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	if hadAddress && contact != d.Vault.ContactID(d.Event.ID, o.Person.Mail) {
 		buyer.SerialMin = o.Serial + 1
 	}
-	firstContact := d.Event.Spec.Checkout.Enabled() && o.Contact == holdfast.ContactID{}
+	firstContact := d.Event.Spec.PaymentRules.Enabled() && o.Contact == holdfast.ContactID{}
 	if o.Serial >= buyer.SerialMin && !firstContact {
 		contact = holdfast.ContactID{}
 	}

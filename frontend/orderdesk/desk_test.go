@@ -30,8 +30,8 @@ func must[T any](v T, err error) T {
 func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other client.Event) {
 	promo, code := command.PromoOf("SPRING"), command.AccessCodeOf("FANCLUB7")
 	spec := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 25_00}},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct", Promos: []command.Promo{{Code: promo, AmountMinor: 100}}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", Promos: []command.Promo{{Code: promo, AmountMinor: 100}}},
+		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}
 	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
@@ -54,7 +54,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 		}
 		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
 	}
-	spec.Name, spec.Checkout.Invoices = "other", true
+	spec.Name, spec.PaymentRules.Invoices = "other", true
 	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
 }
 
@@ -122,7 +122,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	d, _, withCheckout := newDesk(t)
 	ctx, c, spec := t.Context(), d.Client, withCheckout.Spec
-	spec.Name, spec.Checkout = "counter", command.Checkout{}
+	spec.Name, spec.PaymentRules = "counter", command.PaymentRules{}
 	counter := must(c.ApplyEvent(ctx, spec)).EventRef
 	must(0, c.OpenSale(ctx, counter))
 	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))

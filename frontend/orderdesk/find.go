@@ -63,7 +63,7 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 // hash. It reports whether it called yield. It does nothing for events without online payment, because their orders may
 // lack that hash.
 func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
-	if d.Vault == nil || !d.Event.Spec.Checkout.Enabled() {
+	if d.Vault == nil || !d.Event.Spec.PaymentRules.Enabled() {
 		return false
 	}
 	contact := d.Vault.ContactID(d.Event.ID, text)

@@ -183,7 +183,7 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
 		Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
-	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.Checkout.Enabled())
+	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
 	if s.Title == "" {
 		s.Title = spec.Name
 	}

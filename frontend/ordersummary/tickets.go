@@ -54,8 +54,8 @@ func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, kind string) s
 
 // LineItemText names a kind of line item. Fees have the name that the organizer gave them.
 func LineItemText(spec *command.EventSpec, kind holdfast.LineItemKind) string {
-	if kind == holdfast.LineItemFee && spec.Checkout.FeeName != "" {
-		return spec.Checkout.FeeName
+	if kind == holdfast.LineItemFee && spec.PaymentRules.FeeName != "" {
+		return spec.PaymentRules.FeeName
 	}
 	return LineItemTexts[kind]
 }

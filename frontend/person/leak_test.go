@@ -205,8 +205,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	t.Helper()
 	ctx := t.Context()
 	applied, err := w.client.ApplyEvent(ctx, command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
+		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
 	if err == nil {
 		err = w.client.OpenSale(ctx, applied.EventRef)
 	}

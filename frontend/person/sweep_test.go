@@ -19,9 +19,9 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	c, ctx := cluster.Client(), t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), c)
 	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections: []command.Section{{Name: "Floor", Capacity: 20}},
-		Rules:    command.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "sandbox", Invoices: true}})
+		Sections:     []command.Section{{Name: "Floor", Capacity: 20}},
+		Rules:        command.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Invoices: true}})
 	buyer := byte(0)
 	hold := func() client.Hold {
 		t.Helper()

@@ -167,7 +167,7 @@ func (o *Overview) addFunnel(s *client.Sales) {
 
 func alerts(s *client.Sales) []Alert {
 	const unpaidAtLeast = 5 // minimum number of recent unpaid orders for an alert; fewer could be coincidence
-	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.Checkout
+	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
 	// Right after a leader change, PaymentAccounts is still empty. To avoid a false alert, also treat the account as
 	// connected if anything was sold in the last minute.

@@ -37,9 +37,9 @@ func must[T any](v T, err error) T {
 func newTheatre(t *testing.T) *theatre {
 	const zone = "Europe/Berlin"
 	spec := command.EventSpec{Name: "play", Currency: "eur",
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, Invoices: true},
-		Tiers:    []command.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
-		Prices:   command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, Invoices: true},
+		Tiers:        []command.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
+		Prices:       command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},
 			{Name: "Pit", Tier: 1, Capacity: 2000}},
 		Questions: []command.Question{{Name: "diet", Label: "Diet", PerTicket: true}},

@@ -353,7 +353,7 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 		if err != nil {
 			return differences, err
 		}
-		if c := event.Spec.Checkout; !c.Enabled() || c.Account != account || c.Mode != w.mode {
+		if c := event.Spec.PaymentRules; !c.Enabled() || c.Account != account || c.Mode != w.mode {
 			continue
 		}
 		if listed == nil {

@@ -107,7 +107,7 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		}}
-		w.event = w.cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Name, s.Checkout.Notify = "notified", true }))
+		w.event = w.cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Name, s.PaymentRules.Notify = "notified", true }))
 		w.start()
 		// The worker handles 16 effects at a time, so 17 hanging notifications could occupy all of its slots.
 		for buyer := range byte(17) {

@@ -22,7 +22,7 @@ func (s *EventSpec) ValidateNew() error {
 	case rule.Successor != "":
 		return invalid("currency", "%s is no longer in use: write all prices in %s", s.Currency, rule.Successor)
 	}
-	if !s.Checkout.Enabled() {
+	if !s.PaymentRules.Enabled() {
 		return nil
 	}
 	if rule, _ := s.Currency.Rule(); rule.Uncharged {
@@ -42,10 +42,10 @@ func (s *EventSpec) validateLimits() error {
 		if minor == 0 {
 			return nil // free seats need no payment
 		}
-		if total := s.Checkout.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
+		if total := s.PaymentRules.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
 			return invalid(field, "one seat costs %s %s with fees and tax; the payment provider charges at most %s", text(total), s.Currency, text(rule.ChargeMax))
 		}
-		if total := s.Checkout.Quote(minor+(seats-1)*dearest, int(seats), nil).TotalMinor; total < rule.ChargeMin {
+		if total := s.PaymentRules.Quote(minor+(seats-1)*dearest, int(seats), nil).TotalMinor; total < rule.ChargeMin {
 			return invalid(field, "the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
 				seats, text(total), s.Currency, text(rule.ChargeMin))
 		}
@@ -56,7 +56,7 @@ func (s *EventSpec) validateLimits() error {
 // validateStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10 minor
 // units. It refuses prices and fees that could produce any other total.
 func (s *EventSpec) validateStep() error {
-	c := &s.Checkout
+	c := &s.PaymentRules
 	rule, _ := s.Currency.Rule()
 	step := rule.ChargeStep
 	if !c.Enabled() || step == 1 {

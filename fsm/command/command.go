@@ -123,7 +123,7 @@ type BeginPayment struct {
 	Attempt holdfast.Attempt
 	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
 
-	// The following fields apply only to events with Checkout rules.
+	// The following fields apply only to events with payment rules.
 	Capture holdfast.CaptureMethod // 0 means CaptureManual
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the mail address for the receipt
@@ -160,7 +160,7 @@ type Sell struct {
 	Amount   holdfast.Money
 	Payment  string // the provider's reference, or an optional invoice reference
 
-	// Mode and Account identify the payment account. Paid sales of events with Checkout rules need them.
+	// Mode and Account identify the payment account. Paid sales of events with payment rules need them.
 	Mode    holdfast.PaymentMode
 	Account string
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.

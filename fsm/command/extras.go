@@ -55,7 +55,7 @@ func (s *EventSpec) Capacity() int {
 // FullPrice adds fees and tax to a tier's price, in minor units. Tickets incur all fees, while add-ons such as parking
 // incur only the percentage fee.
 func (s *EventSpec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
-	c := s.Checkout
+	c := s.PaymentRules
 	if s.Tiers[tier].Extra {
 		c.FeePerUnitMinor, c.FeePerOrderMinor = 0, 0
 	}

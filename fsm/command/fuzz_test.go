@@ -158,8 +158,8 @@ func FuzzDecodeSpec(f *testing.F) {
 	reserved.Queue = command.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, WorkBits: 4, Challenge: command.ChallengeWork,
 		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte{5}, GenesisMs: 6, PeriodMs: 1000, Round: 7}}
 	f.Add(reserved.Append(nil))
-	withCheckout := priced()
-	f.Add(withCheckout.Append(nil))
+	withRules := priced()
+	f.Add(withRules.Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := command.DecodeSpec(b)
 		if err != nil {

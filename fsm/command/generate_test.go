@@ -224,8 +224,8 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	}
 }
 
-// checkout randomly generates payment rules, or none.
-func checkout(t *rapid.T) (c command.Checkout) {
+// paymentRules randomly generates payment rules, or none.
+func paymentRules(t *rapid.T) (c command.PaymentRules) {
 	if c.Mode = mode(t); c.Mode == 0 {
 		return c
 	}
@@ -313,11 +313,11 @@ func spec(t *rapid.T) command.EventSpec {
 	}
 	s.Queue = queueRules(t)
 	phases(t, &s)
-	s.Checkout = checkout(t)
+	s.PaymentRules = paymentRules(t)
 	s.Details = details(t)
 	s.Prices = prices(t, len(s.Tiers))
 	extras(t, &s)
-	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.Checkout.Enabled() {
+	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.PaymentRules.Enabled() {
 		chargeable(&s)
 	}
 	localTimes(t, &s)
@@ -464,7 +464,7 @@ func chargeable(s *command.EventSpec) {
 			tenfold(&step.TypeMinor[i])
 		}
 	}
-	c := &s.Checkout
+	c := &s.PaymentRules
 	tenfold(&c.FeePerUnitMinor)
 	tenfold(&c.FeePerOrderMinor)
 	c.FeeBps, c.TaxIncluded = 0, c.TaxIncluded || c.TaxBps != 0

@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// An encoded EventSpec ends with its optional parts, such as the queue rules and the Checkout rules. Each part is a
+// An encoded EventSpec ends with its optional parts, such as the queue rules and the payment rules. Each part is a
 // block that starts with one of these tags:
 //
 //	tag uint8 | length uint16, or uint32 for tags from tagWide on | body
@@ -15,19 +15,19 @@ import (
 // Blocks are sorted by tag. Empty blocks are omitted, so that adding a new kind of block does not change the encoding
 // of existing specs.
 const (
-	tagQueue     uint8 = 1
-	tagCheckout  uint8 = 2
-	tagOwner     uint8 = 3
-	tagDetails   uint8 = 4
-	tagTimeZone  uint8 = 5
-	tagPrices    uint8 = 9
-	tagExtras    uint8 = 10
-	tagQuestions uint8 = 11
-	tagStage     uint8 = 12
-	tagWide      uint8 = 128
-	tagPlan      uint8 = 128
-	tagRemoved   uint8 = 129
-	tagKept      uint8 = tagRemoved + 1
+	tagQueue        uint8 = 1
+	tagPaymentRules uint8 = 2
+	tagOwner        uint8 = 3
+	tagDetails      uint8 = 4
+	tagTimeZone     uint8 = 5
+	tagPrices       uint8 = 9
+	tagExtras       uint8 = 10
+	tagQuestions    uint8 = 11
+	tagStage        uint8 = 12
+	tagWide         uint8 = 128
+	tagPlan         uint8 = 128
+	tagRemoved      uint8 = 129
+	tagKept         uint8 = tagRemoved + 1
 )
 
 // QueueRules configures an event's waiting room. If Enabled is false, there is no waiting room, and buyers can hold
@@ -209,7 +209,7 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint16(b, uint16(l.bodyBytes()))
 		b = l.append(b)
 	}
-	b = s.Checkout.appendBlock(b)
+	b = s.PaymentRules.appendBlock(b)
 	if n := len(s.Organization); n > 0 {
 		b = append(b, tagOwner)
 		b = binary.LittleEndian.AppendUint16(b, uint16(1+n))
@@ -228,7 +228,7 @@ func (s *EventSpec) blocksBytes() (n int) {
 	if s.Organization != "" {
 		n += 3 + 1 + len(s.Organization)
 	}
-	return n + s.Checkout.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
+	return n + s.PaymentRules.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
 		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil))) +
 		len(s.appendKept(s.appendAfterSale(nil)))
 }
@@ -270,8 +270,8 @@ func (r *reader) blocks(s *EventSpec) {
 		switch tag {
 		case tagQueue:
 			body.queueRules(&s.Queue)
-		case tagCheckout:
-			s.Checkout = body.checkout()
+		case tagPaymentRules:
+			s.PaymentRules = body.paymentRules()
 		case tagOwner:
 			if s.Organization = body.text("organization", holdfast.NameBytesMax); body.err == nil && s.Organization == "" {
 				body.fail("organization", "the name is empty")

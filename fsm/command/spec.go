@@ -23,12 +23,12 @@ type EventSpec struct {
 	Tiers    []Tier    // 1 to TiersMax price tiers
 	Sections []Section // 1 to SectionsMax sections
 	// Allocations are sets of seats kept off public sale. AllocationIndex counts them from 1, since 0 means public.
-	Allocations []Allocation
-	Queue       QueueRules // waiting room rules; zero means no waiting room
-	Phases      []Phase    // periods of the sale, in order; if empty, there is one sale for everyone
-	Checkout    Checkout   // fees, tax and payment account; if zero, the shard does not manage payments
-	Prices      Prices     // price types and early-bird steps; if zero, each tier has one price
-	Questions   []Question // asked at the checkout
+	Allocations  []Allocation
+	Queue        QueueRules   // waiting room rules; zero means no waiting room
+	Phases       []Phase      // periods of the sale, in order; if empty, there is one sale for everyone
+	PaymentRules PaymentRules // fees, tax and payment account; if zero, the shard does not manage payments
+	Prices       Prices       // price types and early-bird steps; if zero, each tier has one price
+	Questions    []Question   // asked at the checkout
 	// Accessible and Shapes belong to the seating plan: see plan.go.
 	Accessible Accessible
 	Shapes     []Shape
@@ -205,7 +205,7 @@ func (s *EventSpec) Validate() error {
 	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateAfterSale()); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.Checkout.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
+	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
 		return err
 	}
 	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateStep()); err != nil {

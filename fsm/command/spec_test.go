@@ -53,7 +53,7 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			func() { shorter.TimeZone = command.TimeZone{} },
 			func() { shorter.Details = command.Details{} },
 			func() { shorter.Organization = "" },
-			func() { shorter.Checkout = command.Checkout{} },
+			func() { shorter.PaymentRules = command.PaymentRules{} },
 			func() { shorter.Queue = command.QueueRules{} },
 		} {
 			drop()

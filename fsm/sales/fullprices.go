@@ -15,12 +15,12 @@ func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int
 			tickets++
 		}
 	}
-	// An order has no line items if its event has no checkout configuration. There are then no fees, tax or discount to
+	// An order has no line items if its event has no payment rules. There are then no fees, tax or discount to
 	// distribute.
 	if len(o.LineItems) == 0 {
 		return prices
 	}
-	spec.Checkout.FeePerOrderMinor /= max(tickets, 1)
+	spec.PaymentRules.FeePerOrderMinor /= max(tickets, 1)
 	for i := range prices {
 		prices[i] = spec.FullPrice(layout.Tier(o.Seats[i]), prices[i])
 		weight += prices[i]

@@ -16,20 +16,20 @@ func TestTicketsShowWhatWasPaidForThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		now            command.Checkout
+		now            command.PaymentRules
 		fees, discount int64
 		want           []int64
 	}{
-		"fee per ticket":    {command.Checkout{FeePerUnitMinor: 100}, 200, 0, []int64{6000, 3000, 0, 800}},
-		"fee per order":     {command.Checkout{FeePerOrderMinor: 300}, 300, 0, []int64{6050, 3050, 0, 800}},
-		"discount":          {command.Checkout{}, 0, -4800, []int64{2950, 1450, 0, 400}},
-		"fees raised later": {command.Checkout{FeeBps: 2000}, 960, 0, []int64{6490, 3190, 0, 880}},
+		"fee per ticket":    {command.PaymentRules{FeePerUnitMinor: 100}, 200, 0, []int64{6000, 3000, 0, 800}},
+		"fee per order":     {command.PaymentRules{FeePerOrderMinor: 300}, 300, 0, []int64{6050, 3050, 0, 800}},
+		"discount":          {command.PaymentRules{}, 0, -4800, []int64{2950, 1450, 0, 400}},
+		"fees raised later": {command.PaymentRules{FeeBps: 2000}, 960, 0, []int64{6490, 3190, 0, 880}},
 	} {
 		o := Order{Seats: []holdfast.SeatIndex{0, 1, 2, 3},
 			Prices: []command.SeatPrice{{AmountMinor: 5900}, {AmountMinor: 2900}, {}, {AmountMinor: 800}},
 			LineItems: []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: 9600},
 				{Kind: holdfast.LineItemDiscount, AmountMinor: c.discount}, {Kind: holdfast.LineItemFee, AmountMinor: c.fees}}}
-		spec.Checkout = c.now
+		spec.PaymentRules = c.now
 		if got := o.FullPrices(spec, layout); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}

@@ -24,7 +24,7 @@ func TestTicketsAddUpToTheirOrder(t *testing.T) {
 				o.Refunded = append(o.Refunded, o.Seats[i])
 			}
 		}
-		rules := command.Checkout{FeePerOrderMinor: amount.Draw(t, "fee"), TaxBps: bps.Draw(t, "tax"),
+		rules := command.PaymentRules{FeePerOrderMinor: amount.Draw(t, "fee"), TaxBps: bps.Draw(t, "tax"),
 			TaxIncluded: rapid.Bool().Draw(t, "included")}
 		q := rules.Quote(seats, len(o.Seats), &command.Promo{Bps: bps.Draw(t, "discount")})
 		if o.LineItems, o.RemainingMinor = q.LineItems(), q.TotalMinor; o.Refunded != nil {

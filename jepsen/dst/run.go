@@ -82,7 +82,7 @@ func (w *simulation) open() {
 			{Name: "floor", Capacity: uint32(p.Seats+1) / 2}},
 		Rules: command.Rules{HoldTTLMs: ms(p.HoldTTL), PayWindowMs: ms(p.PayWindow), SkipCoolDown: true, ManyOpenHolds: p.ManyHolds,
 			SeatsPerBuyer: uint16(p.SeatsPerBuyer)},
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
 			KeepFees: p.KeepFees, PayAgainMs: ms(p.PayAgainWindow), AtOnceMs: ms(p.PayWindow)}}
 	done := false
 	w.spawn("organizer", newRandom(p.Seed, 6), func(f *coroutine) {

@@ -93,11 +93,11 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Ro
 	}
 	var err error
 	j.eventLoad, err = open(ctx, e, name, command.EventSpec{
-		Rules:    command.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
-		Queue:    rules,
-		Checkout: command.Checkout{Mode: holdfast.ModeTest, Account: e.Shop.Account},
-		Sections: []command.Section{{Name: "floor", Rows: seatRows}},
-		Prices:   command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
+		Rules:        command.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
+		Queue:        rules,
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
+		Sections:     []command.Section{{Name: "floor", Rows: seatRows}},
+		Prices:       command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{price / 2}}}},
 	})
 	if err != nil {
 		return nil, err

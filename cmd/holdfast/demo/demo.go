@@ -217,10 +217,10 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	if spec, err = eventfile.FitCapacity(spec, f.seats); err != nil {
 		return spec, &holdfast.Error{Kind: holdfast.Invalid, Op: "demo", Field: "seats", Err: err}
 	}
-	if !spec.Checkout.Enabled() {
-		spec.Checkout = command.Checkout{Mode: holdfast.ModeTest}
+	if !spec.PaymentRules.Enabled() {
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest}
 	}
-	spec.Checkout.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
+	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
 		return withDefaultQueue(spec), nil
 	}

@@ -50,8 +50,8 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	if in == nil {
 		return
 	}
-	c := &f.spec.Checkout
-	*c = command.Checkout{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
+	c := &f.spec.PaymentRules
+	*c = command.PaymentRules{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
 		PayAgainMs: uint32(in.PayAgain), AtOnceMs: uint32(in.AtOnce), Invoices: in.Invoices, Notify: in.Notify}
 	if in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
@@ -81,14 +81,14 @@ func (f *reader) readPromo(in *promoFile, field string) {
 	} else if p.Code = command.PromoOf(in.Code); strings.TrimSpace(in.Code) == "" {
 		f.addError(field+".code", "a promotion code needs letters or digits")
 	}
-	if f.spec.Checkout.Promo(p.Code) != nil {
+	if f.spec.PaymentRules.Promo(p.Code) != nil {
 		f.addError(field, "this promotion code is already in the list")
 	}
-	f.spec.Checkout.Promos = append(f.spec.Checkout.Promos, p)
+	f.spec.PaymentRules.Promos = append(f.spec.PaymentRules.Promos, p)
 }
 
 func formatCheckout(s *command.EventSpec) *checkoutFile {
-	c := &s.Checkout
+	c := &s.PaymentRules
 	if !c.Enabled() {
 		return nil
 	}

@@ -30,7 +30,7 @@ func (a *app) orderInvoice() *cobra.Command {
 		Use:   "invoice EVENT HOLD",
 		Short: "Sell a hold by invoice",
 		Long: `Sell a hold by invoice. The seats are sold and the tickets valid at once; the payment provider is not involved, and the
-organizer collects the money. The event's checkout rules must have invoices: true. The order shows the total with fees
+organizer collects the money. The event's checkout block must have invoices: true. The order shows the total with fees
 and tax.
 
 With --mail the buyer gets the tickets by mail: the first line of standard input is the address, the second the name.

@@ -8,13 +8,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Checkout holds an event's payment settings: the provider account, fees, tax and promotion codes. With the zero value,
-// the shard does not manage payments, and only stores a payment reference with each order.
+// PaymentRules are an event's provider account, fees, tax and promotion codes: the "checkout:" block of an event file.
+// With the zero value, the shard does not manage payments, and only stores a payment reference with each order.
 //
-// Once the sale has opened, Checkout cannot be enabled or disabled, and Mode and Account are fixed. Other changes apply
-// to payments that begin later.
-type Checkout struct {
-	Mode    holdfast.PaymentMode // test or live; 0 disables all Checkout rules
+// Once the sale has opened, the rules cannot be enabled or disabled, and Mode and Account are fixed. Other changes
+// apply to payments that begin later.
+type PaymentRules struct {
+	Mode    holdfast.PaymentMode // test or live; 0 disables all these rules
 	Account string               // label of the provider's account; payments of other accounts are refused
 
 	FeeName          string // optional label for the fees
@@ -42,7 +42,7 @@ type Promo struct {
 	UsesMax     uint32 // number of holds and orders that may use it; 0 means no limit
 }
 
-// Limits and defaults of Checkout.
+// Limits and defaults of PaymentRules.
 const (
 	PromosMax         = 1024
 	BpsMax            = 10_000
@@ -51,10 +51,10 @@ const (
 )
 
 // Enabled reports whether the shard manages the event's payments, which is the case if Mode is set.
-func (c *Checkout) Enabled() bool { return c.Mode != 0 }
+func (c *PaymentRules) Enabled() bool { return c.Mode != 0 }
 
 // WithDefaults returns the rules with defaults filled in.
-func (c Checkout) WithDefaults() Checkout {
+func (c PaymentRules) WithDefaults() PaymentRules {
 	if c.PayAgainMs == 0 {
 		c.PayAgainMs = PayAgainMsDefault
 	}
@@ -65,7 +65,7 @@ func (c Checkout) WithDefaults() Checkout {
 }
 
 // Promo returns the promotion with the given code, or nil if there is none.
-func (c *Checkout) Promo(code holdfast.PromoCode) *Promo {
+func (c *PaymentRules) Promo(code holdfast.PromoCode) *Promo {
 	for i := range c.Promos {
 		if c.Promos[i].Code == code {
 			return &c.Promos[i]
@@ -105,7 +105,7 @@ func (q Quote) LineItems() (lines []LineItem) {
 
 // Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices, and units is the
 // number of seats that incur the per-seat fee. promo may be nil.
-func (c *Checkout) Quote(seatsMinor int64, units int, promo *Promo) Quote {
+func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	q := Quote{SeatsMinor: seatsMinor}
 	if promo != nil {
 		q.DiscountMinor = min(promo.AmountMinor, seatsMinor)
@@ -135,9 +135,9 @@ func part(amount, of, whole int64) int64 { return (2*amount*of + whole) / (2 * w
 // and 2*BpsMax is below 2^15.
 const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
 
-func (c *Checkout) validate() error {
+func (c *PaymentRules) validate() error {
 	if !c.Enabled() {
-		if !bytes.Equal(c.appendBody(nil), (&Checkout{}).appendBody(nil)) {
+		if !bytes.Equal(c.appendBody(nil), (&PaymentRules{}).appendBody(nil)) {
 			return invalid("checkout.mode", "rules for payments need a mode, test or live")
 		}
 		return nil
@@ -168,7 +168,7 @@ func (c *Checkout) validate() error {
 	return c.validatePromos()
 }
 
-func (c *Checkout) validatePromos() error {
+func (c *PaymentRules) validatePromos() error {
 	if len(c.Promos) > PromosMax {
 		return invalid("checkout.promos", "%d, at most %d", len(c.Promos), PromosMax)
 	}
@@ -187,11 +187,11 @@ func (c *Checkout) validatePromos() error {
 }
 
 // appendBlock encodes the rules, if enabled, as an optional block of an EventSpec. queuerules.go describes the format.
-func (c *Checkout) appendBlock(b []byte) []byte {
+func (c *PaymentRules) appendBlock(b []byte) []byte {
 	if !c.Enabled() {
 		return b
 	}
-	b = append(b, tagCheckout, 0, 0)
+	b = append(b, tagPaymentRules, 0, 0)
 	at := len(b)
 	b = c.appendBody(b)
 	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
@@ -199,7 +199,7 @@ func (c *Checkout) appendBlock(b []byte) []byte {
 }
 
 // blockBytes returns how many bytes appendBlock writes.
-func (c *Checkout) blockBytes() int {
+func (c *PaymentRules) blockBytes() int {
 	if !c.Enabled() {
 		return 0
 	}
@@ -212,10 +212,10 @@ func (c *Checkout) blockBytes() int {
 
 const promoBytes = 16 + 2 + 8 + 4
 
-// Compile-time check that the largest encoded Checkout fits the block's 16-bit length field.
+// Compile-time check that the largest encoded PaymentRules fits the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
 
-func (c *Checkout) appendBody(b []byte) []byte {
+func (c *PaymentRules) appendBody(b []byte) []byte {
 	b = append(b, byte(c.Mode))
 	b = appendString(b, c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerUnitMinor))
@@ -242,8 +242,8 @@ func (c *Checkout) appendBody(b []byte) []byte {
 	return b
 }
 
-func (r *reader) checkout() (c Checkout) {
-	c = Checkout{Mode: holdfast.PaymentMode(r.u8()), Account: r.text("account", holdfast.NameBytesMax),
+func (r *reader) paymentRules() (c PaymentRules) {
+	c = PaymentRules{Mode: holdfast.PaymentMode(r.u8()), Account: r.text("account", holdfast.NameBytesMax),
 		FeePerUnitMinor: int64(r.u64()), FeePerOrderMinor: int64(r.u64()), FeeBps: r.u16(), KeepFees: r.bool(), TaxBps: r.u16(), TaxIncluded: r.bool(),
 		LeastMinor: int64(r.u64()), PayAgainMs: r.u32(), AtOnceMs: r.u32(), Invoices: r.bool(), Notify: r.bool()}
 	for range r.count("promos", int(r.u16()), PromosMax) {
