@@ -219,7 +219,7 @@ type HoldState uint8
 
 // The states of a hold. A released or expired hold is deleted and has no state.
 const (
-	HoldOpen    HoldState = 1 // its seats are held until the deadline
+	HoldHeld    HoldState = 1 // the buyer may change or release its seats, or begin to pay: an "open" hold
 	HoldPaying  HoldState = 2 // a payment attempt is in progress, until the pay deadline
 	HoldClosing HoldState = 3 // the time to pay is over, but a late payment result is still awaited
 	HoldSold    HoldState = 4 // it has become an order
@@ -228,7 +228,7 @@ const (
 	HoldCancelling HoldState = 5
 )
 
-var holdStateNames = map[HoldState]string{HoldOpen: "held", HoldPaying: "paying", HoldClosing: "closing", HoldSold: "sold",
+var holdStateNames = map[HoldState]string{HoldHeld: "held", HoldPaying: "paying", HoldClosing: "closing", HoldSold: "sold",
 	HoldCancelling: "cancelling"}
 
 func (s HoldState) String() string {

@@ -121,7 +121,7 @@ func TestStatesKeepTheirNumbersAndNames(t *testing.T) {
 	for _, s := range []holdfast.SeatState{holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked, holdfast.SeatStates} {
 		add(uint8(s), s)
 	}
-	for _, s := range []holdfast.HoldState{0, holdfast.HoldOpen, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldSold, holdfast.HoldCancelling, 6} {
+	for _, s := range []holdfast.HoldState{0, holdfast.HoldHeld, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldSold, holdfast.HoldCancelling, 6} {
 		add(uint8(s), s)
 	}
 	for _, s := range []holdfast.SaleState{holdfast.SaleDraft, holdfast.SaleOpen, holdfast.SalePaused, holdfast.SaleClosed, 4} {

@@ -137,14 +137,14 @@ type Hold struct {
 // returns a *Refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, q HoldRequest) (Hold, error) {
 	a, err := c.submit(ctx, "hold", q.Event, &command.Hold{Header: header(q.CommandID, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
+	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, q SwapRequest) (Hold, error) {
 	a, err := c.submit(ctx, "swap", q.Event,
 		&command.Swap{Header: header(q.CommandID, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
+	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // PriceTypesRequest chooses the price types of some seats of an open hold.
@@ -162,13 +162,13 @@ type PriceTypesRequest struct {
 func (c *Client) SetPriceTypes(ctx context.Context, q PriceTypesRequest) (Hold, error) {
 	a, err := c.submit(ctx, "set price types", q.Event,
 		&command.SetPriceTypes{Header: header(q.CommandID, q.IdempotencyKey, command.KindSetPriceTypes, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Seats: q.Seats})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
+	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, q HoldRef) (Hold, error) {
 	a, err := c.submit(ctx, "extend", q.Event, &command.Extend{Header: header(q.CommandID, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldOpen)
+	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
@@ -198,7 +198,7 @@ func unixMilli(t time.Time) int64 {
 // through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 	a, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
-	return a.hold(q.Buyer, holdfast.HoldOpen), err
+	return a.hold(q.Buyer, holdfast.HoldHeld), err
 }
 
 // CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
@@ -206,7 +206,7 @@ func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
 // and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
 func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, q HoldRef) (Hold, error) {
 	a, err := c.prepare(ctx, "cancel payment", next, q, &command.CancelPayment{Buyer: q.Buyer, Hold: q.Hold})
-	return a.hold(q.Buyer, holdfast.HoldOpen), err
+	return a.hold(q.Buyer, holdfast.HoldHeld), err
 }
 
 // prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
@@ -329,7 +329,7 @@ func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer hol
 	}
 	// A hold with seats, a deadline and no payment attempt is still open, so there is no need to read its state.
 	if len(a.Seats) > 0 && a.Deadline != 0 && a.Attempt == 0 {
-		h.State = holdfast.HoldOpen
+		h.State = holdfast.HoldHeld
 		return h, nil
 	}
 	now, err := c.GetHold(ctx, a.event, a.Hold)

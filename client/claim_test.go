@@ -49,7 +49,7 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	ctx := t.Context()
 
 	h := hold(t, c, client.Named("evening"), anna, 3, 4)
-	if h.Amount != (holdfast.Money{AmountMinor: 5000, Currency: "eur"}) || len(h.Seats) != 2 || h.Remaining != 5*time.Minute || h.State != holdfast.HoldOpen {
+	if h.Amount != (holdfast.Money{AmountMinor: 5000, Currency: "eur"}) || len(h.Seats) != 2 || h.Remaining != 5*time.Minute || h.State != holdfast.HoldHeld {
 		t.Errorf("the hold is %+v", h)
 	}
 	h, err := c.Swap(ctx, client.SwapRequest{Event: event, Buyer: anna, Hold: h.ID, Selections: wantSeats(4, 5)})

@@ -156,7 +156,7 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 	// Show the form again instead of starting the payment if the total may have changed or the hold cannot be paid.
 	// This applies even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
-	if action := r.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldOpen && h.State != holdfast.HoldPaying {
+	if action := r.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		p.writeCheckout(v, h)
 		return
 	}

@@ -61,7 +61,7 @@ func (m *Machine) checkChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Ou
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold
-	case h.State != holdfast.HoldOpen:
+	case h.State != holdfast.HoldHeld:
 		return holdfast.HoldInPayment
 	}
 	return holdfast.OK

@@ -81,7 +81,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 			ok = kind == holdfast.EffectCheckStatus || kind == 0
 		case holdfast.HoldCancelling:
 			ok = kind == holdfast.EffectVoid && p.Capture == holdfast.CaptureAutomatic
-		case holdfast.HoldOpen: // ok stays false: an open hold must not have a payment in progress
+		case holdfast.HoldHeld: // ok stays false: an open hold must not have a payment in progress
 		default:
 			ok = kind == 0 && current
 		}

@@ -81,7 +81,7 @@ func (c *checker) checkHolds() {
 		}
 		c.require((h.Deadline == 0) == (h.State == holdfast.HoldCancelling), RuleOverdue, "%s is %s with deadline %d", h.ID, h.State, h.Deadline)
 		c.require(h.Order == 0, RuleHold, "%s is %s, but has order %d", h.ID, h.State, h.Order)
-		c.require(h.State == holdfast.HoldOpen || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
+		c.require(h.State == holdfast.HoldHeld || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
 	}
 	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.holdByID.Len())
 	c.require(c.deadlines.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.deadlines.Len())

@@ -37,7 +37,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
 		return holdfast.AmountMismatch
 	// The command repeats an attempt, but the hold is open again, so that attempt must have been cancelled.
-	case !e.paymentRules.Enabled() && again && h.State == holdfast.HoldOpen:
+	case !e.paymentRules.Enabled() && again && h.State == holdfast.HoldHeld:
 		return holdfast.AttemptOver
 	}
 	var quote command.Quote
@@ -47,7 +47,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		}
 	}
 
-	open, first := h.State == holdfast.HoldOpen, h.Attempt == 0
+	open, first := h.State == holdfast.HoldHeld, h.Attempt == 0
 	if e.paymentRules.Enabled() && !again {
 		m.beginAttempt(e, slot, c, quote)
 	}
@@ -98,7 +98,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	}
 	m.abandonAttempt(&h)
 	m.transitionUnits(e, slot, holdfast.Paying, holdfast.Held)
-	m.state.holds.Edit(slot).State = holdfast.HoldOpen
+	m.state.holds.Edit(slot).State = holdfast.HoldHeld
 	return holdfast.OK
 }
 
@@ -262,7 +262,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	if c.SaleKind == command.SoldFree {
 		due = 0
 	}
-	switch inPayment := h.State != holdfast.HoldOpen; {
+	switch inPayment := h.State != holdfast.HoldHeld; {
 	case !paid && inPayment && !(free && c.SaleKind == command.SoldFree):
 		return holdfast.HoldInPayment
 	case paid && (!inPayment || c.Attempt != h.Attempt):

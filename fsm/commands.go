@@ -189,7 +189,7 @@ func (m *Machine) expireHolds() {
 	for _, slot := range m.expired {
 		h := m.state.holds.At(slot)
 		switch h.State {
-		case holdfast.HoldOpen:
+		case holdfast.HoldHeld:
 			m.expireHold(slot)
 		case holdfast.HoldPaying:
 			m.beginGrace(slot)

@@ -73,7 +73,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	}
 	slot := m.addHold(holdRecord{
 		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: priceListIndex,
-		Count: uint8(tickets), State: holdfast.HoldOpen,
+		Count: uint8(tickets), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units) // sets Count to the number of units, which includes extras
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
@@ -170,7 +170,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // be picked again. h may be nil. codeSlot identifies the access code that the hold will use.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
 	m.ownUnits = m.ownUnits[:0]
-	if h != nil && h.State == holdfast.HoldOpen {
+	if h != nil && h.State == holdfast.HoldHeld {
 		m.ownUnits = e.unitsOf(h, m.ownUnits)
 	}
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}

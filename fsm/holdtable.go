@@ -233,7 +233,7 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.
 // unitState returns the state that the units of a hold must have.
 func unitState(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 	switch h {
-	case holdfast.HoldOpen:
+	case holdfast.HoldHeld:
 		return holdfast.Held, true
 	case holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling:
 		return holdfast.Paying, true

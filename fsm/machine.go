@@ -8,7 +8,7 @@
 //   - A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking.
 //     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three.
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
-//     id and units. If its money cannot be collected, the order is unpaid, and the buyer gets time to pay again.
+//     id and units.
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
 //   - The waitlist is for sold-out events. A returned seat is held for the first visitor on it, as an offer.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
@@ -60,8 +60,10 @@
 //
 // # States of a hold
 //
+// The command line and the APIs show the same names.
+//
 //	hold        units   meaning
-//	open        held    the buyer can change the seats, or begin to pay
+//	held        held    the hold is open: the buyer can change the seats, or begin to pay
 //	paying      paying  a payment is in progress
 //	closing     paying  the time to pay is over; a grace period waits for a late result
 //	cancelling  paying  the grace period is over, but the payment method charges at once and the buyer may have paid;
@@ -69,6 +71,16 @@
 //	sold        sold    the hold is an order
 //
 // A buyer has at most one hold that is not sold, unless the event allows more.
+//
+// # States of an order
+//
+//	capturing  the card is authorised, and the capture of the money is pending
+//	paid       the tickets are valid; an order starts here if it is free or was charged at once
+//	unpaid     the capture failed for good; the seats stay sold for a time in which the buyer can pay again
+//	cancelled  the order was never paid, and its seats are free again
+//	refunded   no valid ticket is left
+//
+// An order by invoice also starts as paid: the organizer collects its money, and the shard does not track that.
 //
 // # Phases
 //
@@ -431,7 +443,7 @@ func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelect
 func ticketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
 	units := b.Tickets
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
-		if h := m.state.holds.At(slot); h.State == holdfast.HoldOpen && h.Deadline == m.state.clock+fromMs(e.rules.HoldTTLMs) {
+		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+fromMs(e.rules.HoldTTLMs) {
 			units -= min(units, uint32(h.Count))
 		}
 	}

@@ -197,7 +197,7 @@ func TestHoldResult(t *testing.T) {
 	view, ok := s.m.Hold(r.Hold)
 	equal(t, "found", ok, true)
 	equal(t, "buyer", view.Buyer, buyerNo(1))
-	equal(t, "state", view.State, holdfast.HoldOpen)
+	equal(t, "state", view.State, holdfast.HoldHeld)
 	equalAll(t, "seats", view.Seats, 3, 12)
 }
 

@@ -242,7 +242,7 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID, units []holdfast.SeatIndex, deadline holdfast.Clock) *modelHold {
 	m.made++
 	h := &modelHold{
-		id: id, event: e, buyer: buyer, state: holdfast.HoldOpen, units: units, made: m.made,
+		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units, made: m.made,
 		deadline: deadline, prices: m.pricesNow(e), kinds: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
 	}
 	m.sessionHolds(h)
@@ -332,12 +332,12 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 		return holdfast.HoldInPayment
 	case h.state == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold
-	case h.state == holdfast.HoldOpen && c.Attempt != 1, h.state == holdfast.HoldPaying && c.Attempt != h.attempt && c.Attempt != h.attempt+1:
+	case h.state == holdfast.HoldHeld && c.Attempt != 1, h.state == holdfast.HoldPaying && c.Attempt != h.attempt && c.Attempt != h.attempt+1:
 		return holdfast.AttemptStale
 	case h.amount().AmountMinor == 0 || c.Amount != h.amount():
 		return holdfast.AmountMismatch
 	}
-	if h.state == holdfast.HoldOpen {
+	if h.state == holdfast.HoldHeld {
 		h.state, h.deadline = holdfast.HoldPaying, max(h.deadline, m.clock.Add(ms(e.rules().PayWindowMs)))
 		e.put(h.units, h, holdfast.Paying)
 	}
@@ -356,7 +356,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		}
 		return holdfast.HoldAlreadySold
 	}
-	inPayment := h.state != holdfast.HoldOpen
+	inPayment := h.state != holdfast.HoldHeld
 	switch c.SaleKind {
 	case command.SoldByPayment:
 		if !inPayment || c.Attempt != h.attempt {
@@ -599,7 +599,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		if h != nil && h.buyer == c.Buyer {
 			code = cmp.Or(code, h.code)
 		}
-		if h != nil && h.buyer == c.Buyer && h.state == holdfast.HoldOpen {
+		if h != nil && h.buyer == c.Buyer && h.state == holdfast.HoldHeld {
 			own = h.units
 		}
 		m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, code), c.Selections, own), r)

@@ -62,10 +62,10 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 }
 
 // currentPayment returns the index in state.payments of the hold's current payment attempt, or 0 if there is none. A
-// hold in state HoldOpen has none, because any earlier attempt was cancelled.
+// hold in state HoldHeld has none, because any earlier attempt was cancelled.
 func (m *Machine) currentPayment(h *holdRecord) uint32 {
 	// The paymentByAttempt test is a shortcut: a shard without payment records can skip the lookup.
-	if h.Attempt == 0 || h.State == holdfast.HoldOpen || m.paymentByAttempt.Len() == 0 {
+	if h.Attempt == 0 || h.State == holdfast.HoldHeld || m.paymentByAttempt.Len() == 0 {
 		return 0
 	}
 	return m.findAttempt(h.ID, h.Attempt)

@@ -32,7 +32,7 @@ import (
 func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 	const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
 	reached := map[string]int{"rescued": 0}
-	for _, s := range []fmt.Stringer{holdfast.HoldOpen, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling, holdfast.HoldSold,
+	for _, s := range []fmt.Stringer{holdfast.HoldHeld, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling, holdfast.HoldSold,
 		holdfast.OrderCapturing, holdfast.OrderPaid, holdfast.OrderUnpaid, holdfast.OrderRefunded, holdfast.OrderCancelled,
 		holdfast.PaymentBegun, holdfast.PaymentVoidPending, holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentCaptured, holdfast.PaymentReturned} {
 		reached[s.String()] = 0

@@ -387,7 +387,7 @@ func (d *driver) amount(t *rapid.T, id holdfast.HoldID) holdfast.Money {
 
 func (d *driver) sell(t *rapid.T, header command.Header, id holdfast.HoldID) *command.Sell {
 	c := &command.Sell{Header: header, Hold: id, Amount: d.amount(t, id), SaleKind: command.SoldByPayment, Attempt: max(d.attempt(t, id, 0), 1)}
-	if h := d.model.holds[id]; h == nil || h.state == holdfast.HoldOpen || often(t, "other kind", 1, 6) {
+	if h := d.model.holds[id]; h == nil || h.state == holdfast.HoldHeld || often(t, "other kind", 1, 6) {
 		c.SaleKind = one(t, "as", command.SoldByPayment, command.SoldFree, command.SoldByInvoice)
 	}
 	if h := d.model.holds[id]; h != nil && h.state == holdfast.HoldSold && often(t, "the same", 1, 2) {

@@ -149,7 +149,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	slot := m.addHold(holdRecord{
 		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
-		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldOpen,
+		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, seats)
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets

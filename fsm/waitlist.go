@@ -222,7 +222,7 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	}
 	slot := m.addHold(holdRecord{
 		ID: id, Deadline: m.state.clock + fromMs(lastsMs), Amount: e.price(prices, m.picker.Units),
-		Buyer: buyerSlot, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldOpen,
+		Buyer: buyerSlot, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
 	m.state.buyers.Edit(buyerSlot).Tickets += count

@@ -47,17 +47,17 @@ func testHolds(t *testing.T, w *wire) {
 	claims(t, w, (*client.Client).Hold, func(q client.HoldRequest) command.Command {
 		return &command.Hold{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code}
 	}, func(q client.HoldRequest, d decided) client.Hold {
-		return heldBy(q.Event, q.Buyer, holdfast.HoldOpen, d)
+		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
 	claims(t, w, (*client.Client).Swap, func(q client.SwapRequest) command.Command {
 		return &command.Swap{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation,
 			Selections: q.Selections, Code: q.Code}
 	}, func(q client.SwapRequest, d decided) client.Hold {
-		return heldBy(q.Event, q.Buyer, holdfast.HoldOpen, d)
+		return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 	})
 	claims(t, w, (*client.Client).Extend, func(q client.HoldRef) command.Command {
 		return &command.Extend{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold}
-	}, func(q client.HoldRef, d decided) client.Hold { return heldBy(q.Event, q.Buyer, holdfast.HoldOpen, d) })
+	}, func(q client.HoldRef, d decided) client.Hold { return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d) })
 	claims(t, w, plain((*client.Client).Release), func(q client.HoldRef) command.Command {
 		return &command.Release{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindRelease, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, CoolDown: q.CoolDown}
 	}, nothing)
@@ -66,7 +66,7 @@ func testHolds(t *testing.T, w *wire) {
 			Amount: q.Amount, Capture: q.Capture, Promo: q.Promo, Contact: q.Contact}
 	}, func(q client.PaymentRequest, d decided) client.Hold {
 		if d.Result.Repeated {
-			return heldBy(q.Event, q.Buyer, holdfast.HoldOpen, d)
+			return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
 		}
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})

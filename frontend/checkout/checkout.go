@@ -161,7 +161,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		p.Expires = requestedAt.Add(Remaining(p.Hold))
 		return err
 	}
-	if h.State == holdfast.HoldOpen {
+	if h.State == holdfast.HoldHeld {
 		if err := begin(); err != nil {
 			return p, keyConflictAsAttemptOver(err)
 		}
@@ -194,7 +194,7 @@ func (s *Service) prepare(ctx context.Context, event *eventcache.Event, p *Payme
 	h := p.Hold
 	otherTotal := h.State == holdfast.HoldPaying && p.Quote.Total != h.Amount
 	replaces := otherTotal && promoCode(details.Promo) != (holdfast.PromoCode{})
-	if h.State != holdfast.HoldOpen && !replaces {
+	if h.State != holdfast.HoldHeld && !replaces {
 		if otherTotal {
 			p.Quote = FixedQuote(h)
 		}
@@ -292,7 +292,7 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 		return PaymentStatus{}, expires, err
 	case h.State == holdfast.HoldSold:
 		return PaymentStatus{State: PaymentSold}, expires, nil
-	case h.State == holdfast.HoldOpen:
+	case h.State == holdfast.HoldHeld:
 		return PaymentStatus{}, expires, errNotBegun
 	case s.Payments == nil:
 		return PaymentStatus{}, expires, ErrUnavailable

@@ -72,7 +72,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 // Total returns what a hold costs without a promotion code. Once a payment has begun, it returns that payment's amount.
 func Total(event *client.Event, h *client.Hold) holdfast.Money {
 	total, paidTickets := h.Amount, 0
-	if h.State != holdfast.HoldOpen {
+	if h.State != holdfast.HoldHeld {
 		return total
 	}
 	for i, p := range event.SeatPrices(h) {

@@ -133,7 +133,7 @@ func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfas
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
 		return s, ends, nil
 	}
-	if err != nil || hold.State != holdfast.HoldOpen {
+	if err != nil || hold.State != holdfast.HoldHeld {
 		return s, ends, err
 	}
 	quote, err := b.client.Quote(ctx, ref, id, holdfast.PromoCode{})

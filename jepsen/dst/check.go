@@ -259,7 +259,7 @@ func (b *checker) checkHolds(s *shard) {
 		v, there := s.machine.Hold(p.id)
 		switch {
 		case there && v.State == holdfast.HoldSold:
-		case there && v.State == holdfast.HoldOpen && v.Deadline != p.deadline:
+		case there && v.State == holdfast.HoldHeld && v.Deadline != p.deadline:
 			s.w.fail(CheckHolds, "the deadline of a hold changed from %d to %d", p.deadline, v.Deadline)
 		case there:
 			kept = append(kept, p)

@@ -146,7 +146,7 @@ func (h *EventModel) hold(at holdfast.Clock, c *history.Operation) Answer {
 	if judged.Outcome != 0 {
 		return judged
 	}
-	on := &hold{id: c.Hold, buyer: c.Buyer, seats: c.Seats, state: holdfast.HoldOpen, price: h.rules.Price}
+	on := &hold{id: c.Hold, buyer: c.Buyer, seats: c.Seats, state: holdfast.HoldHeld, price: h.rules.Price}
 	h.setDeadline(on, at.Add(h.rules.HoldTTL))
 	h.holds[c.Hold], h.openHoldOf[c.Buyer] = on, c.Hold
 	h.unitsOf[c.Buyer] += units
@@ -224,7 +224,7 @@ func (h *EventModel) pay(at holdfast.Clock, c *history.Operation, on *hold) Answ
 		return Answer{Outcome: holdfast.AttemptStale}
 	}
 	on.attempt = c.Attempt
-	if on.state == holdfast.HoldOpen {
+	if on.state == holdfast.HoldHeld {
 		on.state = holdfast.HoldPaying
 		h.setDeadline(on, max(on.deadline, at.Add(h.rules.PayWindow)))
 		h.set(on, holdfast.Paying)
@@ -237,7 +237,7 @@ func (h *EventModel) sell(c *history.Operation, on *hold) Answer {
 	case on.state == holdfast.HoldSold && c.Attempt == on.attempt:
 	case on.state == holdfast.HoldSold:
 		return Answer{Outcome: holdfast.HoldAlreadySold}
-	case !paid && on.state != holdfast.HoldOpen:
+	case !paid && on.state != holdfast.HoldHeld:
 		return Answer{Outcome: holdfast.HoldInPayment}
 	case paid && c.Attempt != on.attempt:
 		return Answer{Outcome: holdfast.AttemptStale}

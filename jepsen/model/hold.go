@@ -69,7 +69,7 @@ func withExpiry(l holdState, mayExpire bool) []holdState {
 	}
 	gone := holdState{ended: holdfast.HoldExpired}
 	switch l.state {
-	case holdfast.HoldOpen, holdfast.HoldClosing:
+	case holdfast.HoldHeld, holdfast.HoldClosing:
 		all = append(all, gone)
 	case holdfast.HoldPaying:
 		closing := l
@@ -106,7 +106,7 @@ var unrelatedToHold = map[holdfast.Outcome]bool{
 func (l holdState) do(in HoldInput) (after holdState, says holdfast.Outcome) {
 	switch {
 	case in.Kind == history.Hold && l.none():
-		return holdState{state: holdfast.HoldOpen, buyer: in.Buyer}, holdfast.OK
+		return holdState{state: holdfast.HoldHeld, buyer: in.Buyer}, holdfast.OK
 	case in.Kind == history.Hold:
 		return l, 0 // no outcome is valid, since the same hold cannot be created twice
 	case l.none():
@@ -121,7 +121,7 @@ func (l holdState) do(in HoldInput) (after holdState, says holdfast.Outcome) {
 		return l.sell(in)
 	case l.state == holdfast.HoldSold:
 		return l, holdfast.HoldAlreadySold
-	case l.state != holdfast.HoldOpen:
+	case l.state != holdfast.HoldHeld:
 		return l, holdfast.HoldInPayment
 	case in.Kind == history.Release:
 		return holdState{ended: holdfast.HoldReleased}, holdfast.OK
@@ -151,7 +151,7 @@ func (l holdState) sell(in HoldInput) (after holdState, says holdfast.Outcome) {
 		return l, holdfast.OK
 	case l.state == holdfast.HoldSold:
 		return l, holdfast.HoldAlreadySold
-	case !paid && l.state != holdfast.HoldOpen:
+	case !paid && l.state != holdfast.HoldHeld:
 		return l, holdfast.HoldInPayment
 	case paid && in.Attempt != l.attempt:
 		return l, holdfast.AttemptStale

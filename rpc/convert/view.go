@@ -59,7 +59,7 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, er
 		return nil, notFound("hold", id)
 	}
 	out := Hold(h, m.Clock())
-	if h.State == holdfast.HoldOpen {
+	if h.State == holdfast.HoldHeld {
 		if quote, err := Quote(m, &api.QuoteRequest{Event: uint32(h.Event), Hold: id[:]}); err == nil && quote.Mode != 0 {
 			out.Quote, quote.Cluster = quote, cluster
 			_, out.HasPerson = m.Person(id)

@@ -90,7 +90,7 @@ func seats() []page.Seat {
 }
 
 func hold() page.Hold {
-	return page.Hold{ID: "hold_7_00112233445566778899aabbccddeeff", State: holdfast.HoldOpen, Seats: seats(), Total: euros(17800), RemainingMs: 252_000}
+	return page.Hold{ID: "hold_7_00112233445566778899aabbccddeeff", State: holdfast.HoldHeld, Seats: seats(), Total: euros(17800), RemainingMs: 252_000}
 }
 
 // DrawFacts returns sample data about the waiting room's lottery, from before or after the draw.
