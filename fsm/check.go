@@ -333,9 +333,9 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) 
 func (c *checker) checkDraw(e *event) {
 	l := e.queue
 	issued, chain := uint32(0), draw.Start(e.id)
-	for i := range uint32(l.headers.Len()) {
-		h := l.headers.At(i)
-		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: header %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
+	for i := range uint32(l.batches.Len()) {
+		h := l.batches.At(i)
+		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: batch %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
 		if leaves := l.listed.Batch(h.Base); leaves != nil {
 			c.require(len(leaves) == int(h.Count) && draw.Root(leaves) == h.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
 		}
@@ -344,7 +344,7 @@ func (c *checker) checkDraw(e *event) {
 		}
 		issued += h.Count
 	}
-	c.require(issued == l.joined && l.headers.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d headers have %d", e.id, l.joined, l.headers.Len(), issued)
+	c.require(issued == l.joined && l.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d batches have %d", e.id, l.joined, l.batches.Len(), issued)
 	c.require(chain == l.chain && l.cohort <= issued, RuleQueue, "%s: the hash chain of the %d participants differs", e.id, l.cohort)
 	c.require(l.commitment == draw.Commitment(e.id, l.secret), RuleQueue, "%s: the commitment does not fit the secret", e.id)
 	if l.drawn {

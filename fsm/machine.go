@@ -92,7 +92,7 @@
 // # The queue
 //
 // If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
-// many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.Header), with the
+// many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.JoinBatch), with the
 // root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. When their turn comes, the
 // visitor presents the key with its Merkle proof, and the shard computes their position: by the draw, a lottery, for
 // early visitors, and by arrival for the others. Read queue.go, session.go, advancequeue.go and waitlist.go in this

@@ -257,7 +257,7 @@ func (l *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.Start(event)
 	for _, h := range l.enters {
 		if !l.frozen || h.base < l.cohort {
-			chain = draw.Extend(chain, &draw.Header{Base: holdfast.QueueNumber(h.base), Count: h.count, Root: h.root})
+			chain = draw.Extend(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(h.base), Count: h.count, Root: h.root})
 		}
 	}
 	return chain

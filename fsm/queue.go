@@ -15,8 +15,8 @@ import (
 // offers seats that become free again.
 //
 // A waiting visitor needs no record in the shard. Visitors join in batches, and for each batch the shard stores one
-// draw.Header with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed. To
-// enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
+// draw.JoinBatch with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed.
+// To enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
 // Only if a batch lists its visitors does the shard remember them, to recognise a repeated join (dedup.Joins).
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
@@ -63,7 +63,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		return holdfast.QueueEnded
 	}
 	l := e.queue
-	h := draw.Header{Base: holdfast.QueueNumber(l.joined), Count: uint32(c.Count), Root: c.Root}
+	h := draw.JoinBatch{Base: holdfast.QueueNumber(l.joined), Count: uint32(c.Count), Root: c.Root}
 	var listed []draw.Hash
 	if len(c.Leaves) > 0 {
 		if listed = l.listed.Missing(c.Leaves); len(listed) == 0 {
@@ -71,7 +71,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		}
 		h.Count, h.Root = uint32(len(listed)), draw.Root(listed)
 	}
-	if l.headers.Len() == holdfast.JoinBatchesMax || l.listed.Len()+len(listed) > holdfast.ListedJoinsMax {
+	if l.batches.Len() == holdfast.JoinBatchesMax || l.listed.Len()+len(listed) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
@@ -79,8 +79,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	}
 
 	l.listed.Add(h.Base, listed)
-	l.headers.Grow(l.headers.Len() + 1)
-	*l.headers.Edit(uint32(l.headers.Len() - 1)) = h
+	l.batches.Grow(l.batches.Len() + 1)
+	*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
 	if l.state == holdfast.QueueOpen {
 		l.chain = draw.Extend(l.chain, &h)
 	}
@@ -108,8 +108,8 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 		r.Entries = e.queue.listed.Entries(c.Leaves)
 		return
 	}
-	for i := e.queue.headers.Len() - 1; i >= 0; i-- {
-		if h := e.queue.headers.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
+	for i := e.queue.batches.Len() - 1; i >= 0; i-- {
+		if h := e.queue.batches.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
 			r.QueueNumber = h.Base
 			break
 		}
@@ -376,9 +376,9 @@ func (e *event) drawRecord() *draw.Record {
 		return r
 	}
 	r.FrozenMs, r.Cohort, r.Chain = l.frozenMs, l.cohort, l.chain
-	for i := range uint32(l.headers.Len()) {
-		if h := l.headers.At(i); uint32(h.Base) < l.cohort {
-			r.Headers = append(r.Headers, *h)
+	for i := range uint32(l.batches.Len()) {
+		if h := l.batches.At(i); uint32(h.Base) < l.cohort {
+			r.Batches = append(r.Batches, *h)
 		}
 	}
 	if l.drawn {

@@ -25,9 +25,9 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.counts[holdfast.EntryLeft]++ }},
 		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.idleSessions++ }},
 		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.purged += 1000 }},
-		"a header has another root":                {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.headers.Edit(0).Root[3]++ }},
-		"a header begins at another number":        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.headers.Edit(1).Base++ }},
-		"the header chain is wrong":                {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.chain[0]++ }},
+		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(0).Root[3]++ }},
+		"a batch begins at another number":         {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(1).Base++ }},
+		"the chain of batches is wrong":            {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.chain[0]++ }},
 		"the draw has more entries than the queue": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.cohort = l.joined + 1 }},
 		"the secret is wrong":                      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.secret[0]++ }},
 		"the commitment is wrong":                  {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.commitment[0]++ }},
@@ -99,7 +99,7 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 // record. That record is created only by the visitor's first command.
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
-	equal(t, "bytes of a header", unsafe.Sizeof(draw.Header{}), 40)
+	equal(t, "bytes of a join batch", unsafe.Sizeof(draw.JoinBatch{}), 40)
 	q := newQueue(t, command.QueueRules{}, 0)
 	buyers := q.m.state.buyers.Len()
 	q.must(holdfast.OK, &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax, Root: [32]byte{1}})
@@ -155,7 +155,7 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 		t.Fatal(err)
 	}
 	queueView := q.queueView()
-	told := fmt.Sprintf("%s %v %x %+v %x %+v %v %+v %+v", text, r, q.out.Results, queueView, queueView.Seed, view, record.Headers, entry, q.m.Changes())
+	told := fmt.Sprintf("%s %v %x %+v %x %+v %v %+v %+v", text, r, q.out.Results, queueView, queueView.Seed, view, record.Batches, entry, q.m.Changes())
 	for _, form := range []string{string(secret[:8]), fmt.Sprintf("%x", secret[:8]), fmt.Sprint(secret[:8])[1:]} {
 		if bytes.Contains([]byte(told), []byte(form)) {
 			t.Errorf("the secret is visible as %q in %s", form, told)

@@ -60,16 +60,16 @@ func (e *event) validProof(p *command.Proof) bool {
 	if e.queue == nil || uint32(p.Number) >= e.queue.joined {
 		return false
 	}
-	headers := &e.queue.headers
-	low, high := uint32(0), uint32(headers.Len())
+	batches := &e.queue.batches
+	low, high := uint32(0), uint32(batches.Len())
 	for high-low > 1 { // binary search for the batch that contains the number
-		if mid := (low + high) / 2; headers.At(mid).Base > p.Number {
+		if mid := (low + high) / 2; batches.At(mid).Base > p.Number {
 			high = mid
 		} else {
 			low = mid
 		}
 	}
-	h := headers.At(low)
+	h := batches.At(low)
 	return draw.Includes(h.Root, h.Count, uint32(p.Number-h.Base), draw.Leaf(e.id, p.Key), p.Path)
 }
 

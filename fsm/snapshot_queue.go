@@ -74,10 +74,10 @@ func (l *queueRecord) write(f *frame.Writer) {
 	f.U64(l.offers)
 	f.Record()
 	l.history.write(f)
-	f.U32(uint32(l.headers.Len()))
-	for i := range uint32(l.headers.Len()) {
+	f.U32(uint32(l.batches.Len()))
+	for i := range uint32(l.batches.Len()) {
 		f.Record()
-		h := l.headers.At(i)
+		h := l.batches.At(i)
 		leaves := l.listed.Batch(h.Base)
 		if leaves == nil {
 			f.U32(h.Count)
@@ -204,8 +204,8 @@ func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	l.stoppedAt = holdfast.Clock(f.U64())
 	l.offers = f.U64()
 	l.history.read(f)
-	for range f.Count("headers", holdfast.JoinBatchesMax) {
-		h := draw.Header{Base: holdfast.QueueNumber(l.joined), Count: f.U32()}
+	for range f.Count("join batches", holdfast.JoinBatchesMax) {
+		h := draw.JoinBatch{Base: holdfast.QueueNumber(l.joined), Count: f.U32()}
 		if h.Count&leavesFollow != 0 {
 			h.Count &^= leavesFollow
 			h.Root = l.readListed(f, h.Count)
@@ -213,13 +213,13 @@ func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 			f.Bytes(h.Root[:])
 		}
 		if h.Count == 0 || h.Count > holdfast.JoinBatchEntriesMax {
-			f.Fail("a header with %d entries", h.Count)
+			f.Fail("a batch with %d entries", h.Count)
 		}
 		if f.Failed() {
 			return
 		}
-		l.headers.Grow(l.headers.Len() + 1)
-		*l.headers.Edit(uint32(l.headers.Len() - 1)) = h
+		l.batches.Grow(l.batches.Len() + 1)
+		*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
 		l.joined += h.Count
 	}
 	if l.state > holdfast.QueueOver {

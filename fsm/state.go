@@ -234,9 +234,9 @@ type queueRecord struct {
 	fallback   bool                 // whether the draw went ahead without that value, because it was late
 	seed       draw.Hash            // random seed of the queue's order; zero before the draw
 
-	joined  uint32                       // number of queue entries issued so far
-	headers container.Array[draw.Header] // one for each JoinBatch command
-	listed  dedup.Joins                  // the visitors that JoinBatch commands have listed
+	joined  uint32                          // number of queue entries issued so far
+	batches container.Array[draw.JoinBatch] // one for each JoinBatch command
+	listed  dedup.Joins                     // the visitors that JoinBatch commands have listed
 
 	calledUpTo holdfast.QueuePosition // every position below this one has been given a turn
 	tail       holdfast.QueuePosition // one past the last position
@@ -269,7 +269,7 @@ func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
 		return nil
 	}
 	c := *l
-	c.headers, c.listed = l.headers.Freeze(lease), l.listed.Freeze(lease)
+	c.batches, c.listed = l.batches.Freeze(lease), l.listed.Freeze(lease)
 	return &c
 }
 

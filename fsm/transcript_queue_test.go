@@ -263,7 +263,7 @@ func (s *transcript) showRecord() string {
 		return "  " + err.Error() + "\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "  proves the order of %d entries in %d headers\n", r.Cohort, len(r.Headers))
+	fmt.Fprintf(&b, "  proves the order of %d entries in %d headers\n", r.Cohort, len(r.Batches))
 	for _, name := range slices.Sorted(maps.Keys(s.tickets)) {
 		p := s.proof(name)
 		if position, err := draw.VerifyEntry(r, p.Number, p.Key, p.Path); err == nil {

@@ -377,7 +377,7 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 		}
 	}
 	v.Fallback, v.Seed = l.fallback, l.seed
-	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.joined, uint32(l.headers.Len()), l.calledUpTo, l.tail
+	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.joined, uint32(l.batches.Len()), l.calledUpTo, l.tail
 	v.Sessions, v.Browsing, v.Called = l.counts[holdfast.EntryAdmitted], l.idleSessions, l.expectedArrivals(clock, rules.CallMs)
 	v.Counts = l.countEntries(v.Called)
 	v.Ceiling, v.Rate = l.activeLimits(&rules)

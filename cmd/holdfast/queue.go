@@ -259,7 +259,7 @@ type drawOutput struct {
 	Valid        bool   `json:"valid"`
 	Error        string `json:"error,omitempty"`
 	DrawnEntries uint32 `json:"drawn_entries"`
-	Headers      int    `json:"headers"`
+	Batches      int    `json:"headers"`
 	Commitment   string `json:"commitment"`
 	Chain        string `json:"chain"`
 	Seed         string `json:"seed,omitempty"`
@@ -268,7 +268,7 @@ type drawOutput struct {
 }
 
 func newDrawOutput(r *draw.Record) drawOutput {
-	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Cohort, Headers: len(r.Headers), Commitment: hex.EncodeToString(r.Commitment[:]),
+	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Cohort, Batches: len(r.Batches), Commitment: hex.EncodeToString(r.Commitment[:]),
 		Chain: hex.EncodeToString(r.Chain[:]), Beacon: "none: the result depends on the operator not having joined last with a chosen key"}
 	if r.Drawn {
 		out.Seed = hex.EncodeToString(r.Seed[:])
@@ -298,7 +298,7 @@ func (o drawOutput) Table(w io.Writer) {
 		result = "INVALID: " + o.Error
 	}
 	console.Row(w, o.Event, result)
-	console.Row(w, "took part", fmt.Sprintf("%d entries in %d join batches", o.DrawnEntries, o.Headers))
+	console.Row(w, "took part", fmt.Sprintf("%d entries in %d join batches", o.DrawnEntries, o.Batches))
 	console.Row(w, "commitment", o.Commitment)
 	console.Row(w, "headers", o.Chain)
 	if o.Seed != "" {

@@ -115,7 +115,7 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	}
 	s.must("queue", "draw", "club")
 	var verified drawOutput
-	if err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified); err != nil || !verified.Valid || verified.DrawnEntries != 4 || verified.Headers != 2 {
+	if err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified); err != nil || !verified.Valid || verified.DrawnEntries != 4 || verified.Batches != 2 {
 		t.Errorf("%+v, %v", verified, err)
 	}
 	s.must("queue", "record", "club", "--file", file)
@@ -138,8 +138,8 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	for what, change := range map[string]func(*draw.Record){
 		"the seed":                 func(r *draw.Record) { r.Seed[0] ^= 1 },
 		"the secret":               func(r *draw.Record) { r.Secret[0] ^= 1 },
-		"an entry is missing":      func(r *draw.Record) { r.Headers = r.Headers[:1] },
-		"the order of joins":       func(r *draw.Record) { r.Headers[0], r.Headers[1] = r.Headers[1], r.Headers[0] },
+		"an entry is missing":      func(r *draw.Record) { r.Batches = r.Batches[:1] },
+		"the order of joins":       func(r *draw.Record) { r.Batches[0], r.Batches[1] = r.Batches[1], r.Batches[0] },
 		"one more entry took part": func(r *draw.Record) { r.Cohort++ },
 	} {
 		var record draw.Record

@@ -134,8 +134,8 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 		if drawNumber >= base && drawNumber < base+n {
 			path = draw.Path(leaves, drawNumber-base)
 		}
-		h := draw.Header{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
-		r.Headers, r.Chain, r.Cohort = append(r.Headers, h), draw.Extend(r.Chain, &h), r.Cohort+uint32(n)
+		h := draw.JoinBatch{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
+		r.Batches, r.Chain, r.Cohort = append(r.Batches, h), draw.Extend(r.Chain, &h), r.Cohort+uint32(n)
 	}
 	round := &holdfast.BeaconRound{Round: draw.RoundFor(&r.Beacon, r.FrozenMs), Previous: [64]byte{1, 2, 3}}
 	message := draw.Signed(round.Round, &round.Previous)
@@ -173,8 +173,8 @@ var forgeries = map[string]func(*draw.Record){
 	},
 	"seed":                  func(r *draw.Record) { r.Seed[31] ^= 1 },
 	"chain":                 func(r *draw.Record) { r.Chain[0] ^= 1 },
-	"order of headers":      func(r *draw.Record) { r.Headers[0], r.Headers[1] = r.Headers[1], r.Headers[0] },
-	"a root":                func(r *draw.Record) { r.Headers[2].Root[5] ^= 1 },
+	"order of batches":      func(r *draw.Record) { r.Batches[0], r.Batches[1] = r.Batches[1], r.Batches[0] },
+	"a root":                func(r *draw.Record) { r.Batches[2].Root[5] ^= 1 },
 	"cohort":                func(r *draw.Record) { r.Cohort-- },
 	"frozen_ms":             func(r *draw.Record) { r.FrozenMs = 1999 },
 	"drawn_ms":              func(r *draw.Record) { r.DrawnMs = 1999 },

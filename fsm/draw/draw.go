@@ -3,14 +3,14 @@
 // choose the order afterwards. The state machine, the frontend, the command line and the page in the browser follow
 // these definitions; docs/draw.md explains what they prove.
 //
-// Visitors join in batches. The shard stores a header for each batch: the number of its first entry (base), the number
-// of its entries (count), and the root of a Merkle tree of the visitors' keys. N is the number of participants.
+// Visitors join in batches. The shard stores three values for each batch: the number of its first entry (base), the
+// number of its entries (count), and the root of a Merkle tree of the visitors' keys. N is the number of participants.
 //
 // All hashes are SHA-256 or HMAC-SHA-256, which browsers provide. Integers are big-endian; | joins values:
 //
 //	leaf(key)            SHA-256( 00 | event uint32 | key [32] )
 //	node(left, right)    SHA-256( 01 | left | right )
-//	chain of no headers  SHA-256( 02 | event uint32 )
+//	chain of no batches  SHA-256( 02 | event uint32 )
 //	chain with one more  SHA-256( 03 | chain before | base uint32 | count uint32 | root )
 //	commitment           SHA-256( 04 | event uint32 | secret [32] )
 //	seed                 HMAC( secret, chain | N uint32 | beacon's signature [64], if one was used )
@@ -43,8 +43,8 @@ type Hash = [32]byte
 const (
 	tagLeaf       = 0
 	tagNode       = 1
-	tagNoHeaders  = 2
-	tagHeader     = 3
+	tagNoBatches  = 2
+	tagBatch      = 3
 	tagCommitment = 4
 )
 
@@ -110,8 +110,8 @@ func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	return last == 0 && is == root
 }
 
-// Header is the shard's record of one JoinBatch command.
-type Header struct {
+// JoinBatch is the shard's record of visitors who joined together, by one command.JoinBatch.
+type JoinBatch struct {
 	Base  holdfast.QueueNumber // queue number of the batch's first entry
 	Count uint32
 	Root  Hash
@@ -119,16 +119,16 @@ type Header struct {
 
 // Start returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
 func Start(event holdfast.EventID) Hash {
-	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoHeaders}, uint32(event)))
+	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoBatches}, uint32(event)))
 }
 
-// Extend adds a batch's header to the hash chain, and returns the chain's new value.
-func Extend(chain Hash, h *Header) Hash {
-	b := append(make([]byte, 0, 80), tagHeader)
+// Extend adds a batch to the hash chain, and returns the chain's new value.
+func Extend(chain Hash, batch *JoinBatch) Hash {
+	b := append(make([]byte, 0, 80), tagBatch)
 	b = append(b, chain[:]...)
-	b = binary.BigEndian.AppendUint32(b, uint32(h.Base))
-	b = binary.BigEndian.AppendUint32(b, h.Count)
-	return sha256.Sum256(append(b, h.Root[:]...))
+	b = binary.BigEndian.AppendUint32(b, uint32(batch.Base))
+	b = binary.BigEndian.AppendUint32(b, batch.Count)
+	return sha256.Sum256(append(b, batch.Root[:]...))
 }
 
 // Commitment returns the hash of the draw's secret. It is published in advance, so that the secret cannot be swapped

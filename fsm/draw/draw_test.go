@@ -57,7 +57,7 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	}
 	start := sum([]byte{2, 0, 0, 0, 7})
 	chain := sum([]byte{3}, start[:], []byte{0, 0, 1, 0}, []byte{0, 0, 0, 2}, root[:])
-	if draw.Start(event) != start || draw.Extend(start, &draw.Header{Base: 256, Count: 2, Root: root}) != chain {
+	if draw.Start(event) != start || draw.Extend(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
 		t.Error("the chain hash differs")
 	}
 	secret := holdfast.QueueSecret{9, 31: 8}
@@ -250,8 +250,8 @@ func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []draw.Entry, 
 	var paths [][]draw.Hash
 	for _, n := range sizes {
 		block := leaves(keys(len(people), n))
-		h := draw.Header{Base: holdfast.QueueNumber(len(people)), Count: uint32(n), Root: draw.Root(block)}
-		r.Headers, r.Chain = append(r.Headers, h), draw.Extend(r.Chain, &h)
+		h := draw.JoinBatch{Base: holdfast.QueueNumber(len(people)), Count: uint32(n), Root: draw.Root(block)}
+		r.Batches, r.Chain = append(r.Batches, h), draw.Extend(r.Chain, &h)
 		for i := range n {
 			people = append(people, draw.Entry{Number: holdfast.QueueNumber(len(people)), Key: key(len(people))})
 			paths = append(paths, draw.Path(block, i))
@@ -329,15 +329,15 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 			r.Secret = draw.Revealed(other)
 			r.Seed = draw.Seed(other, r.Chain, r.Cohort, r.Round)
 		}},
-		"another seed":     {"seed", func(r *draw.Record) { r.Seed[0]++ }},
-		"a header removed": {"cohort", func(r *draw.Record) { r.Headers = r.Headers[:2] }},
-		"a header removed, with a smaller cohort": {"chain", func(r *draw.Record) { r.Headers, r.Cohort = r.Headers[:2], 4 }},
-		"a header added":                              {"chain", func(r *draw.Record) { r.Headers = append(r.Headers, draw.Header{Base: 21, Count: 1}); r.Cohort++ }},
-		"two headers swapped":                         {"headers", func(r *draw.Record) { r.Headers[0], r.Headers[2] = r.Headers[2], r.Headers[0] }},
-		"two headers swapped, with corrected numbers": {"chain", func(r *draw.Record) { r.Headers[0].Root, r.Headers[2].Root = r.Headers[2].Root, r.Headers[0].Root }},
-		"another person in a header":                  {"chain", func(r *draw.Record) { r.Headers[1].Root = draw.Leaf(event, key(99)) }},
-		"a header larger than the maximum":            {"headers", func(r *draw.Record) { r.Headers[2].Count = holdfast.JoinBatchEntriesMax + 1 }},
-		"an empty header":                             {"headers", func(r *draw.Record) { r.Headers[1].Count = 0 }},
+		"another seed":                                {"seed", func(r *draw.Record) { r.Seed[0]++ }},
+		"a batch removed":                             {"cohort", func(r *draw.Record) { r.Batches = r.Batches[:2] }},
+		"a batch removed, with a smaller cohort":      {"chain", func(r *draw.Record) { r.Batches, r.Cohort = r.Batches[:2], 4 }},
+		"a batch added":                               {"chain", func(r *draw.Record) { r.Batches = append(r.Batches, draw.JoinBatch{Base: 21, Count: 1}); r.Cohort++ }},
+		"two batches swapped":                         {"headers", func(r *draw.Record) { r.Batches[0], r.Batches[2] = r.Batches[2], r.Batches[0] }},
+		"two batches swapped, with corrected numbers": {"chain", func(r *draw.Record) { r.Batches[0].Root, r.Batches[2].Root = r.Batches[2].Root, r.Batches[0].Root }},
+		"another person in a batch":                   {"chain", func(r *draw.Record) { r.Batches[1].Root = draw.Leaf(event, key(99)) }},
+		"a batch larger than the maximum":             {"headers", func(r *draw.Record) { r.Batches[2].Count = holdfast.JoinBatchEntriesMax + 1 }},
+		"an empty batch":                              {"headers", func(r *draw.Record) { r.Batches[1].Count = 0 }},
 		"another cohort size":                         {"cohort", func(r *draw.Record) { r.Cohort++ }},
 		"frozen before the cut-off":                   {"frozen_ms", func(r *draw.Record) { r.FrozenMs = r.DrawMs - 1 }},
 		"not frozen":                                  {"frozen_ms", func(r *draw.Record) { r.FrozenMs = 0 }},

@@ -25,10 +25,10 @@ type Record struct {
 	OpenedMs   int64           // when the queue opened and Commitment was published
 
 	// These fields describe the visitors who take part in the draw.
-	FrozenMs int64    // when the list of participants was closed; 0 while it is open
-	Cohort   uint32   // number of participants
-	Chain    Hash     // running hash over all elements of Headers
-	Headers  []Header // one for each batch of participants
+	FrozenMs int64       // when the list of participants was closed; 0 while it is open
+	Cohort   uint32      // number of participants
+	Chain    Hash        // running hash over all elements of Batches
+	Batches  []JoinBatch // those of the participants, in order of arrival
 
 	// These fields are set when the draw is made.
 	Drawn    bool
@@ -80,13 +80,13 @@ func Verify(r *Record) error {
 		return err
 	}
 	if Seed(secret, r.Chain, r.Cohort, r.Round) != r.Seed {
-		return fault("seed", "another follows from secret, headers and round")
+		return fault("seed", "another follows from secret, batches and round")
 	}
 	return nil
 }
 
 // verifyCohort checks the record's list of participants: it was frozen at a valid time, and its hash chain matches the
-// batch headers.
+// batches.
 func verifyCohort(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
@@ -97,19 +97,19 @@ func verifyCohort(r *Record) error {
 		return fault("frozen_ms", "frozen before it was opened")
 	}
 	chain, next := Start(r.Event), uint64(0)
-	for i := range r.Headers {
-		h := &r.Headers[i]
+	for i := range r.Batches {
+		h := &r.Batches[i]
 		if uint64(h.Base) != next || h.Count == 0 || h.Count > holdfast.JoinBatchEntriesMax {
-			return fault("headers", "header %d has %d places from %d, expected from %d", i, h.Count, h.Base, next)
+			return fault("headers", "batch %d has %d places from %d, expected from %d", i, h.Count, h.Base, next)
 		}
 		next += uint64(h.Count)
 		chain = Extend(chain, h)
 	}
 	if next != uint64(r.Cohort) {
-		return fault("cohort", "%d places in the headers, and %d took part", next, r.Cohort)
+		return fault("cohort", "%d places in the batches, and %d took part", next, r.Cohort)
 	}
 	if chain != r.Chain {
-		return fault("chain", "another follows from the headers")
+		return fault("chain", "another follows from the batches")
 	}
 	return nil
 }
@@ -150,21 +150,21 @@ func verifyRound(r *Record) error {
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
 // does not check the record itself: call Verify for that.
 func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash) (holdfast.QueuePosition, error) {
-	low, high := 0, len(r.Headers)
+	low, high := 0, len(r.Batches)
 	// Binary search for the first batch that starts after number. The entry must be in the batch before it.
 	for low < high {
-		if mid := (low + high) / 2; r.Headers[mid].Base > number {
+		if mid := (low + high) / 2; r.Batches[mid].Base > number {
 			high = mid
 		} else {
 			low = mid + 1
 		}
 	}
 	if low == 0 {
-		return 0, fault("place", "%d is in no header", number)
+		return 0, fault("place", "%d is in no batch", number)
 	}
-	h := &r.Headers[low-1]
+	h := &r.Batches[low-1]
 	if !Includes(h.Root, h.Count, uint32(number-h.Base), Leaf(r.Event, key), path) {
-		return 0, fault("place", "the path does not lead from this key, as number %d, to the root of its header", number)
+		return 0, fault("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
 	}
 	if !r.Drawn {
 		return 0, fault("drawn", "the queue is not drawn yet")
@@ -175,22 +175,22 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 // The following types define how a Record is encoded as JSON.
 
 type recordJSON struct {
-	Format     int          `json:"format"`
-	Event      uint32       `json:"event"`
-	Commitment string       `json:"commitment"`
-	OpenedMs   int64        `json:"opened_ms"`
-	DrawMs     int64        `json:"draw_ms"`
-	Beacon     *beaconJSON  `json:"beacon,omitempty"`
-	FrozenMs   int64        `json:"frozen_ms"`
-	Cohort     uint32       `json:"cohort"`
-	Chain      string       `json:"chain"`
-	Headers    []headerJSON `json:"headers"`
-	Drawn      bool         `json:"drawn"`
-	DrawnMs    int64        `json:"drawn_ms,omitempty"`
-	Secret     string       `json:"secret,omitempty"`
-	Round      *roundJSON   `json:"round,omitempty"`
-	Fallback   bool         `json:"fallback,omitempty"`
-	Seed       string       `json:"seed,omitempty"`
+	Format     int         `json:"format"`
+	Event      uint32      `json:"event"`
+	Commitment string      `json:"commitment"`
+	OpenedMs   int64       `json:"opened_ms"`
+	DrawMs     int64       `json:"draw_ms"`
+	Beacon     *beaconJSON `json:"beacon,omitempty"`
+	FrozenMs   int64       `json:"frozen_ms"`
+	Cohort     uint32      `json:"cohort"`
+	Chain      string      `json:"chain"`
+	Batches    []batchJSON `json:"headers"` // published records have this key
+	Drawn      bool        `json:"drawn"`
+	DrawnMs    int64       `json:"drawn_ms,omitempty"`
+	Secret     string      `json:"secret,omitempty"`
+	Round      *roundJSON  `json:"round,omitempty"`
+	Fallback   bool        `json:"fallback,omitempty"`
+	Seed       string      `json:"seed,omitempty"`
 }
 
 type beaconJSON struct {
@@ -204,7 +204,7 @@ type beaconJSON struct {
 
 var beaconNames = map[holdfast.BeaconKind]string{holdfast.BeaconChain: "chain", holdfast.BeaconQuicknet: "quicknet"}
 
-type headerJSON struct {
+type batchJSON struct {
 	Base  uint32 `json:"base"`
 	Count uint32 `json:"count"`
 	Root  string `json:"root"`
@@ -219,16 +219,16 @@ type roundJSON struct {
 // MarshalJSON encodes the record as JSON, with hashes, keys and signatures in hex.
 func (r *Record) MarshalJSON() ([]byte, error) {
 	j := recordJSON{Format: r.Format, Event: uint32(r.Event), Commitment: hex.EncodeToString(r.Commitment[:]), OpenedMs: r.OpenedMs, DrawMs: r.DrawMs,
-		FrozenMs: r.FrozenMs, Cohort: r.Cohort, Chain: hex.EncodeToString(r.Chain[:]), Headers: make([]headerJSON, 0, len(r.Headers)), Drawn: r.Drawn}
+		FrozenMs: r.FrozenMs, Cohort: r.Cohort, Chain: hex.EncodeToString(r.Chain[:]), Batches: make([]batchJSON, 0, len(r.Batches)), Drawn: r.Drawn}
 	if b := &r.Beacon; b.Kind != holdfast.BeaconNone {
 		j.Beacon = &beaconJSON{Kind: beaconNames[b.Kind], GenesisMs: b.GenesisMs, PeriodMs: b.PeriodMs, Round: b.Round, FallbackMs: r.FallbackMs}
 		if b.Kind == holdfast.BeaconChain {
 			j.Beacon.PublicKey = hex.EncodeToString(b.PublicKey[:])
 		}
 	}
-	for i := range r.Headers {
-		h := &r.Headers[i]
-		j.Headers = append(j.Headers, headerJSON{uint32(h.Base), h.Count, hex.EncodeToString(h.Root[:])})
+	for i := range r.Batches {
+		h := &r.Batches[i]
+		j.Batches = append(j.Batches, batchJSON{uint32(h.Base), h.Count, hex.EncodeToString(h.Root[:])})
 	}
 	if r.Drawn {
 		j.DrawnMs, j.Secret, j.Seed, j.Fallback = r.DrawnMs, hex.EncodeToString(r.Secret[:]), hex.EncodeToString(r.Seed[:]), r.Fallback
@@ -254,13 +254,13 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		Drawn: j.Drawn, DrawnMs: j.DrawnMs, Fallback: j.Fallback}
 	read.into("commitment", j.Commitment, r.Commitment[:])
 	read.into("chain", j.Chain, r.Chain[:])
-	if len(j.Headers) > holdfast.JoinBatchesMax {
-		return fault("headers", "%d, at most %d", len(j.Headers), holdfast.JoinBatchesMax)
+	if len(j.Batches) > holdfast.JoinBatchesMax {
+		return fault("headers", "%d, at most %d", len(j.Batches), holdfast.JoinBatchesMax)
 	}
-	for _, h := range j.Headers {
-		header := Header{Base: holdfast.QueueNumber(h.Base), Count: h.Count}
-		read.into("headers", h.Root, header.Root[:])
-		r.Headers = append(r.Headers, header)
+	for _, h := range j.Batches {
+		batch := JoinBatch{Base: holdfast.QueueNumber(h.Base), Count: h.Count}
+		read.into("headers", h.Root, batch.Root[:])
+		r.Batches = append(r.Batches, batch)
 	}
 	if j.Beacon != nil {
 		r.Beacon = holdfast.Beacon{GenesisMs: j.Beacon.GenesisMs, PeriodMs: j.Beacon.PeriodMs, Round: j.Beacon.Round}

@@ -47,8 +47,8 @@ func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 // seed of the draw depends on this hash.
 func lastJoiner(k holdfast.QueueKey) draw.Hash {
 	chain := draw.Start(event)
-	first := draw.Header{Count: 999, Root: draw.Hash{1}}
-	last := draw.Header{Base: 999, Count: 1, Root: draw.Leaf(event, k)}
+	first := draw.JoinBatch{Count: 999, Root: draw.Hash{1}}
+	last := draw.JoinBatch{Base: 999, Count: 1, Root: draw.Leaf(event, k)}
 	return draw.Extend(draw.Extend(chain, &first), &last)
 }
 
@@ -118,21 +118,21 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 	r, people, paths := drawn(t, []int{3, 4}, false)
 	honest := *r
 	for name, drop := range map[string]func(r *draw.Record){
-		"the batch was left out": func(r *draw.Record) { r.Headers = r.Headers[:1] },
+		"the batch was left out": func(r *draw.Record) { r.Batches = r.Batches[:1] },
 		"another person has the entry": func(r *draw.Record) {
 			block := leaves(keys(3, 4))
 			block[2] = draw.Leaf(event, key(1000))
-			r.Headers[1].Root = draw.Root(block)
+			r.Batches[1].Root = draw.Root(block)
 		},
 	} {
 		forged := honest
-		forged.Headers = append([]draw.Header{}, honest.Headers...)
+		forged.Batches = append([]draw.JoinBatch{}, honest.Batches...)
 		drop(&forged)
 		// The operator recomputes everything else, so that the record is consistent.
 		forged.Chain, forged.Cohort = draw.Start(event), 0
-		for i := range forged.Headers {
-			forged.Chain = draw.Extend(forged.Chain, &forged.Headers[i])
-			forged.Cohort += forged.Headers[i].Count
+		for i := range forged.Batches {
+			forged.Chain = draw.Extend(forged.Chain, &forged.Batches[i])
+			forged.Cohort += forged.Batches[i].Count
 		}
 		forged.Seed = draw.Seed(holdfast.QueueSecret(forged.Secret), forged.Chain, forged.Cohort, nil)
 		if err := draw.Verify(&forged); err != nil {
