@@ -68,7 +68,7 @@ type Error struct {
 	Field      string        // for Invalid: the name of the invalid field
 	Shard      ShardID       // the shard that the request was for; unused when Kind is Invalid
 	Leader     string        // for NotLeader: the client address of the leader, if known
-	RetryAfter time.Duration // for Unavailable and Overloaded: how long to wait before the next attempt
+	RetryAfter time.Duration // for Unavailable and Overloaded: how long to wait before the next try
 	Command    CommandID     // for Unknown: the id to repeat the command with
 	Err        error         // the cause
 }

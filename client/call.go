@@ -135,7 +135,7 @@ type call struct {
 	trace    string // W3C traceparent header, or empty if the call is not traced
 
 	state atomic.Uint32
-	done  chan struct{} // buffered; signalled once when an attempt to send the call has ended
+	done  chan struct{} // buffered; signalled once when a try has ended
 	timer *time.Timer
 
 	// The following fields hold the answer. They are written before the done channel is signalled.
@@ -147,7 +147,7 @@ type call struct {
 	currency holdfast.Currency // currency of the last decoded amount, cached to avoid an allocation
 }
 
-// Values of call.state. An attempt normally goes from queued to sent to ended; it skips sent if it fails in the queue.
+// Values of call.state. A try normally goes from queued to sent to ended; it skips sent if it fails in the queue.
 // A caller that stops waiting sets the state to abandoned, and the sending or receiving goroutine then frees the call.
 const (
 	queued uint32 = iota
@@ -192,7 +192,7 @@ func (k *call) pack(cmds ...command.Command) error {
 	return nil
 }
 
-// complete hands the result of an attempt to its caller, or frees the call if the caller has stopped waiting.
+// complete hands the result of a try to its caller, or frees the call if the caller has stopped waiting.
 func (c *Client) complete(k *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
 	k.err, k.results, k.logPosition = err, results, logPosition
 	if k.state.CompareAndSwap(from, ended) {
@@ -306,7 +306,7 @@ func (sc *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error
 	if sc.client.tracer != nil {
 		k.trace, endSpan = sc.client.tracer.Commands(ctx, k.packed)
 	}
-	k, err := sc.attemptUntilFinal(ctx, k)
+	k, err := sc.tryUntilFinal(ctx, k)
 	if endSpan != nil && err != nil {
 		endSpan(nil, err)
 	} else if endSpan != nil {
@@ -315,19 +315,19 @@ func (sc *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error
 	return k, err
 }
 
-func (sc *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, error) {
+func (sc *shardConn) tryUntilFinal(ctx context.Context, k *call) (*call, error) {
 	deadline := k.deadline
 	timeLeft := func() time.Duration { return time.Until(deadline) }
-	attempts := retry.Call{Shard: sc.shard, ID: k.id}
+	tries := retry.Call{Shard: sc.shard, ID: k.id}
 	for {
-		inUse, err := sc.attempt(ctx, k)
-		result := retry.AttemptResult{Abandoned: inUse}
+		inUse, err := sc.try(ctx, k)
+		result := retry.TryResult{Abandoned: inUse}
 		if err != nil {
 			result.Err = toError(err)
 		} else {
 			result.Results = k.results
 		}
-		next := attempts.NextAction(result, timeLeft, randomDuration)
+		next := tries.NextAction(result, timeLeft, randomDuration)
 		if next.Leader != "" {
 			sc.client.routes.hint(sc.shard, next.Leader)
 		}
@@ -339,7 +339,7 @@ func (sc *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, err
 			if sc.client.wait(ctx, next.Delay) {
 				continue
 			}
-			next.Err = attempts.FinalError(toError(withCause(next.Err, ctx.Err())))
+			next.Err = tries.FinalError(toError(withCause(next.Err, ctx.Err())))
 		}
 		if inUse {
 			k = nil
@@ -351,12 +351,12 @@ func (sc *shardConn) attemptUntilFinal(ctx context.Context, k *call) (*call, err
 	}
 }
 
-// attempt enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
+// try enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
 // short and the queue or a batch still refers to k, so the caller must not reuse it.
-func (sc *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err error) {
+func (sc *shardConn) try(ctx context.Context, k *call) (inUse bool, err error) {
 	deadline, timeLeft := k.deadline, time.Until(k.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {
-		return false, retry.NotAttempted(err, sc.lastError())
+		return false, retry.NotSent(err, sc.lastError())
 	}
 	if err := sc.enqueue(k); err != nil {
 		return false, err
@@ -384,7 +384,7 @@ func (sc *shardConn) attempt(ctx context.Context, k *call) (inUse bool, err erro
 func (sc *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
 	switch {
 	case k.state.CompareAndSwap(queued, abandoned):
-		return true, retry.NotAttempted(cause, sc.lastError())
+		return true, retry.NotSent(cause, sc.lastError())
 	case k.state.CompareAndSwap(sent, abandoned):
 		return true, retry.NoAnswer(sc.shard, cause)
 	}

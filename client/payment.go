@@ -53,7 +53,7 @@ func (c *Client) ReportUnmatchedPayment(ctx context.Context, q UnmatchedPayment)
 	return err
 }
 
-// EffectReport is a settlement worker's report on an Effect (a job such as a capture or refund) that it has attempted.
+// EffectReport is a settlement worker's report on an Effect (a job such as a capture or refund) that it has tried.
 type EffectReport struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
@@ -64,7 +64,7 @@ type EffectReport struct {
 	Code      string         // the provider's error code, shown to operators
 }
 
-// ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has attempted.
+// ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, q EffectReport) error {
 	_, err := c.submit(ctx, "acknowledge effect", q.Event, &command.AckEffect{Header: command.Header{ID: q.CommandID}, Effect: q.Effect, Result: q.Result,
 		Payment: q.Payment, Amount: q.Amount, Code: shortCode(q.Code)})

@@ -14,11 +14,11 @@ import (
 )
 
 // ReadOption changes how a read is answered.
-type ReadOption func(*readAttempts)
+type ReadOption func(*readState)
 
 // AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
 // LogPosition.Stale says how old the data may be.
-func AllowStale() ReadOption { return func(r *readAttempts) { r.stale = true } }
+func AllowStale() ReadOption { return func(r *readState) { r.stale = true } }
 
 func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: holdfast.ShardID(s.GetShard()), Term: s.GetTerm(), Index: s.GetIndex(), Clock: holdfast.Clock(s.GetClockUs()),
@@ -26,15 +26,15 @@ func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
 }
 
 // readTimeout is how long a read waits for one member before trying another. A read with AllowStale gives up sooner,
-// because any other member can answer it: its timeout starts at staleReadTimeout and doubles with each attempt, up to
+// because any other member can answer it: its timeout starts at staleReadTimeout and doubles with each try, up to
 // readTimeout.
 const (
 	readTimeout      = 3 * time.Second
 	staleReadTimeout = 500 * time.Millisecond
 )
 
-// readAttempts is the state of one read across its attempts.
-type readAttempts struct {
+// readState is the state of one read across its tries.
+type readState struct {
 	c        *Client
 	shard    holdfast.ShardID
 	event    *EventRef // event.Shard is updated if the event moves; nil if the read has no event
@@ -46,8 +46,8 @@ type readAttempts struct {
 	hinted   bool
 }
 
-func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readAttempts {
-	r := &readAttempts{c: c, shard: shard, deadline: c.deadline(ctx), timeout: readTimeout}
+func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
+	r := &readState{c: c, shard: shard, deadline: c.deadline(ctx), timeout: readTimeout}
 	for _, opt := range opts {
 		opt(r)
 	}
@@ -57,15 +57,15 @@ func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	return r
 }
 
-// newEventRead is like newRead, for the shard that stores the event. If an attempt finds that the event has moved,
-// event.Shard is updated before the next attempt.
-func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) *readAttempts {
+// newEventRead is like newRead, for the shard that stores the event. If a try finds that the event has moved,
+// event.Shard is updated before the next try.
+func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) *readState {
 	r := c.newRead(ctx, event.Shard, opts)
 	r.event = event
 	return r
 }
 
-func (r *readAttempts) consistency() api.Consistency {
+func (r *readState) consistency() api.Consistency {
 	if r.stale {
 		return api.Consistency_STALE
 	}
@@ -73,7 +73,7 @@ func (r *readAttempts) consistency() api.Consistency {
 }
 
 // member returns the address of the member to ask next.
-func (r *readAttempts) member(ctx context.Context) (address string, err error) {
+func (r *readState) member(ctx context.Context) (address string, err error) {
 	if r.stale {
 		return r.c.routes.nextMember(), nil
 	}
@@ -89,9 +89,9 @@ func (r *readAttempts) member(ctx context.Context) (address string, err error) {
 	return address, nil
 }
 
-// attempt returns the context for a call to one member. The context ends on timeout, or as soon as another member is
+// tryContext returns the context for a call to one member. The context ends on timeout, or as soon as another member is
 // found to be the leader, so that the read does not keep waiting for a dead one.
-func (r *readAttempts) attempt(ctx context.Context, address string) (context.Context, context.CancelFunc) {
+func (r *readState) tryContext(ctx context.Context, address string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithDeadline(ctx, earlier(r.deadline, time.Now().Add(r.timeout)))
 	if r.stale {
 		return ctx, cancel
@@ -116,9 +116,9 @@ func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, sh
 	})
 }
 
-// awaitRetry handles a failed attempt to read. If the read can be retried, it waits as long as needed and returns nil.
+// awaitRetry handles a failed try of a read. If the read can be retried, it waits as long as needed and returns nil.
 // Otherwise it returns the error to report to the caller.
-func (r *readAttempts) awaitRetry(ctx context.Context, err error) error {
+func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
 	}
@@ -142,7 +142,7 @@ func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retr
 
 // read runs the `ask` callback against a member, and retries it, possibly with other members, until it succeeds, fails
 // with an error that cannot be retried, or the deadline passes.
-func read[T any](ctx context.Context, r *readAttempts, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
+func read[T any](ctx context.Context, r *readState, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
 	for {
 		var answer T
 		address, err := r.member(ctx)
@@ -159,15 +159,15 @@ func read[T any](ctx context.Context, r *readAttempts, ask func(context.Context,
 	}
 }
 
-func askMember[T any](ctx context.Context, r *readAttempts, address string, ask func(context.Context, *grpc.ClientConn) (T, error)) (answer T, err error) {
+func askMember[T any](ctx context.Context, r *readState, address string, ask func(context.Context, *grpc.ClientConn) (T, error)) (answer T, err error) {
 	conn, err := r.c.conn(address)
 	if err != nil {
 		return answer, err
 	}
-	attempt, cancel := r.attempt(ctx, address)
+	tryCtx, cancel := r.tryContext(ctx, address)
 	defer cancel()
-	answer, err = ask(attempt, conn)
-	if err != nil && r.stale && attempt.Err() != nil && ctx.Err() == nil {
+	answer, err = ask(tryCtx, conn)
+	if err != nil && r.stale && tryCtx.Err() != nil && ctx.Err() == nil {
 		r.c.routes.markUnresponsive(address)
 		r.timeout = min(2*r.timeout, readTimeout)
 	}
@@ -176,7 +176,7 @@ func askMember[T any](ctx context.Context, r *readAttempts, address string, ask 
 
 // receive returns the next message of a stream. It cancels the stream if the member is silent for longer than limit,
 // because the connection to a failed member may stay open.
-func receive[T any](r *readAttempts, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error)) (T, error) {
+func receive[T any](r *readState, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error)) (T, error) {
 	silence := time.AfterFunc(limit, func() {
 		r.c.routes.markUnresponsive(address)
 		cancel()
@@ -198,7 +198,7 @@ func (s *pageStream[T]) close() {
 }
 
 // openPages asks one member for a list and returns its first page. The caller must close the stream.
-func openPages[T any](ctx context.Context, r *readAttempts, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (s pageStream[T], first *T, err error) {
+func openPages[T any](ctx context.Context, r *readState, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (s pageStream[T], first *T, err error) {
 	address, err := r.member(ctx)
 	if err != nil {
 		return s, nil, err
@@ -223,7 +223,7 @@ func openPages[T any](ctx context.Context, r *readAttempts, open func(context.Co
 }
 
 // openAnyPages is like openPages, but retries with other members. The first page is nil if the list is empty.
-func openAnyPages[T any](ctx context.Context, r *readAttempts, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
+func openAnyPages[T any](ctx context.Context, r *readState, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
 	for {
 		pages, first, err = openPages(ctx, r, open)
 		if err == nil || errors.Is(err, io.EOF) {

@@ -146,9 +146,9 @@ func (r *routes) awaitRefresh(ctx context.Context, deadline time.Time) error {
 	select {
 	case <-n.answered:
 	case <-ctx.Done():
-		return retry.NotAttempted(ctx.Err(), nil)
+		return retry.NotSent(ctx.Err(), nil)
 	case <-timer.C:
-		return retry.NotAttempted(context.DeadlineExceeded, nil)
+		return retry.NotSent(context.DeadlineExceeded, nil)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -260,7 +260,7 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 }
 
 // readPayments reads all pages from one member.
-func (r *readAttempts) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
+func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
 	request := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
 	pages, page, err := openPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.PaymentPage], error) {
 		return api.NewSettlementClient(conn).Payments(ctx, request)

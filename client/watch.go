@@ -47,7 +47,7 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 			return
 		}
 		w := &watchState{next: from, yield: yield}
-		w.readAttempts = readAttempts{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
+		w.readState = readState{c: c, event: &event, shard: event.Shard, stale: true, deadline: time.Now().Add(math.MaxInt64)}
 		for {
 			done, err := w.follow(ctx)
 			if done {
@@ -72,7 +72,7 @@ func (c *Client) Watch(ctx context.Context, event EventRef, from holdfast.Revisi
 
 // watchState is the state of one Watch call. It is kept when the watch switches to another member.
 type watchState struct {
-	readAttempts
+	readState
 	next  holdfast.Revision // the next revision to deliver, or 0 to start with the full state
 	yield func(Changes, error) bool
 }
@@ -93,7 +93,7 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	changes, err := w.open(ctx, conn)
 	for err == nil {
 		var m *api.Changes
-		if m, err = receive(&w.readAttempts, address, watchStaleMax, cancel, changes.Recv); err != nil {
+		if m, err = receive(&w.readState, address, watchStaleMax, cancel, changes.Recv); err != nil {
 			break
 		}
 		logPosition := logPositionOf(m.GetLogPosition())

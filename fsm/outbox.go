@@ -191,7 +191,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// recordTry counts one attempt to execute an outbox task, and stores the attempt's error code.
+// recordTry counts one try of an outbox task, and stores its error code.
 func (m *Machine) recordTry(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
 	x.Code = [codeBytesMax]byte{}

@@ -17,7 +17,7 @@ const (
 	// RetryAtLeader retries at the leader named in the error. Only the first redirect is followed without a delay.
 	RetryAtLeader
 	RetryLater  // retry after a delay, with the leader looked up again
-	RetrySameID // like RetryLater, but the failed attempt may have been executed
+	RetrySameID // like RetryLater, but the failed try may have been executed
 )
 
 // policies has the retry policy for every kind of error.
@@ -62,25 +62,25 @@ func (b *Backoff) Next(random func(time.Duration) time.Duration) time.Duration {
 	return b.delay/2 + random(b.delay/2)
 }
 
-// Call is the state of one caller's commands across all attempts to send them. Every attempt sends the same commands
+// Call is the state of one caller's commands across all tries. Every try sends the same commands
 // with the same ids.
 type Call struct {
 	Shard holdfast.ShardID
 	ID    holdfast.CommandID // id of the first command
 
-	maybeExecuted bool // true once any attempt has ended with an unknown outcome
+	maybeExecuted bool // true once any try has ended with an unknown outcome
 	usedHint      bool
 	backoff       Backoff
 }
 
-// AttemptResult describes how one attempt ended.
-type AttemptResult struct {
+// TryResult describes how one try ended.
+type TryResult struct {
 	Err       *holdfast.Error // nil if the shard answered
 	Results   []byte          // the encoded results, one for each command, if the shard answered
-	Abandoned bool            // the caller has stopped waiting, so no further attempt is possible
+	Abandoned bool            // the caller has stopped waiting, so no further try is possible
 }
 
-// Action is what the client does after an attempt.
+// Action is what the client does after a try.
 type Action struct {
 	Kind   ActionKind
 	Err    *holdfast.Error // for ActionReturn: the error to return, or nil on success
@@ -100,9 +100,9 @@ const (
 	ActionRetryLater
 )
 
-// NextAction decides what the client does after an attempt. timeLeft returns the time until the call's deadline.
+// NextAction decides what the client does after a try. timeLeft returns the time until the call's deadline.
 // random(d) returns a duration in [0, d).
-func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, random func(time.Duration) time.Duration) Action {
+func (c *Call) NextAction(result TryResult, timeLeft func() time.Duration, random func(time.Duration) time.Duration) Action {
 	err, expired := result.Err, false
 	if err == nil && c.maybeExecuted {
 		err, expired = c.inconclusive(result.Results)
@@ -130,8 +130,8 @@ func (c *Call) NextAction(result AttemptResult, timeLeft func() time.Duration, r
 	return next
 }
 
-// FinalError returns the error to report when the client stops retrying. Normally that is err, the last attempt's
-// error. But if any attempt may have been executed, it is an error of kind holdfast.Unknown.
+// FinalError returns the error to report when the client stops retrying. Normally that is err, the last try's
+// error. But if any try may have been executed, it is an error of kind holdfast.Unknown.
 func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 	if !c.maybeExecuted {
 		return err
@@ -140,8 +140,8 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 		Message: "the command may have been executed; repeat the request with this id to get its result"}
 }
 
-// inconclusive examines the results of a retry whose earlier attempt may have been executed. If the shard refused the
-// retry only because of its command id, the fate of that attempt is still unknown, so inconclusive returns an error of
+// inconclusive examines the results of a retry whose earlier try may have been executed. If the shard refused the
+// retry only because of its command id, the fate of that try is still unknown, so inconclusive returns an error of
 // kind holdfast.Unknown. The error does not wrap the refusal, which callers could mistake for the command's result. The
 // second return value is true if the id has expired, so that further retries are pointless.
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
@@ -173,9 +173,9 @@ func SplitResults(b []byte, count int) (results, rest []byte) {
 	return b[:at:at], b[at:]
 }
 
-// NotAttempted returns the error for a call that ended before its commands were sent. Pass the error of the caller's
+// NotSent returns the error for a call that ended before its commands were sent. Pass the error of the caller's
 // context as cause, or nil if the call timed out. The optional connectErr explains why the leader could not be reached.
-func NotAttempted(cause error, connectErr *holdfast.Error) *holdfast.Error {
+func NotSent(cause error, connectErr *holdfast.Error) *holdfast.Error {
 	if cause == nil {
 		cause = context.DeadlineExceeded
 	}

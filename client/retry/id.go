@@ -59,7 +59,7 @@ func (s *ShardClock) ValidUntil(now time.Duration) (holdfast.Clock, bool) {
 }
 
 // OutsideValidity reports whether a command was refused because its id has expired or expires too far in the future.
-// The command can then be resent with a new id, unless an earlier attempt may have been executed.
+// The command can then be resent with a new id, unless an earlier try may have been executed.
 func OutsideValidity(o holdfast.Outcome) bool {
 	return o == holdfast.CommandExpired || o == holdfast.CommandIDInFuture
 }

@@ -54,45 +54,45 @@ func TestSplitResults(t *testing.T) {
 	}
 }
 
-func fails(kind holdfast.Kind) AttemptResult {
-	return AttemptResult{Err: &holdfast.Error{Kind: kind}}
+func fails(kind holdfast.Kind) TryResult {
+	return TryResult{Err: &holdfast.Error{Kind: kind}}
 }
 
-func says(o holdfast.Outcome) AttemptResult {
-	return AttemptResult{Results: (&command.Result{Outcome: o}).Append(nil)}
+func says(o holdfast.Outcome) TryResult {
+	return TryResult{Results: (&command.Result{Outcome: o}).Append(nil)}
 }
 
 func TestNextAction(t *testing.T) {
 	const aMoment, long = 100 * time.Microsecond, time.Minute
-	hint := AttemptResult{Err: &holdfast.Error{Kind: holdfast.NotLeader, Leader: "n2"}}
-	gone := AttemptResult{Err: NoAnswer(1, nil), Abandoned: true}
+	hint := TryResult{Err: &holdfast.Error{Kind: holdfast.NotLeader, Leader: "n2"}}
+	gone := TryResult{Err: NoAnswer(1, nil), Abandoned: true}
 	for name, c := range map[string]struct {
-		ends []AttemptResult
+		ends []TryResult
 		left time.Duration
 		do   []ActionKind
 		told holdfast.Kind // kind of error that the caller should get, or 0 for success
 	}{
-		"an answer": {[]AttemptResult{says(holdfast.SeatSold)}, long, []ActionKind{ActionReturn}, 0},
-		"retry at the hinted leader at once, then later":  {[]AttemptResult{hint, hint, says(holdfast.OK)}, long, []ActionKind{ActionRetry, ActionRetryLater, ActionReturn}, 0},
-		"no time for a delay":                             {[]AttemptResult{fails(holdfast.Unavailable)}, aMoment, []ActionKind{ActionReturn}, holdfast.Unavailable},
-		"a permanent error":                               {[]AttemptResult{fails(holdfast.Overloaded), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Invalid},
-		"a permanent error after an unknown attempt":      {[]AttemptResult{fails(holdfast.Unknown), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
-		"a refusal after an unknown attempt":              {[]AttemptResult{fails(holdfast.Unknown), says(holdfast.SeatHeld)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
-		"expired after an unknown attempt":                {[]AttemptResult{fails(holdfast.Unknown), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
-		"expired, never attempted before":                 {[]AttemptResult{fails(holdfast.Unavailable), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
-		"not remembered after an unknown attempt":         {[]AttemptResult{fails(holdfast.Unknown), says(holdfast.DedupTableFull), says(holdfast.OK)}, long, []ActionKind{ActionRetryLater, ActionRetryLater, ActionReturn}, 0},
-		"abandoned after it was sent":                     {[]AttemptResult{gone}, long, []ActionKind{ActionReturn}, holdfast.Unknown},
-		"abandoned before it was sent":                    {[]AttemptResult{{Err: NotAttempted(nil, nil), Abandoned: true}}, long, []ActionKind{ActionReturn}, holdfast.Unavailable},
-		"abandoned in the queue after an unknown attempt": {[]AttemptResult{fails(holdfast.Unknown), {Err: NotAttempted(nil, nil), Abandoned: true}}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"an answer": {[]TryResult{says(holdfast.SeatSold)}, long, []ActionKind{ActionReturn}, 0},
+		"retry at the hinted leader at once, then later": {[]TryResult{hint, hint, says(holdfast.OK)}, long, []ActionKind{ActionRetry, ActionRetryLater, ActionReturn}, 0},
+		"no time for a delay":                            {[]TryResult{fails(holdfast.Unavailable)}, aMoment, []ActionKind{ActionReturn}, holdfast.Unavailable},
+		"a permanent error":                              {[]TryResult{fails(holdfast.Overloaded), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Invalid},
+		"a permanent error after an unknown try":         {[]TryResult{fails(holdfast.Unknown), fails(holdfast.Invalid)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"a refusal after an unknown try":                 {[]TryResult{fails(holdfast.Unknown), says(holdfast.SeatHeld)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
+		"expired after an unknown try":                   {[]TryResult{fails(holdfast.Unknown), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
+		"expired, never sent before":                     {[]TryResult{fails(holdfast.Unavailable), says(holdfast.CommandExpired)}, long, []ActionKind{ActionRetryLater, ActionReturn}, 0},
+		"not remembered after an unknown try":            {[]TryResult{fails(holdfast.Unknown), says(holdfast.DedupTableFull), says(holdfast.OK)}, long, []ActionKind{ActionRetryLater, ActionRetryLater, ActionReturn}, 0},
+		"abandoned after it was sent":                    {[]TryResult{gone}, long, []ActionKind{ActionReturn}, holdfast.Unknown},
+		"abandoned before it was sent":                   {[]TryResult{{Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionReturn}, holdfast.Unavailable},
+		"abandoned in the queue after an unknown try":    {[]TryResult{fails(holdfast.Unknown), {Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
 	} {
 		call, id := Call{Shard: 1, ID: holdfast.CommandID{7}}, holdfast.CommandID{7}
 		for i, end := range c.ends {
 			next := call.NextAction(end, func() time.Duration { return c.left }, least)
 			if next.Kind != c.do[i] {
-				t.Errorf("%s: attempt %d led to action %d", name, i+1, next.Kind)
+				t.Errorf("%s: try %d led to action %d", name, i+1, next.Kind)
 			}
 			if next.Leader != "" && next.Leader != "n2" || (next.Leader == "") != (end.Err == nil || end.Err.Leader == "") {
-				t.Errorf("%s: attempt %d returned the leader %q", name, i+1, next.Leader)
+				t.Errorf("%s: try %d returned the leader %q", name, i+1, next.Leader)
 			}
 			if i < len(c.ends)-1 {
 				continue
@@ -107,7 +107,7 @@ func TestNextAction(t *testing.T) {
 		}
 	}
 	call := Call{}
-	over := AttemptResult{Err: &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second}}
+	over := TryResult{Err: &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second}}
 	if next := call.NextAction(over, func() time.Duration { return long }, least); next.Kind != ActionRetryLater || next.Delay != time.Second {
 		t.Errorf("with RetryAfter the action is %+v", next)
 	}

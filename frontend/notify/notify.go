@@ -1,7 +1,7 @@
 // Package notify informs organizers' systems about orders with signed webhooks.
 //
 // The shard queues each notification as a task in its outbox (holdfast.EffectNotify). A worker retries it, always with
-// the same id, until the organizer's server responds with 2xx or the task is dead-lettered. Each attempt sends the
+// the same id, until the organizer's server responds with 2xx or the task is dead-lettered. Each try sends the
 // order's current state and the log index at which it was read, so receivers can tell which of two is newer.
 //
 // Headers and signatures follow the Standard Webhooks specification, for which most languages have a library.

@@ -183,7 +183,7 @@ func (c *clusterClient) validUntil(f *coroutine, deadline time.Duration) (holdfa
 		c.w.after(min(deadline-c.w.now, wait.Next(f.randomDuration)), f.waker())
 		f.park()
 		if c.w.now >= deadline {
-			return 0, retry.NotAttempted(context.DeadlineExceeded, nil)
+			return 0, retry.NotSent(context.DeadlineExceeded, nil)
 		}
 	}
 }
@@ -254,7 +254,7 @@ func (c *clusterClient) run(f *coroutine, packed []byte, id holdfast.CommandID, 
 	for {
 		a := &attempt{c: c, random: f.random, packed: packed, id: id}
 		gone := c.attempt(f, a, deadline)
-		next := turn.NextAction(retry.AttemptResult{Err: a.failure, Results: a.results, Abandoned: gone}, left, f.randomDuration)
+		next := turn.NextAction(retry.TryResult{Err: a.failure, Results: a.results, Abandoned: gone}, left, f.randomDuration)
 		if a.failure != nil && next.Err != nil && c.w.injected == UnknownReportedAsNotDone && next.Err.Kind == holdfast.Unknown {
 			next.Err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "injected"}
 		}
@@ -277,7 +277,7 @@ func (c *clusterClient) run(f *coroutine, packed []byte, id holdfast.CommandID, 
 func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration) (gone bool) {
 	w := c.w
 	if w.now >= deadline {
-		a.failure = retry.NotAttempted(nil, nil)
+		a.failure = retry.NotSent(nil, nil)
 		return false
 	}
 	timeout, retired := w.now+retry.AnswerTimeout, time.Duration(0)
@@ -308,7 +308,7 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 		case a.ended:
 			return false
 		case w.now >= deadline && a.to == "":
-			a.abandoned, a.failure = true, retry.NotAttempted(context.DeadlineExceeded, nil)
+			a.abandoned, a.failure = true, retry.NotSent(context.DeadlineExceeded, nil)
 			return true
 		case w.now >= deadline:
 			a.abandoned, a.failure = true, retry.NoAnswer(shardID, context.DeadlineExceeded)

@@ -37,7 +37,7 @@ type operation[T any] struct {
 // took effect anyway, and tries the next key only if it did not. When no response arrives, runOnce returns an error,
 // and the caller's retry ends up at the same key.
 //
-// Set lookFirst if an earlier attempt may be so old that Stripe has forgotten its key. runOnce then checks whether the
+// Set lookFirst if an earlier try may be so old that Stripe has forgotten its key. runOnce then checks whether the
 // operation has already taken effect before sending it.
 func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[T]) (T, error) {
 	var none T
