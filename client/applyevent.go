@@ -193,18 +193,18 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 
 	// Ask the event directory to assign an id and a shard to the event. If an event with this name already exists, the
 	// directory returns that event's id and shard instead.
-	a, err := c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: spec})
-	if err != nil && (a.Outcome != holdfast.EventConflict || a.Event == 0) {
+	answer, err := c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: spec})
+	if err != nil && (answer.Outcome != holdfast.EventConflict || answer.Event == 0) {
 		return Applied{}, err
 	}
-	event := EventRef{Name: spec.Name, ID: a.Event, Shard: a.Shard}
+	event := EventRef{Name: spec.Name, ID: answer.Event, Shard: answer.Shard}
 	c.cacheEvents(event)
 
 	// Create the event on its shard. This changes nothing if the shard's leader has already noticed the new event in
 	// the directory and created it.
 	put := &command.PutEvent{Header: command.Header{Event: event.ID}, Spec: spec}
-	a, err = c.submitToShard(ctx, op, event, put)
-	if a.Outcome == holdfast.EventChanged {
+	answer, err = c.submitToShard(ctx, op, event, put)
+	if answer.Outcome == holdfast.EventChanged {
 		// The event already exists, so update its current version.
 		var current Event
 		if current, err = c.Event(ctx, event); err != nil {
@@ -214,22 +214,22 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		if refusal := current.checkDetails(op, &next); refusal != nil {
 			return Applied{}, refusal
 		}
-		a, err = c.correctEvent(ctx, op, &current, next)
-		if a.Outcome == holdfast.EventConflict && current.isUntouched() {
+		answer, err = c.correctEvent(ctx, op, &current, next)
+		if answer.Outcome == holdfast.EventConflict && current.isUntouched() {
 			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store
 			// failed payments that refer to the old seat indexes. Retry with a spec that keeps those indexes.
-			a, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
+			answer, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
 		}
 	}
 	if err != nil {
 		return Applied{}, err
 	}
-	return Applied{EventRef: event, Version: a.Version, LogPosition: a.logPosition}, nil
+	return Applied{EventRef: event, Version: answer.Version, LogPosition: answer.logPosition}, nil
 }
 
 // correctEvent replaces the event's spec with `next`. It fails if the event is no longer at current.Version.
-func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (answer, error) {
-	a, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
+func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (commandAnswer, error) {
+	answer, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. This is the default reason, used if examine finds no other.
@@ -239,7 +239,7 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable
 		}
 	}
-	return a, err
+	return answer, err
 }
 
 // conflict checks whether the event's spec can be replaced with `next` without renumbering its seats. If not, it

@@ -65,53 +65,53 @@ func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []comman
 	if err != nil {
 		return err
 	}
-	k := c.newCall(c.deadline(ctx))
+	call := c.newCall(c.deadline(ctx))
 	generateIDs := cmds[0].Head().ID == holdfast.CommandID{}
 	for try := 1; ; try++ {
-		k, err = conn.execute(ctx, k, cmds, generateIDs, results)
+		call, err = conn.execute(ctx, call, cmds, generateIDs, results)
 		if err != nil || !generateIDs || try > 1 || !retry.OutsideValidity(results[0].Outcome) {
 			break
 		}
 	}
-	if k != nil {
-		c.freeCall(k)
+	if call != nil {
+		c.freeCall(call)
 	}
 	return err
 }
 
 // execute sends the commands and decodes their results. With generateIDs the commands get new ids.
-func (sc *shardConn) execute(ctx context.Context, k *call, cmds []command.Command, generateIDs bool,
+func (sc *shardConn) execute(ctx context.Context, call *call, cmds []command.Command, generateIDs bool,
 	results []Result) (*call, error) {
 	if generateIDs {
-		validUntil, err := sc.validUntil(ctx, k.deadline)
+		validUntil, err := sc.validUntil(ctx, call.deadline)
 		if err != nil {
-			return k, err
+			return call, err
 		}
 		for _, cmd := range cmds {
 			cmd.Head().ID = newID(validUntil).ForShard(sc.shard)
 		}
 	}
-	if err := k.pack(cmds...); err != nil {
-		return k, err
+	if err := call.pack(cmds...); err != nil {
+		return call, err
 	}
-	k, err := sc.callWithRetries(ctx, k)
+	call, err := sc.callWithRetries(ctx, call)
 	if err != nil {
-		return k, err
+		return call, err
 	}
-	rest, logPosition := k.results, k.logPosition
+	rest, logPosition := call.results, call.logPosition
 	for i := range results {
-		results[i].Amount.Currency = k.currency
+		results[i].Amount.Currency = call.currency
 		if rest, err = command.DecodeResult(rest, &results[i].Result); err != nil {
-			return k, &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Command: cmds[i].Head().ID, Message: "the server's answer cannot be decoded; the commands may have been executed", Err: err}
+			return call, &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Command: cmds[i].Head().ID, Message: "the server's answer cannot be decoded; the commands may have been executed", Err: err}
 		}
 		results[i].LogPosition = logPosition
-		k.currency = cmp.Or(results[i].Amount.Currency, k.currency)
+		call.currency = cmp.Or(results[i].Amount.Currency, call.currency)
 		logPosition.Slot++
 	}
 	if generateIDs {
 		sc.correctClock(results[0].Outcome, logPosition.Clock)
 	}
-	return k, nil
+	return call, nil
 }
 
 // Queued calls are combined into one batch up to these limits. A single call that exceeds them is sent alone. The
@@ -157,49 +157,49 @@ const (
 )
 
 func newCall() *call {
-	k := &call{done: make(chan struct{}, 1), timer: time.NewTimer(time.Hour)}
-	k.timer.Stop()
-	return k
+	timer := time.NewTimer(time.Hour)
+	timer.Stop()
+	return &call{done: make(chan struct{}, 1), timer: timer}
 }
 
 func (c *Client) newCall(deadline time.Time) *call {
-	k := c.calls.Get().(*call)
-	k.deadline = deadline
-	return k
+	call := c.calls.Get().(*call)
+	call.deadline = deadline
+	return call
 }
 
-func (c *Client) freeCall(k *call) {
-	k.err, k.results = nil, nil
-	c.calls.Put(k)
+func (c *Client) freeCall(call *call) {
+	call.err, call.results = nil, nil
+	c.calls.Put(call)
 }
 
-// pack encodes the commands into k.packed and validates them as the server would. One malformed command would make the
-// server refuse the whole batch, including the commands of other callers.
-func (k *call) pack(cmds ...command.Command) error {
-	k.id, k.packed, k.count, k.priority = cmds[0].Head().ID, k.packed[:0], len(cmds), true
+// pack encodes the commands into call.packed and validates them as the server would. One malformed command would make
+// the server refuse the whole batch, including the commands of other callers.
+func (call *call) pack(cmds ...command.Command) error {
+	call.id, call.packed, call.count, call.priority = cmds[0].Head().ID, call.packed[:0], len(cmds), true
 	for _, cmd := range cmds {
-		before := len(k.packed)
-		k.packed = cmd.Append(k.packed)
+		before := len(call.packed)
+		call.packed = cmd.Append(call.packed)
 		kind := cmd.Head().Kind
-		if size := len(k.packed) - before; !kind.Long() && size > holdfast.CommandBytesMax {
+		if size := len(call.packed) - before; !kind.Long() && size > holdfast.CommandBytesMax {
 			return invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)
 		}
-		k.priority = k.priority && kind.Priority()
+		call.priority = call.priority && kind.Priority()
 	}
-	if _, err := k.decoder.CheckBatch(k.packed); err != nil {
+	if _, err := call.decoder.CheckBatch(call.packed); err != nil {
 		return toError(err)
 	}
 	return nil
 }
 
 // complete hands the result of a try to its caller, or frees the call if the caller has stopped waiting.
-func (c *Client) complete(k *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
-	k.err, k.results, k.logPosition = err, results, logPosition
-	if k.state.CompareAndSwap(from, ended) {
-		k.done <- struct{}{}
+func (c *Client) complete(call *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
+	call.err, call.results, call.logPosition = err, results, logPosition
+	if call.state.CompareAndSwap(from, ended) {
+		call.done <- struct{}{}
 		return
 	}
-	c.freeCall(k)
+	c.freeCall(call)
 }
 
 // batch is one message to the leader, containing the commands of several calls in order. It is reference-counted,
@@ -298,34 +298,34 @@ func (c *Client) wait(ctx context.Context, d time.Duration) bool {
 	return false
 }
 
-// callWithRetries sends k repeatedly until it is answered, an error cannot be retried, or the deadline passes. It
-// normally returns k, which holds the results on success. If it gives up while k is still queued or in flight, it
-// returns a nil call, and the connection's goroutines free k later.
-func (sc *shardConn) callWithRetries(ctx context.Context, k *call) (*call, error) {
+// callWithRetries sends the call repeatedly until it is answered, an error cannot be retried, or the deadline passes.
+// It normally returns the call, which holds the results on success. If it gives up while the call is still queued or in
+// flight, it returns a nil call, and the connection's goroutines free it later.
+func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (*call, error) {
 	var endSpan func([]byte, error)
 	if sc.client.tracer != nil {
-		k.trace, endSpan = sc.client.tracer.Commands(ctx, k.packed)
+		call.trace, endSpan = sc.client.tracer.Commands(ctx, call.packed)
 	}
-	k, err := sc.tryUntilFinal(ctx, k)
+	call, err := sc.tryUntilFinal(ctx, call)
 	if endSpan != nil && err != nil {
 		endSpan(nil, err)
 	} else if endSpan != nil {
-		endSpan(k.results, nil)
+		endSpan(call.results, nil)
 	}
-	return k, err
+	return call, err
 }
 
-func (sc *shardConn) tryUntilFinal(ctx context.Context, k *call) (*call, error) {
-	deadline := k.deadline
+func (sc *shardConn) tryUntilFinal(ctx context.Context, call *call) (*call, error) {
+	deadline := call.deadline
 	timeLeft := func() time.Duration { return time.Until(deadline) }
-	tries := retry.Call{Shard: sc.shard, ID: k.id}
+	tries := retry.Call{Shard: sc.shard, ID: call.id}
 	for {
-		inUse, err := sc.try(ctx, k)
+		inUse, err := sc.try(ctx, call)
 		result := retry.TryResult{Abandoned: inUse}
 		if err != nil {
 			result.Err = toError(err)
 		} else {
-			result.Results = k.results
+			result.Results = call.results
 		}
 		next := tries.NextAction(result, timeLeft, randomDuration)
 		if next.Leader != "" {
@@ -342,54 +342,53 @@ func (sc *shardConn) tryUntilFinal(ctx context.Context, k *call) (*call, error) 
 			next.Err = tries.FinalError(toError(withCause(next.Err, ctx.Err())))
 		}
 		if inUse {
-			k = nil
+			call = nil
 		}
 		if next.Err != nil {
-			return k, next.Err
+			return call, next.Err
 		}
-		return k, nil
+		return call, nil
 	}
 }
 
 // try enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
-// short and the queue or a batch still refers to k, so the caller must not reuse it.
-func (sc *shardConn) try(ctx context.Context, k *call) (inUse bool, err error) {
-	deadline, timeLeft := k.deadline, time.Until(k.deadline)
+// short and the queue or a batch still refers to the call, so the caller must not reuse it.
+func (sc *shardConn) try(ctx context.Context, call *call) (inUse bool, err error) {
+	timeLeft := time.Until(call.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {
 		return false, retry.NotSent(err, sc.lastError())
 	}
-	if err := sc.enqueue(k); err != nil {
+	if err := sc.enqueue(call); err != nil {
 		return false, err
 	}
-	timer := k.timer
 	for wait := retry.AnswerTimeout; ; wait = retry.LookupInterval {
-		timer.Reset(min(timeLeft, wait))
+		call.timer.Reset(min(timeLeft, wait))
 		select {
-		case <-k.done:
-			timer.Stop()
-			return false, k.err
+		case <-call.done:
+			call.timer.Stop()
+			return false, call.err
 		case <-ctx.Done():
-			timer.Stop()
-			return sc.abandon(k, ctx.Err())
-		case <-timer.C:
+			call.timer.Stop()
+			return sc.abandon(call, ctx.Err())
+		case <-call.timer.C:
 		}
-		if timeLeft = time.Until(deadline); timeLeft <= 0 {
-			return sc.abandon(k, context.DeadlineExceeded)
+		if timeLeft = time.Until(call.deadline); timeLeft <= 0 {
+			return sc.abandon(call, context.DeadlineExceeded)
 		}
 		sc.client.routes.refreshAfter(retry.LookupInterval)
 	}
 }
 
 // abandon marks a queued or sent call as abandoned. If the call has just completed, it returns that result instead.
-func (sc *shardConn) abandon(k *call, cause error) (inUse bool, err error) {
+func (sc *shardConn) abandon(call *call, cause error) (inUse bool, err error) {
 	switch {
-	case k.state.CompareAndSwap(queued, abandoned):
+	case call.state.CompareAndSwap(queued, abandoned):
 		return true, retry.NotSent(cause, sc.lastError())
-	case k.state.CompareAndSwap(sent, abandoned):
+	case call.state.CompareAndSwap(sent, abandoned):
 		return true, retry.NoAnswer(sc.shard, cause)
 	}
-	<-k.done
-	return false, k.err
+	<-call.done
+	return false, call.err
 }
 
 // withCause returns a copy of err that wraps a context error, so that, for example, errors.Is(err, context.Canceled) is

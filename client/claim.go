@@ -136,15 +136,15 @@ type Hold struct {
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
 // returns a *Refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, q HoldRequest) (Hold, error) {
-	a, err := c.submit(ctx, "hold", q.Event, &command.Hold{Header: header(q.CommandID, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
+	answer, err := c.submit(ctx, "hold", q.Event, &command.Hold{Header: header(q.CommandID, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
+	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, q SwapRequest) (Hold, error) {
-	a, err := c.submit(ctx, "swap", q.Event,
+	answer, err := c.submit(ctx, "swap", q.Event,
 		&command.Swap{Header: header(q.CommandID, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
+	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // PriceTypesRequest chooses the price types of some seats of an open hold.
@@ -160,15 +160,15 @@ type PriceTypesRequest struct {
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, q PriceTypesRequest) (Hold, error) {
-	a, err := c.submit(ctx, "set price types", q.Event,
+	answer, err := c.submit(ctx, "set price types", q.Event,
 		&command.SetPriceTypes{Header: header(q.CommandID, q.IdempotencyKey, command.KindSetPriceTypes, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Seats: q.Seats})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
+	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, q HoldRef) (Hold, error) {
-	a, err := c.submit(ctx, "extend", q.Event, &command.Extend{Header: header(q.CommandID, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldHeld)
+	answer, err := c.submit(ctx, "extend", q.Event, &command.Extend{Header: header(q.CommandID, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold})
+	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
@@ -180,10 +180,10 @@ func (c *Client) Release(ctx context.Context, q HoldRef) error {
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, q PaymentRequest) (Hold, error) {
-	a, err := c.submit(ctx, "begin payment", q.Event,
+	answer, err := c.submit(ctx, "begin payment", q.Event,
 		&command.BeginPayment{Header: header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt, Amount: q.Amount,
 			Capture: q.Capture, Promo: q.Promo, Contact: q.Contact})
-	return c.holdAnswer(ctx, &a, err, q.Buyer, holdfast.HoldPaying)
+	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldPaying)
 }
 
 // unixMilli returns Unix milliseconds; 0 for the zero time.
@@ -197,28 +197,28 @@ func unixMilli(t time.Time) int64 {
 // CancelPayment cancels a hold's payment attempt, so that its seats can be changed or released. If the payment goes
 // through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
-	a, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
-	return a.hold(q.Buyer, holdfast.HoldHeld), err
+	answer, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
+	return answer.hold(q.Buyer, holdfast.HoldHeld), err
 }
 
 // CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
 // command that follows under q.IdempotencyKey. If the shard has already decided that command, the call changes nothing
 // and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
 func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, q HoldRef) (Hold, error) {
-	a, err := c.prepare(ctx, "cancel payment", next, q, &command.CancelPayment{Buyer: q.Buyer, Hold: q.Hold})
-	return a.hold(q.Buyer, holdfast.HoldHeld), err
+	answer, err := c.prepare(ctx, "cancel payment", next, q, &command.CancelPayment{Buyer: q.Buyer, Hold: q.Hold})
+	return answer.hold(q.Buyer, holdfast.HoldHeld), err
 }
 
 // prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
 // upgrade is finalized, the cluster cannot check and execute in one step, so prepare then takes two.
-func (c *Client) prepare(ctx context.Context, op string, next command.Kind, q HoldRef, cmd command.Command) (answer, error) {
+func (c *Client) prepare(ctx context.Context, op string, next command.Kind, q HoldRef, cmd command.Command) (commandAnswer, error) {
 	*cmd.Head() = header(q.CommandID, q.IdempotencyKey, next, q.Buyer, q.Hold)
-	a, err := c.submit(ctx, op, q.Event, cmd)
+	answer, err := c.submit(ctx, op, q.Event, cmd)
 	if !errors.Is(err, holdfast.UpgradePending) {
-		return a, err
+		return answer, err
 	}
 	if used, err := c.KeyUsed(ctx, next, q); err != nil || used {
-		return answer{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
+		return commandAnswer{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
 	}
 	*cmd.Head() = command.Header{ID: q.CommandID}
 	return c.submit(ctx, op, q.Event, cmd)
@@ -252,11 +252,11 @@ func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (use
 	}
 	probe := &command.Release{Header: header(id, q.IdempotencyKey, kind, q.Buyer, q.Hold), Buyer: q.Buyer,
 		Hold: holdfast.HoldID(id)}
-	a, err := c.submit(ctx, op, event, probe)
+	answer, err := c.submit(ctx, op, event, probe)
 	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
-		a, err = c.submit(ctx, op, event, probe)
+		answer, err = c.submit(ctx, op, event, probe)
 	}
-	if used = a.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(a.Outcome) {
+	if used = answer.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(answer.Outcome) {
 		return used, nil
 	}
 	return false, err
@@ -268,14 +268,14 @@ func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
 	if q.KeyOwner != (holdfast.BuyerID{}) {
 		head = header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.KeyOwner, q.Hold)
 	}
-	a, err := c.submit(ctx, "sell", q.Event,
+	answer, err := c.submit(ctx, "sell", q.Event,
 		&command.Sell{Header: head, Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
 			Mode: q.Mode, Account: q.Account, CaptureBeforeMs: unixMilli(q.CaptureBefore), Promo: q.Promo, Contact: q.Contact})
 	if err != nil {
 		return Order{}, err
 	}
-	return Order{ID: q.Hold.Order(), Event: a.event, Seats: a.Seats, Amount: q.Amount, SaleKind: q.SaleKind, Payment: q.Payment, Attempt: q.Attempt,
-		State: a.OrderState, LogPosition: a.logPosition}, nil
+	return Order{ID: q.Hold.Order(), Event: answer.event, Seats: answer.Seats, Amount: q.Amount, SaleKind: q.SaleKind, Payment: q.Payment, Attempt: q.Attempt,
+		State: answer.OrderState, LogPosition: answer.logPosition}, nil
 }
 
 // GetHold reads a hold. If the hold has expired or was released, it returns a *Refusal with holdfast.HoldExpired or
@@ -287,28 +287,28 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 		return Hold{}, withOp(op, err)
 	}
 	r := c.newEventRead(ctx, &event, opts)
-	h, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Hold, error) {
+	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Hold, error) {
 		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: r.consistency()})
 	})
 	if err != nil {
 		return Hold{}, withOp(op, err)
 	}
-	if over := holdfast.Outcome(h.GetOver()); over != 0 {
-		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(h.GetLogPosition())}
+	if over := holdfast.Outcome(answer.GetOver()); over != 0 {
+		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(answer.GetLogPosition())}
 	}
 	var quote *Quote
-	if h.GetQuote() != nil {
-		quote = new(quoteOf(h.GetQuote(), h.GetLogPosition()))
+	if answer.GetQuote() != nil {
+		quote = new(quoteOf(answer.GetQuote(), answer.GetLogPosition()))
 	}
-	return Hold{ID: id, Event: event, Buyer: buyerOf(h.GetBuyer()), State: holdfast.HoldState(h.GetState()), Seats: seatsOf(h.GetSeats()), Prices: pricesOf(h.GetPrices()),
-		Amount:   holdfast.Money{AmountMinor: h.GetAmountMinor(), Currency: holdfast.Currency(h.GetCurrency())},
-		Deadline: holdfast.Clock(h.GetDeadlineUs()), Remaining: time.Duration(h.GetRemainingMs()) * time.Millisecond,
-		Attempt: holdfast.Attempt(h.GetAttempt()), Extended: h.GetExtended(), Quote: quote, HasPerson: h.GetHasPerson(),
-		LogPosition: logPositionOf(h.GetLogPosition())}, nil
+	return Hold{ID: id, Event: event, Buyer: buyerOf(answer.GetBuyer()), State: holdfast.HoldState(answer.GetState()), Seats: seatsOf(answer.GetSeats()), Prices: pricesOf(answer.GetPrices()),
+		Amount:   holdfast.Money{AmountMinor: answer.GetAmountMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
+		Deadline: holdfast.Clock(answer.GetDeadlineUs()), Remaining: time.Duration(answer.GetRemainingMs()) * time.Millisecond,
+		Attempt: holdfast.Attempt(answer.GetAttempt()), Extended: answer.GetExtended(), Quote: quote, HasPerson: answer.GetHasPerson(),
+		LogPosition: logPositionOf(answer.GetLogPosition())}, nil
 }
 
-// answer is the shard's answer to one command.
-type answer struct {
+// commandAnswer is the shard's answer to one command.
+type commandAnswer struct {
 	command.Result
 	logPosition holdfast.LogPosition
 	event       EventRef
@@ -322,66 +322,66 @@ func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast
 // holdAnswer converts the shard's answer to a Hold with the given state. If the command was a retry, the hold may have
 // changed since the first execution. In that case holdAnswer returns the hold as it is now, or an error if it has
 // ended.
-func (c *Client) holdAnswer(ctx context.Context, a *answer, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
-	h := a.hold(buyer, state)
-	if err != nil || !a.Repeated {
-		return h, err
+func (c *Client) holdAnswer(ctx context.Context, answer *commandAnswer, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
+	hold := answer.hold(buyer, state)
+	if err != nil || !answer.Repeated {
+		return hold, err
 	}
 	// A hold with seats, a deadline and no payment attempt is still open, so there is no need to read its state.
-	if len(a.Seats) > 0 && a.Deadline != 0 && a.Attempt == 0 {
-		h.State = holdfast.HoldHeld
-		return h, nil
+	if len(answer.Seats) > 0 && answer.Deadline != 0 && answer.Attempt == 0 {
+		hold.State = holdfast.HoldHeld
+		return hold, nil
 	}
-	now, err := c.GetHold(ctx, a.event, a.Hold)
+	current, err := c.GetHold(ctx, answer.event, answer.Hold)
 	var refused *Refusal
 	switch {
 	case err == nil:
-		now.RemainingLimit, now.Repeated = h.RemainingLimit, true
-		return now, nil
+		current.RemainingLimit, current.Repeated = hold.RemainingLimit, true
+		return current, nil
 	case errors.As(err, &refused):
 		return Hold{}, err
 	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
-		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: a.Hold, LogPosition: a.logPosition}
+		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: answer.Hold, LogPosition: answer.logPosition}
 	}
-	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: a.event.Shard, Command: holdfast.CommandID(a.Hold),
+	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: answer.event.Shard, Command: holdfast.CommandID(answer.Hold),
 		Message: "the command was executed, but what became of its hold could not be read; repeat the request", Err: err}
 }
 
-func (a *answer) hold(buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
-	if a.Outcome != holdfast.OK {
+func (answer *commandAnswer) hold(buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
+	if answer.Outcome != holdfast.OK {
 		return Hold{}
 	}
-	return Hold{ID: a.Hold, Event: a.event, Buyer: buyer, State: state, Seats: a.Seats, Amount: a.Amount, Deadline: a.Deadline,
-		Remaining: a.logPosition.Clock.Until(a.Deadline), Attempt: a.Attempt, RemainingLimit: int(a.RemainingLimit), Repeated: a.Repeated, LogPosition: a.logPosition}
+	return Hold{ID: answer.Hold, Event: answer.event, Buyer: buyer, State: state, Seats: answer.Seats, Amount: answer.Amount, Deadline: answer.Deadline,
+		Remaining: answer.logPosition.Clock.Until(answer.Deadline), Attempt: answer.Attempt, RemainingLimit: int(answer.RemainingLimit), Repeated: answer.Repeated, LogPosition: answer.logPosition}
 }
 
 // submit sends one command about an event and returns the shard's answer. A refusal is returned as a *Refusal.
-func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (answer, error) {
+func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
 	event, err := c.resolve(ctx, event)
 	if err != nil {
-		return answer{}, withOp(op, err)
+		return commandAnswer{}, withOp(op, err)
 	}
 	head := cmd.Head()
 	head.Event = event.ID
 	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
-		a, err := c.submitToShard(ctx, op, event, cmd)
-		if again, err := move.follow(ctx, c, op, &event, &a.Result, err); !again {
-			return a, err
+		answer, err := c.submitToShard(ctx, op, event, cmd)
+		if again, err := move.follow(ctx, c, op, &event, &answer.Result, err); !again {
+			return answer, err
 		}
 	}
 }
 
 // submitToShard sends one command to event.Shard. A refusal is returned as a *Refusal.
-func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (answer, error) {
+func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
 	var results [1]Result
 	if err := c.send(ctx, event.Shard, []command.Command{cmd}, results[:]); err != nil {
-		return answer{}, withOp(op, err)
+		return commandAnswer{}, withOp(op, err)
 	}
-	a := answer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
-	if a.Outcome != holdfast.OK {
-		return a, newRefusal(op, cmd.Head().ID, a.logPosition, &a.Result)
+	answer := commandAnswer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
+	if answer.Outcome != holdfast.OK {
+		return answer, newRefusal(op, cmd.Head().ID, answer.logPosition, &answer.Result)
 	}
-	return a, nil
+	return answer, nil
 }
 
 func buyerOf(b []byte) (id holdfast.BuyerID) {
@@ -389,14 +389,14 @@ func buyerOf(b []byte) (id holdfast.BuyerID) {
 	return id
 }
 
-func quoteOf(q *api.QuoteResponse, at *api.LogPosition) Quote {
-	quote := Quote{ClusterIdentity: ClusterIdentity{q.GetCluster(), holdfast.RestoreEpoch(q.GetRestoreEpoch())},
-		Total:   holdfast.Money{AmountMinor: q.GetTotalMinor(), Currency: holdfast.Currency(q.GetCurrency())},
-		Refused: holdfast.Outcome(q.GetRefused()), Attempt: holdfast.Attempt(q.GetAttempt()),
-		Mode: holdfast.PaymentMode(q.GetMode()), Account: q.GetAccount(), CaptureMethod: holdfast.CaptureMethod(q.GetMethod()),
-		LogPosition: logPositionOf(at)}
-	for _, l := range q.GetLineItems() {
-		quote.LineItems = append(quote.LineItems, command.LineItem{Kind: holdfast.LineItemKind(l.GetKind()), AmountMinor: l.GetAmountMinor()})
+func quoteOf(answer *api.QuoteResponse, logPosition *api.LogPosition) Quote {
+	quote := Quote{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
+		Total:   holdfast.Money{AmountMinor: answer.GetTotalMinor(), Currency: holdfast.Currency(answer.GetCurrency())},
+		Refused: holdfast.Outcome(answer.GetRefused()), Attempt: holdfast.Attempt(answer.GetAttempt()),
+		Mode: holdfast.PaymentMode(answer.GetMode()), Account: answer.GetAccount(), CaptureMethod: holdfast.CaptureMethod(answer.GetMethod()),
+		LogPosition: logPositionOf(logPosition)}
+	for _, item := range answer.GetLineItems() {
+		quote.LineItems = append(quote.LineItems, command.LineItem{Kind: holdfast.LineItemKind(item.GetKind()), AmountMinor: item.GetAmountMinor()})
 	}
 	return quote
 }

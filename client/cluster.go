@@ -44,8 +44,8 @@ func (c *Client) Status(ctx context.Context, address string) (*api.StatusRespons
 // HashState makes every replica of a shard compute the hash of its state at the same log entry, and returns the entry's
 // position. Pass its Index to Digest to compare the replicas.
 func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfast.LogPosition, error) {
-	a, err := c.submitToShard(ctx, "hash state", EventRef{Shard: shard}, &command.HashState{})
-	return a.logPosition, err
+	answer, err := c.submitToShard(ctx, "hash state", EventRef{Shard: shard}, &command.HashState{})
+	return answer.logPosition, err
 }
 
 // Digest returns the state hash that the member at address computed for the HashState entry at the given log index. It

@@ -121,10 +121,10 @@ type eventCache struct {
 	byID   map[holdfast.EventID]EventRef
 }
 
-func (n *eventCache) find(e EventRef) (EventRef, bool) {
-	found, ok := n.byName[e.Name]
-	if e.ID != 0 {
-		found, ok = n.byID[e.ID]
+func (n *eventCache) find(event EventRef) (EventRef, bool) {
+	found, ok := n.byName[event.Name]
+	if event.ID != 0 {
+		found, ok = n.byID[event.ID]
 	}
 	return found, ok
 }
@@ -163,21 +163,21 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
-	what := event.Name
+	name := event.Name
 	if event.ID != 0 {
-		what = event.ID.String()
+		name = event.ID.String()
 	}
-	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + what}
+	return event, &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: "the event does not exist: " + name}
 }
 
 // Locate looks up an event by name or id, and returns a reference with its ID and Shard set. If the event does not
 // exist, the error is of kind holdfast.NotFound.
-func (c *Client) Locate(ctx context.Context, e EventRef) (EventRef, error) {
-	e, err := c.resolve(ctx, e)
+func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
+	event, err := c.resolve(ctx, event)
 	if err != nil {
-		return e, withOp("find event", err)
+		return event, withOp("find event", err)
 	}
-	return e, nil
+	return event, nil
 }
 
 // Events returns all events of the cluster, ordered by id.

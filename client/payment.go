@@ -143,12 +143,12 @@ type Refunded struct {
 
 // Refund records a refund. A settlement worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) {
-	a, err := c.submit(ctx, "refund", q.Event, &command.Refund{Header: command.Header{ID: q.CommandID}, Order: q.Order, Reason: q.Reason, ReturnSeats: q.ReturnSeats, Seats: q.Seats,
+	answer, err := c.submit(ctx, "refund", q.Event, &command.Refund{Header: command.Header{ID: q.CommandID}, Order: q.Order, Reason: q.Reason, ReturnSeats: q.ReturnSeats, Seats: q.Seats,
 		ByHand: q.ByHand})
 	if err != nil {
 		return Refunded{}, err
 	}
-	return Refunded{State: a.OrderState, Effect: a.Effect, LogPosition: a.logPosition}, nil
+	return Refunded{State: answer.OrderState, Effect: answer.Effect, LogPosition: answer.logPosition}, nil
 }
 
 // ReseatRequest asks to move tickets of an order to different seats.

@@ -78,8 +78,8 @@ type EntryStatus struct {
 	LogPosition holdfast.LogPosition
 }
 
-func entryStatusOf(r *command.Result, logPosition holdfast.LogPosition) EntryStatus {
-	return EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.Session, Remaining: logPosition.Clock.Until(r.Session), LogPosition: logPosition}
+func entryStatusOf(result *command.Result, logPosition holdfast.LogPosition) EntryStatus {
+	return EntryStatus{Number: result.QueueNumber, Position: result.Position, CalledUpTo: result.CalledUpTo, Until: result.Session, Remaining: logPosition.Clock.Until(result.Session), LogPosition: logPosition}
 }
 
 // QueueSummary is the public state of a queue.
@@ -191,8 +191,8 @@ func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.Qu
 	if q.Count < 1 || q.Count > holdfast.JoinBatchEntriesMax {
 		return 0, holdfast.LogPosition{}, withOp(op, invalid("count", "%d entries; a batch has 1 to %d", q.Count, holdfast.JoinBatchEntriesMax))
 	}
-	a, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root})
-	return a.QueueNumber, a.logPosition, err
+	answer, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root})
+	return answer.QueueNumber, answer.logPosition, err
 }
 
 // JoinOnce adds 1 to holdfast.JoinLeavesMax visitors to a queue, and returns the entry of each key. A key that was
@@ -211,11 +211,11 @@ func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.
 	for i, key := range keys {
 		leaves[i] = draw.Leaf(event.ID, key)
 	}
-	a, err := c.submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
-	if err == nil && len(a.Entries) != len(keys) {
+	answer, err := c.submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
+	if err == nil && len(answer.Entries) != len(keys) {
 		err = &holdfast.Error{Kind: holdfast.Unknown, Op: op, Shard: event.Shard, Message: "a new queue has opened meanwhile; repeat the request"}
 	}
-	return a.Entries, err
+	return answer.Entries, err
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. If the queue's rules name a public randomness
@@ -230,8 +230,8 @@ func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.Beacon
 // returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
 // returns the current position.
 func (c *Client) StartSession(ctx context.Context, q QueueEntryRef) (EntryStatus, error) {
-	a, err := c.submit(ctx, "start session", q.Event, &command.StartSession{Header: command.Header{ID: q.CommandID}, Proof: q.proof()})
-	return entryStatusOf(&a.Result, a.logPosition), err
+	answer, err := c.submit(ctx, "start session", q.Event, &command.StartSession{Header: command.Header{ID: q.CommandID}, Proof: q.proof()})
+	return entryStatusOf(&answer.Result, answer.logPosition), err
 }
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
@@ -266,9 +266,9 @@ func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (Entry
 	if q.Count < 1 || q.Count > holdfast.UnitsPerHoldMax {
 		return EntryStatus{}, withOp(op, invalid("count", "%d units; a request has 1 to %d", q.Count, holdfast.UnitsPerHoldMax))
 	}
-	a, err := c.submit(ctx, op, q.Event, &command.JoinWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof(), Section: q.Section, Tier: q.Tier, Count: uint8(q.Count),
+	answer, err := c.submit(ctx, op, q.Event, &command.JoinWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof(), Section: q.Section, Tier: q.Tier, Count: uint8(q.Count),
 		WithoutEntry: q.WithoutEntry, Offer: q.Offer, Person: q.Person})
-	return entryStatusOf(&a.Result, a.logPosition), err
+	return entryStatusOf(&answer.Result, answer.logPosition), err
 }
 
 // ClaimOffer transfers a waitlist offer (a hold on seats that became free) to the buyer who opened the link in the
@@ -314,30 +314,30 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 	for i := range q.Path {
 		path[i] = q.Path[i][:]
 	}
-	entry, event, err := readQueue(ctx, c, "get queue entry", q.Event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueEntry, error) {
+	answer, event, err := readQueue(ctx, c, "get queue entry", q.Event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueEntry, error) {
 		return to.Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Number: uint32(q.Number), Key: q.Key[:], Path: path})
 	})
 	if err != nil {
 		return QueueEntry{}, err
 	}
-	return QueueEntry{Event: event, Number: holdfast.QueueNumber(entry.GetNumber()), State: holdfast.QueueEntryState(entry.GetState()), Drawn: entry.GetDrawn(),
-		Position: holdfast.QueuePosition(entry.GetPosition()), CalledUpTo: holdfast.QueuePosition(entry.GetCalledUpTo()), Ahead: entry.GetAhead(), Until: holdfast.Clock(entry.GetUntilUs()),
-		Remaining: millis(entry.GetRemainingMs()), Requeues: int(entry.GetRequeues()), Waitlisted: entry.GetWaitlist(), WaitlistRank: entry.GetWaitlistRank(), LogPosition: logPositionOf(entry.GetLogPosition())}, nil
+	return QueueEntry{Event: event, Number: holdfast.QueueNumber(answer.GetNumber()), State: holdfast.QueueEntryState(answer.GetState()), Drawn: answer.GetDrawn(),
+		Position: holdfast.QueuePosition(answer.GetPosition()), CalledUpTo: holdfast.QueuePosition(answer.GetCalledUpTo()), Ahead: answer.GetAhead(), Until: holdfast.Clock(answer.GetUntilUs()),
+		Remaining: millis(answer.GetRemainingMs()), Requeues: int(answer.GetRequeues()), Waitlisted: answer.GetWaitlist(), WaitlistRank: answer.GetWaitlistRank(), LogPosition: logPositionOf(answer.GetLogPosition())}, nil
 }
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
 func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.BuyerID, opts ...ReadOption) (Visitor, error) {
-	v, event, err := readQueue(ctx, c, "get visitor", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueVisitor, error) {
+	answer, event, err := readQueue(ctx, c, "get visitor", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueVisitor, error) {
 		return to.Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Buyer: buyer[:]})
 	})
 	if err != nil {
 		return Visitor{}, err
 	}
-	visitor := Visitor{Event: event, Buyer: buyer, Number: holdfast.QueueNumber(v.GetNumber()), State: holdfast.QueueEntryState(v.GetState()),
-		Position: holdfast.QueuePosition(v.GetPosition()), Session: holdfast.Clock(v.GetSessionUs()), Latest: holdfast.Clock(v.GetLatestUs()),
-		SessionRemaining: millis(v.GetSessionMs()), LatestRemaining: millis(v.GetLatestMs()), Units: int(v.GetUnits()), Waitlisted: v.GetWaitlist(),
-		WaitlistRank: v.GetWaitlistRank(), LogPosition: logPositionOf(v.GetLogPosition())}
-	for _, id := range v.GetHolds() {
+	visitor := Visitor{Event: event, Buyer: buyer, Number: holdfast.QueueNumber(answer.GetNumber()), State: holdfast.QueueEntryState(answer.GetState()),
+		Position: holdfast.QueuePosition(answer.GetPosition()), Session: holdfast.Clock(answer.GetSessionUs()), Latest: holdfast.Clock(answer.GetLatestUs()),
+		SessionRemaining: millis(answer.GetSessionMs()), LatestRemaining: millis(answer.GetLatestMs()), Units: int(answer.GetUnits()), Waitlisted: answer.GetWaitlist(),
+		WaitlistRank: answer.GetWaitlistRank(), LogPosition: logPositionOf(answer.GetLogPosition())}
+	for _, id := range answer.GetHolds() {
 		visitor.Holds = append(visitor.Holds, holdOf(id))
 	}
 	return visitor, nil

@@ -20,9 +20,9 @@ type ReadOption func(*readState)
 // LogPosition.Stale says how old the data may be.
 func AllowStale() ReadOption { return func(r *readState) { r.stale = true } }
 
-func logPositionOf(s *api.LogPosition) holdfast.LogPosition {
-	return holdfast.LogPosition{Shard: holdfast.ShardID(s.GetShard()), Term: s.GetTerm(), Index: s.GetIndex(), Clock: holdfast.Clock(s.GetClockUs()),
-		Stale: time.Duration(s.GetStaleMs()) * time.Millisecond}
+func logPositionOf(logPosition *api.LogPosition) holdfast.LogPosition {
+	return holdfast.LogPosition{Shard: holdfast.ShardID(logPosition.GetShard()), Term: logPosition.GetTerm(), Index: logPosition.GetIndex(), Clock: holdfast.Clock(logPosition.GetClockUs()),
+		Stale: time.Duration(logPosition.GetStaleMs()) * time.Millisecond}
 }
 
 // readTimeout is how long a read waits for one member before trying another. A read with AllowStale gives up sooner,
@@ -122,12 +122,13 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	if isFinal(err) {
 		return err
 	}
-	if e := toError(err); e.Moved() && r.event != nil {
-		r.c.recordMove(r.event.ID, e.Shard)
-		r.shard, r.event.Shard = e.Shard, e.Shard
+	failure := toError(err)
+	if failure.Moved() && r.event != nil {
+		r.c.recordMove(r.event.ID, failure.Shard)
+		r.shard, r.event.Shard = failure.Shard, failure.Shard
 	}
-	if leader := toError(err).Leader; leader != "" {
-		r.c.routes.hint(r.shard, leader)
+	if failure.Leader != "" {
+		r.c.routes.hint(r.shard, failure.Leader)
 		if !r.hinted {
 			r.hinted = true
 			return nil

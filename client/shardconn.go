@@ -69,24 +69,24 @@ func newShardConn(c *Client, shard holdfast.ShardID) *shardConn {
 	return sc
 }
 
-// enqueue adds a call to the queue, or returns an error if the queue is full. The caller then waits for k.done.
-func (sc *shardConn) enqueue(k *call) error {
+// enqueue adds a call to the queue, or returns an error if the queue is full. The caller then waits for call.done.
+func (sc *shardConn) enqueue(call *call) error {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
 	if sc.closed {
 		return errClosed
 	}
-	if sc.commands+k.count > queueCommandsMax || sc.bytes+len(k.packed) > queueBytesMax {
+	if sc.commands+call.count > queueCommandsMax || sc.bytes+len(call.packed) > queueBytesMax {
 		return &holdfast.Error{Kind: holdfast.Overloaded, Shard: sc.shard, Message: "too many commands are queued in this client; nothing was changed"}
 	}
-	k.state.Store(queued)
-	if k.priority {
-		sc.priority.push(k)
+	call.state.Store(queued)
+	if call.priority {
+		sc.priority.push(call)
 	} else {
-		sc.normal.push(k)
+		sc.normal.push(call)
 	}
-	sc.commands += k.count
-	sc.bytes += len(k.packed)
+	sc.commands += call.count
+	sc.bytes += len(call.packed)
 	sc.changed.Signal()
 	return nil
 }
@@ -177,9 +177,9 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 	return b
 }
 
-func (sc *shardConn) subtractQueued(k *call) {
-	sc.commands -= k.count
-	sc.bytes -= len(k.packed)
+func (sc *shardConn) subtractQueued(call *call) {
+	sc.commands -= call.count
+	sc.bytes -= len(call.packed)
 }
 
 // connect returns the stream to the shard's leader, and opens it if there is none.
@@ -254,22 +254,22 @@ func (sc *shardConn) deliver(b *batch, answer *api.BatchResult) {
 		Clock: holdfast.Clock(answer.GetClockUs())}
 	if f := answer.GetFailure(); f != nil {
 		err := batchError(f)
-		for _, k := range b.calls {
-			sc.client.complete(k, sent, err, nil, logPosition)
+		for _, call := range b.calls {
+			sc.client.complete(call, sent, err, nil, logPosition)
 		}
 		return
 	}
 	sc.observeClock(logPosition.Clock)
 	rest := answer.GetResults()
-	for _, k := range b.calls {
+	for _, call := range b.calls {
 		var results []byte
 		var err error
-		if results, rest = retry.SplitResults(rest, k.count); results == nil {
+		if results, rest = retry.SplitResults(rest, call.count); results == nil {
 			err = &holdfast.Error{Kind: holdfast.Unknown, Shard: sc.shard, Message: "the server's answer is too short; the commands may have been executed"}
 		}
-		// Read k.count now, because k may be reused as soon as it is completed.
-		count := uint32(k.count)
-		sc.client.complete(k, sent, err, results, logPosition)
+		// Read call.count now, because the call may be reused as soon as it is completed.
+		count := uint32(call.count)
+		sc.client.complete(call, sent, err, results, logPosition)
 		logPosition.Slot += count
 	}
 }
@@ -287,8 +287,8 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	}
 	err = retry.ConnectionLost(sc.shard, stream.address, err)
 	for _, b := range batches {
-		for _, k := range b.calls {
-			sc.client.complete(k, sent, err, nil, holdfast.LogPosition{})
+		for _, call := range b.calls {
+			sc.client.complete(call, sent, err, nil, holdfast.LogPosition{})
 		}
 		b.release()
 	}
@@ -349,11 +349,11 @@ func (sc *shardConn) connectFailed(err error) {
 	sc.connectErr = toError(err)
 	for _, q := range []*callQueue{&sc.priority, &sc.normal} {
 		for n := q.len(); n > 0; n-- {
-			if k := q.pop(); k.state.Load() == abandoned {
-				sc.subtractQueued(k)
-				sc.client.freeCall(k)
+			if call := q.pop(); call.state.Load() == abandoned {
+				sc.subtractQueued(call)
+				sc.client.freeCall(call)
 			} else {
-				q.push(k)
+				q.push(call)
 			}
 		}
 	}
@@ -379,9 +379,9 @@ func (sc *shardConn) drain(err error) {
 	defer sc.mu.Unlock()
 	for _, q := range []*callQueue{&sc.priority, &sc.normal} {
 		for q.len() > 0 {
-			k := q.pop()
-			sc.subtractQueued(k)
-			sc.client.complete(k, queued, err, nil, holdfast.LogPosition{})
+			call := q.pop()
+			sc.subtractQueued(call)
+			sc.client.complete(call, queued, err, nil, holdfast.LogPosition{})
 		}
 	}
 }
@@ -394,20 +394,20 @@ type callQueue struct {
 
 func (q *callQueue) len() int { return len(q.calls) - q.head }
 
-func (q *callQueue) push(k *call) {
+func (q *callQueue) push(call *call) {
 	if q.head > len(q.calls)/2 && len(q.calls) == cap(q.calls) {
 		n := copy(q.calls, q.calls[q.head:])
 		clear(q.calls[n:])
 		q.calls, q.head = q.calls[:n], 0
 	}
-	q.calls = append(q.calls, k)
+	q.calls = append(q.calls, call)
 }
 
 func (q *callQueue) pop() *call {
-	k := q.calls[q.head]
+	call := q.calls[q.head]
 	q.calls[q.head] = nil
 	if q.head++; q.head == len(q.calls) {
 		q.calls, q.head = q.calls[:0], 0
 	}
-	return k
+	return call
 }

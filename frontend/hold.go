@@ -118,40 +118,40 @@ func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.holdWithinLimits(r, &b, holdfast.HoldID{}, &in)
+	hold, err := s.holdWithinLimits(r, &b, holdfast.HoldID{}, &in)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
 	}
-	s.setCookie(w, cookieHold, holdName(b.event.Ref.ID, h.ID), visitorLife)
-	s.json(w, http.StatusCreated, s.holdResponse(b.event, h, true))
+	s.setCookie(w, cookieHold, holdName(b.event.Ref.ID, hold.ID), visitorLife)
+	s.json(w, http.StatusCreated, s.holdResponse(b.event, hold, true))
 }
 
 // holdWithinLimits holds seats through holdOrSwap, with two protections against abuse. If the event has a waiting room,
 // only admitted visitors may try access codes. Without a waiting room, each IP network may hold only a share of the
 // free seats, because one person could pose as many visitors.
-func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (h client.Hold, err error) {
+func (s *Server) holdWithinLimits(r *http.Request, b *buyer, id holdfast.HoldID, in *createHoldRequest) (hold client.Hold, err error) {
 	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
 	in.proof = s.accessCode(r, b.account, b.event, in.Code)
 	if in.Code != "" && b.event.Spec().Queue.Enabled {
 		if err := s.requireSession(r.Context(), b); err != nil {
-			return h, err
+			return hold, err
 		}
 	}
 	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
 	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
-	id, from, seats, now := b.event.Ref.ID, s.address(r), min(in.seatCount(), perHold), s.now()
+	addr, seats, now := s.address(r), min(in.seatCount(), perHold), s.now()
 	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
 	if limited {
 		var ok bool
 		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
-		if taken, ok = s.holds.Take(id, from, hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
-			return h, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
+		if taken, ok = s.holds.Take(b.event.Ref.ID, addr, id, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
+			return hold, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 		}
 	}
 	err = s.useCode(r, in.Code, wrongCode, func() error {
 		began := time.Now()
-		if h, err = s.holdOrSwap(r.Context(), b, hold, in); !errors.Is(err, holdfast.Invalid) {
+		if hold, err = s.holdOrSwap(r.Context(), b, id, in); !errors.Is(err, holdfast.Invalid) {
 			b.event.Holds.Record(began)
 		}
 		if err == nil {
@@ -160,12 +160,12 @@ func (s *Server) holdWithinLimits(r *http.Request, b *buyer, hold holdfast.HoldI
 		return err
 	})
 	if limited && err != nil {
-		s.holds.Release(id, from, taken)
+		s.holds.Release(b.event.Ref.ID, addr, taken)
 	} else if limited {
-		held := slices.DeleteFunc(slices.Clone(h.Seats), b.event.Description().Layout.IsExtra)
-		s.holds.Confirm(id, from, h.ID, len(held), taken, now.Add(h.Remaining))
+		held := slices.DeleteFunc(slices.Clone(hold.Seats), b.event.Description().Layout.IsExtra)
+		s.holds.Confirm(b.event.Ref.ID, addr, hold.ID, len(held), taken, now.Add(hold.Remaining))
 	}
-	return h, err
+	return hold, err
 }
 
 const (
@@ -199,7 +199,7 @@ func (in *createHoldRequest) seatCount() int {
 }
 
 // holdOrSwap creates a hold on the requested seats. Given a non-zero hold id, it replaces that hold's seats instead.
-func (s *Server) holdOrSwap(ctx context.Context, b *buyer, hold holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
+func (s *Server) holdOrSwap(ctx context.Context, b *buyer, id holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
 	selections, err := in.selections()
 	if err != nil {
 		return client.Hold{}, err
@@ -212,29 +212,29 @@ func (s *Server) holdOrSwap(ctx context.Context, b *buyer, hold holdfast.HoldID,
 		}
 		selections = append(selections, extra)
 	}
-	if len(selections) == 0 || hold.IsZero() && len(selections) == len(in.Extras) {
+	if len(selections) == 0 || id.IsZero() && len(selections) == len(in.Extras) {
 		return client.Hold{}, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
 	allocation, err := in.allocation(b.event)
 	if err != nil {
 		return client.Hold{}, err
 	}
-	var h client.Hold
-	if hold.IsZero() {
-		h, err = s.cfg.Client.Hold(ctx, client.HoldRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id,
+	var hold client.Hold
+	if id.IsZero() {
+		hold, err = s.cfg.Client.Hold(ctx, client.HoldRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	} else {
-		h, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: hold,
+		hold, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: id,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	}
 	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
 	// the sale. In that case, read the hold's actual prices from the cluster.
 	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
-		if current, err := s.cfg.Client.GetHold(ctx, b.event.Ref, h.ID); err == nil {
-			h.Prices = current.Prices
+		if current, err := s.cfg.Client.GetHold(ctx, b.event.Ref, hold.ID); err == nil {
+			hold.Prices = current.Prices
 		}
 	}
-	return h, err
+	return hold, err
 }
 
 // selections converts the request to seat selections and validates them. The shard validates them too, but its errors
@@ -300,14 +300,14 @@ func (in *createHoldRequest) allocation(event *eventcache.Event) (holdfast.Alloc
 	return 0, apierror.Invalid("accessible", "the event has no wheelchair spaces")
 }
 
-func (s *Server) holdResponse(event *eventcache.Event, h client.Hold, withLimit bool) holdResponse {
+func (s *Server) holdResponse(event *eventcache.Event, hold client.Hold, withLimit bool) holdResponse {
 	v := event.Summary(s.now())
-	remaining := checkout.Remaining(h)
-	out := holdResponse{ID: holdName(event.Ref.ID, h.ID), Event: event.Ref.Name, State: h.State.String(), Seats: seatResponses(&v, h.Seats, v.Event.SeatPrices(&h)),
-		Amount:      checkout.Total(v.Event, &h),
-		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(h.Attempt), LogIndex: h.LogPosition.Index}
+	remaining := checkout.Remaining(hold)
+	out := holdResponse{ID: holdName(event.Ref.ID, hold.ID), Event: event.Ref.Name, State: hold.State.String(), Seats: seatResponses(&v, hold.Seats, v.Event.SeatPrices(&hold)),
+		Amount:      checkout.Total(v.Event, &hold),
+		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 	if withLimit && v.Event.Spec.Rules.SeatsPerBuyer > 0 {
-		out.RemainingLimit = &h.RemainingLimit
+		out.RemainingLimit = &hold.RemainingLimit
 	}
 	return out
 }
@@ -342,11 +342,11 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 
 // buyerAndHold returns the buyer who sent the request, and the id of the hold in its URL path.
 func (s *Server) buyerAndHold(r *http.Request) (buyer, holdfast.HoldID, error) {
-	id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
+	id, name, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
 	if err != nil {
 		return buyer{}, id, err
 	}
-	b, err := s.buyer(r, event)
+	b, err := s.buyer(r, name)
 	return b, id, err
 }
 
@@ -356,12 +356,12 @@ func (s *Server) getHold(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.checkout.OwnHold(r.Context(), b.event.Ref, b.id, id)
+	hold, err := s.checkout.OwnHold(r.Context(), b.event.Ref, b.id, id)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
 	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, h, false))
+	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, false))
 }
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
@@ -376,12 +376,12 @@ func (s *Server) changeHold(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.holdWithinLimits(r, &b, id, &in)
+	hold, err := s.holdWithinLimits(r, &b, id, &in)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
 	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, h, true))
+	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, true))
 }
 
 func (s *Server) releaseHold(w http.ResponseWriter, r *http.Request) {
@@ -433,12 +433,12 @@ func (s *Server) setPriceTypes(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	h, err := s.checkout.SetPriceTypes(r.Context(), q)
+	hold, err := s.checkout.SetPriceTypes(r.Context(), q)
 	if err != nil {
 		s.failEvent(w, r, err, b.event.Ref.ID)
 		return
 	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, h, false))
+	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, false))
 }
 
 // seats validates the request and looks up each seat's price type by name in types.

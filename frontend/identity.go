@@ -30,7 +30,6 @@ import (
 
 // identityNames maps each way of identifying buyers to its name in the API. An event uses only one of them, because a
 // person with two identities could buy twice the limit.
-
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
 // identityStrength explains, for each way of identifying buyers, how reliably it enforces the per-person ticket limit.
@@ -307,27 +306,27 @@ func idempotencyKey(r *http.Request) (string, error) {
 }
 
 // buyer identifies who sent a request for the named event, and applies the per-buyer rate limit.
-func (s *Server) buyer(r *http.Request, event string) (buyer, error) {
-	e, err := s.events.Get(r.Context(), event)
+func (s *Server) buyer(r *http.Request, name string) (buyer, error) {
+	event, err := s.events.Get(r.Context(), name)
 	if err != nil {
 		return buyer{}, err
 	}
 	v := s.visitor(r)
-	return s.identify(r, &v, e)
+	return s.identify(r, &v, event)
 }
 
 // newBuyer is like Server.buyer, but first sets the visitor cookie if it is missing. This is needed because, without a
 // queue, a browser's very first request may be for seats.
-func (s *Server) newBuyer(w http.ResponseWriter, r *http.Request, event string) (buyer, error) {
-	e, err := s.events.Get(r.Context(), event)
+func (s *Server) newBuyer(w http.ResponseWriter, r *http.Request, name string) (buyer, error) {
+	event, err := s.events.Get(r.Context(), name)
 	if err != nil {
 		return buyer{}, err
 	}
 	v := s.visitor(r)
-	if v.token == "" && e.Spec().Queue.Who == command.Anonymous {
+	if v.token == "" && event.Spec().Queue.Who == command.Anonymous {
 		s.ensureSecret(w, &v)
 	}
-	return s.identify(r, &v, e)
+	return s.identify(r, &v, event)
 }
 
 func (s *Server) identify(r *http.Request, v *visitor, event *eventcache.Event) (buyer, error) {

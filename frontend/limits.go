@@ -137,21 +137,21 @@ func (s *Server) tryCode(r *http.Request, code string) (done func(wrong bool), e
 	}
 	// Count the try before it runs, so that parallel guesses cannot exceed the limit. A presale code that was valid
 	// within creditInterval is no guess. It is still refused at the limit, or the refusal would reveal wrong codes.
-	from, admit := s.address(r), s.wrongCodes.Check
+	addr, admit := s.address(r), s.wrongCodes.Check
 	_, counted := s.credited.Check(command.AccessCodeOf(code))
 	if counted {
 		admit = s.wrongCodes.Take
 	}
-	if wait, ok := admit(from); !ok {
+	if wait, ok := admit(addr); !ok {
 		return nil, s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
 	}
 	var once sync.Once
 	return func(wrong bool) {
 		once.Do(func() {
 			if counted && !wrong {
-				s.wrongCodes.Credit(from, 1)
+				s.wrongCodes.Credit(addr, 1)
 			} else if wrong && !counted {
-				s.wrongCodes.Take(from)
+				s.wrongCodes.Take(addr)
 			}
 		})
 	}, nil
@@ -245,14 +245,14 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
-		from := s.address(r)
-		if err := s.gate.Enter(c, from); err != nil {
+		addr := s.address(r)
+		if err := s.gate.Enter(c, addr); err != nil {
 			s.shed(w, r, c, err)
 			return
 		}
-		defer s.gate.Leave(c, from)
+		defer s.gate.Leave(c, addr)
 		if c != overload.Internal {
-			if wait, ok := s.perAddress.Take(from); !ok {
+			if wait, ok := s.perAddress.Take(addr); !ok {
 				s.fail(w, r, s.limitExceeded(wait, "too many requests from your address; nothing was changed"))
 				return
 			}

@@ -176,8 +176,8 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	return b
 }
 
-// DecodeResult decodes the first encoded result of b into r, whose slices it reuses, and returns the rest.
-func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
+// DecodeResult decodes the first encoded result of b into result, whose slices it reuses, and returns the rest.
+func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	if len(b) < 7 {
 		return nil, malformed("result", "%d bytes", len(b))
 	}
@@ -185,82 +185,82 @@ func DecodeResult(b []byte, r *Result) (rest []byte, err error) {
 	if n < 5 || n > len(b)-2 {
 		return nil, malformed("result", "length %d of %d", n, len(b))
 	}
-	rd := reader{b: b[2 : 2+n : 2+n]}
+	r := reader{b: b[2 : 2+n : 2+n]}
 	rest = b[2+n:]
-	seats, unavailable, alternatives, currency := r.Seats[:0], r.Unavailable[:0], r.Alternatives[:0], r.Amount.Currency
-	*r = Result{Outcome: holdfast.Outcome(rd.u8()), Seats: seats, Unavailable: unavailable, Alternatives: alternatives}
-	fields := rd.u32()
+	seats, unavailable, alternatives, currency := result.Seats[:0], result.Unavailable[:0], result.Alternatives[:0], result.Amount.Currency
+	*result = Result{Outcome: holdfast.Outcome(r.u8()), Seats: seats, Unavailable: unavailable, Alternatives: alternatives}
+	fields := r.u32()
 	if fields&^hasAll != 0 {
 		return nil, malformed("result", "fields %#x: the server is newer than this program", fields)
 	}
-	r.Repeated = fields&hasRepeated != 0
+	result.Repeated = fields&hasRepeated != 0
 	if fields&hasHold != 0 {
-		r.Hold = rd.id16()
+		result.Hold = r.id16()
 	}
 	if fields&hasDeadline != 0 {
-		r.Deadline = holdfast.Clock(rd.u64())
+		result.Deadline = holdfast.Clock(r.u64())
 	}
 	if fields&hasAmount != 0 {
-		r.Amount = rd.money(currency)
+		result.Amount = r.money(currency)
 	}
 	if fields&hasSeats != 0 {
-		r.Seats = rd.seatList(r.Seats)
+		result.Seats = r.seatList(result.Seats)
 	}
 	if fields&hasAttempt != 0 {
-		r.Attempt = holdfast.Attempt(rd.u32())
+		result.Attempt = holdfast.Attempt(r.u32())
 	}
 	if fields&hasUnavailable != 0 {
-		r.Unavailable = rd.seatList(r.Unavailable)
+		result.Unavailable = r.seatList(result.Unavailable)
 	}
 	if fields&hasAlternatives != 0 {
-		r.Alternatives = rd.seatList(r.Alternatives)
+		result.Alternatives = r.seatList(result.Alternatives)
 	}
 	if fields&hasRemainingLimit != 0 {
-		r.RemainingLimit = rd.u16()
+		result.RemainingLimit = r.u16()
 	}
 	if fields&hasRetryAfter != 0 {
-		r.RetryAfterMs = rd.u32()
+		result.RetryAfterMs = r.u32()
 	}
 	if fields&hasEvent != 0 {
-		r.Event = holdfast.EventID(rd.u32())
+		result.Event = holdfast.EventID(r.u32())
 	}
 	if fields&hasShard != 0 {
-		r.Shard = holdfast.ShardID(rd.u32())
+		result.Shard = holdfast.ShardID(r.u32())
 	}
 	if fields&hasVersion != 0 {
-		r.Version = rd.u32()
+		result.Version = r.u32()
 	}
-	r.readQueueAndOrder(&rd, fields)
-	if rd.err == nil && (r.Outcome == 0 || r.fields() != fields) {
-		rd.fail("result", "outcome %d with fields %#x, of which %#x say something", r.Outcome, fields, r.fields())
+	r.queueAndOrder(result, fields)
+	if r.err == nil && (result.Outcome == 0 || result.fields() != fields) {
+		r.fail("result", "outcome %d with fields %#x, of which %#x say something", result.Outcome, fields, result.fields())
 	}
-	return rest, rd.done()
+	return rest, r.done()
 }
 
-// readQueueAndOrder reads the fields from QueueNumber on.
-func (r *Result) readQueueAndOrder(rd *reader, fields uint32) {
+// queueAndOrder reads a result's fields from QueueNumber on.
+func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasQueueNumber != 0 {
-		r.QueueNumber = holdfast.QueueNumber(rd.u32())
+		result.QueueNumber = holdfast.QueueNumber(r.u32())
 	}
 	if fields&hasPosition != 0 {
-		r.Position = holdfast.QueuePosition(rd.u32())
+		result.Position = holdfast.QueuePosition(r.u32())
 	}
 	if fields&hasCalledUpTo != 0 {
-		r.CalledUpTo = holdfast.QueuePosition(rd.u32())
+		result.CalledUpTo = holdfast.QueuePosition(r.u32())
 	}
 	if fields&hasSession != 0 {
-		r.Session = holdfast.Clock(rd.u64())
+		result.Session = holdfast.Clock(r.u64())
 	}
 	if fields&hasOrderState != 0 {
-		r.OrderState = holdfast.OrderState(rd.u8())
+		result.OrderState = holdfast.OrderState(r.u8())
 	}
 	if fields&hasEffect != 0 {
-		r.Effect = holdfast.EffectID(rd.u64())
+		result.Effect = holdfast.EffectID(r.u64())
 	}
 	if fields&hasEntries != 0 {
-		r.Entries = make([]JoinedEntry, rd.u8())
-		for i := range r.Entries {
-			r.Entries[i] = JoinedEntry{Number: holdfast.QueueNumber(rd.u32()), Index: rd.u16(), Path: rd.path(nil)}
+		result.Entries = make([]JoinedEntry, r.u8())
+		for i := range result.Entries {
+			result.Entries[i] = JoinedEntry{Number: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil)}
 		}
 	}
 }
