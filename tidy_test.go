@@ -326,18 +326,14 @@ const (
 	folderFilesMax = 25 // Go files that are neither tests nor generated
 )
 
-// longFiles and longFuncs list the files and functions that may exceed the size limits, each with the reason.
-var longFiles = map[string]string{
-	"fsm/command/codec.go": "all command codecs, in the order of the command numbers",
-}
-
+// longFuncs lists the functions that may exceed the size limit, each with the reason.
 var longFuncs = map[string]string{
 	"fsm/command/result.go:Append":       "one block for each field, in wire order",
 	"fsm/command/result.go:DecodeResult": "the inverse of Append",
 }
 
 func checkSizes(name string, fset *token.FileSet, f *ast.File) (violations []string) {
-	if lines := fset.Position(f.End()).Line; lines > fileLinesMax && longFiles[name] == "" {
+	if lines := fset.Position(f.End()).Line; lines > fileLinesMax {
 		violations = append(violations, fmt.Sprintf("%s has %d lines, the limit is %d: split it by topic", name, lines, fileLinesMax))
 	}
 	for _, d := range f.Decls {

@@ -98,7 +98,7 @@ func (d *Decoder) PutCodes(cmd []byte) (*PutCodes, error) {
 			r.fail("codes", "a code has only zeros")
 		}
 	}
-	if c.PriceType = 0; r.err == nil && len(r.b) > 0 {
+	if c.PriceType = 0; r.more() {
 		if c.PriceType = holdfast.PriceTypeIndex(r.u8()); c.PriceType == 0 {
 			r.fail("body", "the price type is 0")
 		}

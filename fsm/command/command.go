@@ -15,8 +15,10 @@
 package command
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 
 	"github.com/holdfast-db/holdfast"
 )
@@ -29,6 +31,25 @@ type Header struct {
 	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
 	// ID differs. Only buyers' commands can have one; see Kind.Keyed and Kind.Prepares.
 	IdempotencyKey holdfast.IdempotencyKey
+}
+
+// NewIdempotencyKey derives a fixed-size key from text, the idempotency key that the caller chose, and from the
+// request's kind, buyer and hold. Requests that differ in any of these get different keys. If text is empty, it returns
+// the zero key.
+//
+// Never change this computation: a request that is repeated after an upgrade must have the same key.
+func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) (key holdfast.IdempotencyKey) {
+	if text == "" {
+		return key
+	}
+	h := sha256.New()
+	h.Write([]byte{byte(kind)})
+	h.Write(buyer[:])
+	h.Write(hold[:])
+	h.Write([]byte(text))
+	copy(key[:], buyer[:8])
+	copy(key[8:], h.Sum(nil))
+	return key
 }
 
 // Head returns the header. It makes structs that embed Header implement Command.
@@ -306,6 +327,65 @@ func SetID(cmd []byte, id holdfast.CommandID) { copy(cmd[1:17], id[:]) }
 // EventOf returns the event of a command that Split returned.
 func EventOf(cmd []byte) holdfast.EventID {
 	return holdfast.EventID(binary.LittleEndian.Uint32(cmd[17:]))
+}
+
+// HasKey reports whether a command that Split returned has an idempotency key.
+func HasKey(cmd []byte) bool { return cmd[0]&hasKey != 0 }
+
+// KeyOf returns the idempotency key of a command for which HasKey is true.
+func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
+
+// FingerprintWithoutID is like Fingerprint, but without the command's id and event, because each repetition of a
+// request has a new id.
+func FingerprintWithoutID(cmd []byte) uint32 {
+	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted address, so leave those out too.
+	if KindOf(cmd) == KindJoinWaitlist {
+		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
+			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]
+		}
+	}
+	return crc32.Update(crc32.Checksum(cmd[:1], castagnoli), castagnoli, cmd[headerBytes:])
+}
+
+// HoldOf, SaleKindOf and HolderOf read a field of an encoded command without decoding or validating it. If the command
+// has no such field, the result is zero.
+
+// HoldOf returns the hold that a command is about. For a Hold command it is the command's own id.
+func HoldOf(cmd []byte) holdfast.HoldID {
+	at := bodyAt(cmd)
+	switch KindOf(cmd) {
+	case KindHold:
+		at = 1
+	case KindSwap, KindExtend, KindRelease, KindBeginPayment, KindCancelPayment, KindSetPriceTypes:
+		at += 16
+	case KindSell, KindAttachPayment, KindFailPayment, KindReportUnmatchedPayment, KindRefund, KindPutPerson, KindErasePerson:
+	default:
+		return holdfast.HoldID{}
+	}
+	if len(cmd) < at+16 {
+		return holdfast.HoldID{}
+	}
+	return holdfast.HoldID(cmd[at:])
+}
+
+// SaleKindOf returns the kind of sale of a Sell command.
+func SaleKindOf(cmd []byte) SaleKind {
+	if KindOf(cmd) == KindSell && len(cmd) > bodyAt(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
+		return SaleKind(cmd[bodyAt(cmd)+16])
+	}
+	return 0
+}
+
+// HolderOf returns the buyer of an encoded Hold command, and the first seat of its first selection. The last result is
+// false if that selection does not list specific seats.
+func HolderOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
+	body := bodyAt(cmd)
+	// The first selection starts after the buyer id (16 bytes), the allocation (1) and the selection count (1).
+	selection := body + 16 + 2
+	if len(cmd) < selection+6 || KindOf(cmd) != KindHold {
+		return buyer, 0, false
+	}
+	return holdfast.BuyerID(cmd[body:]), holdfast.SeatIndex(binary.LittleEndian.Uint32(cmd[selection+2:])), SelectionKind(cmd[selection]) == SelectSeats
 }
 
 // Check decodes a command of any kind and returns the error, if there is one. An unknown kind is an error.

@@ -353,7 +353,7 @@ func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
 	if c.Seats = nil; len(d.refundSeats) > 0 {
 		c.Seats = d.refundSeats
 	}
-	if c.ByHand = ""; r.err == nil && len(r.b) > 0 {
+	if c.ByHand = ""; r.more() {
 		if c.ByHand = r.view("reference", ReferenceBytesMax); r.err == nil && c.ByHand == "" {
 			r.fail("body", "the reference is empty")
 		}

@@ -249,7 +249,7 @@ func (r *reader) paymentRules() (c PaymentRules) {
 	for range r.count("promos", int(r.u16()), PromosMax) {
 		c.Promos = append(c.Promos, Promo{Code: r.id16(), Bps: r.u16(), AmountMinor: int64(r.u64()), UsesMax: r.u32()})
 	}
-	if r.err == nil && len(r.b) > 0 {
+	if r.more() {
 		if c.FeeName = r.text("fee name", holdfast.NameBytesMax); c.FeeName == "" {
 			r.fail("fee name", "the name is empty")
 		}

@@ -392,7 +392,7 @@ func (r *reader) plan(s *EventSpec) {
 		shape.Points = r.points(int(r.u8()))
 		s.Shapes = append(s.Shapes, shape)
 	}
-	for last := -1; r.err == nil && len(r.b) > 0; {
+	for last := -1; r.more(); {
 		i, j := int(r.u16()), int(r.u16())
 		if r.err == nil && (i<<16|j <= last || i >= len(s.Sections) || j >= len(s.Sections[i].Rows)) {
 			r.fail("rows", "row %d of section %d is unknown or stands twice", j, i)

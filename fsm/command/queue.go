@@ -281,7 +281,7 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 	if r.err == nil && (c.Count == 0 || c.Count > holdfast.JoinBatchEntriesMax) {
 		r.fail("count", "%d entries, 1 to %d", c.Count, holdfast.JoinBatchEntriesMax)
 	}
-	if r.err == nil && len(r.b) > 0 {
+	if r.more() {
 		if !r.bool() || c.Count > holdfast.JoinLeavesMax {
 			r.fail("leaves", "not a list of at most %d leaves", holdfast.JoinLeavesMax)
 		}
@@ -297,7 +297,7 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
 	r, c := open(cmd, KindDraw), &d.queue.draw
 	c.Header, c.Beacon = r.header(), holdfast.BeaconRound{}
-	if r.err == nil && len(r.b) > 0 {
+	if r.more() {
 		c.Beacon.Round = r.u64()
 		c.Beacon.Previous = [64]byte(r.take(64))
 		c.Beacon.Signature = [64]byte(r.take(64))
@@ -366,7 +366,7 @@ func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 		r.fail("count", "%d units, 1 to %d", c.Count, holdfast.UnitsPerHoldMax)
 	}
 	c.WithoutEntry, c.Offer, c.Person = false, holdfast.HoldID{}, nil
-	if r.err == nil && len(r.b) > 0 {
+	if r.more() {
 		if c.WithoutEntry, c.Offer, c.Person = r.bool(), r.id16(), r.person(); r.err == nil && !c.Offer.IsMailedOffer() {
 			r.fail("offer", "%s is not the id of an offer", c.Offer)
 		}

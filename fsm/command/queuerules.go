@@ -253,7 +253,7 @@ func (l *QueueRules) append(b []byte) []byte {
 // blocks decodes the optional blocks that appendBlocks writes, up to the end of the input.
 func (r *reader) blocks(s *EventSpec) {
 	last := uint8(0)
-	for r.err == nil && len(r.b) > 0 {
+	for r.more() {
 		tag, n := r.u8(), 0
 		if tag < tagWide {
 			n = int(r.u16())

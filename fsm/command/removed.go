@@ -200,7 +200,7 @@ func (r *reader) removed() (all []Removal) {
 	if len(r.b) == 0 {
 		r.fail("removed", "the block is empty")
 	}
-	for r.err == nil && len(r.b) > 0 {
+	for r.more() {
 		all = append(all, Removal{Section: holdfast.SectionIndex(r.u16()), Row: r.u16(), Units: r.u32()})
 	}
 	return all
@@ -245,7 +245,7 @@ func (r *reader) kept(s *EventSpec) {
 	for i := range s.Prices.Types {
 		s.Prices.Types[i].Removed = types>>i&1 != 0
 	}
-	for r.err == nil && len(r.b) > 0 {
+	for r.more() {
 		i, j := int(r.u16()), int(r.u16())
 		if i >= len(s.Sections) || j >= len(s.Sections[i].Rows) {
 			r.fail("rows", "row %d of section %d is unknown", j, i)

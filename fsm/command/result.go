@@ -265,14 +265,6 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	}
 }
 
-func appendSeats(b []byte, seats []holdfast.SeatIndex) []byte {
-	b = append(b, byte(len(seats)))
-	for _, s := range seats {
-		b = binary.LittleEndian.AppendUint32(b, uint32(s))
-	}
-	return b
-}
-
 // Output receives the results of one log entry. Its slices are reused.
 type Output struct {
 	// Answer tells the machine to encode results. Replicas with no client waiting leave it false, to save that work.
