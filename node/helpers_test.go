@@ -12,7 +12,7 @@ import (
 )
 
 // Short names for helpers that most tests of this package use.
-var must, closeAll = disktest.Must, disktest.CloseAll
+var must = disktest.Must
 
 func openShard(t testing.TB, s *storage.Store, shard holdfast.ShardID) *storage.Shard {
 	t.Helper()

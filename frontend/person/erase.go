@@ -132,20 +132,16 @@ const (
 // ended. Several sweepers in a cluster do no harm.
 type Sweeper struct {
 	Client *client.Client
-	Logger *slog.Logger  // nil means no logs
-	Every  time.Duration // default 10 minutes
+	Logger *slog.Logger // nil means no logs
 }
 
 // Run sweeps until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	every, log := s.Every, s.Logger
+	log := s.Logger
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	if every == 0 {
-		every = sweepEvery
-	}
-	ticker := time.NewTicker(every)
+	ticker := time.NewTicker(sweepEvery)
 	defer ticker.Stop()
 	for {
 		select {

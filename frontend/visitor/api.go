@@ -138,12 +138,6 @@ func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, 
 	return h, v.call(ctx, http.MethodPost, v.event("/holds"), key, w, &h)
 }
 
-// GetHold reads a hold.
-func (v *Visitor) GetHold(ctx context.Context, id string) (Hold, error) {
-	var h Hold
-	return h, v.call(ctx, http.MethodGet, "/api/v1/holds/"+url.PathEscape(id), "", nil, &h)
-}
-
 // SetPriceType chooses a price type for a seat of a hold.
 func (v *Visitor) SetPriceType(ctx context.Context, key, id string, seat uint32, priceType string) (Hold, error) {
 	var h Hold

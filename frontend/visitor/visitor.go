@@ -67,9 +67,7 @@ type APIError struct {
 	Status       int
 	Code         string // name of the outcome or error, such as seat_sold
 	Message      string
-	Field        string
 	RetryAfter   time.Duration
-	Hold         string   // the buyer's existing, conflicting hold
 	Unavailable  []uint32 // requested seats that are not available
 	Alternatives []uint32 // nearest available seats
 }
@@ -198,11 +196,9 @@ func parseAPIError(res *http.Response, text []byte) error {
 		Error struct {
 			Code         string   `json:"code"`
 			Message      string   `json:"message"`
-			Field        string   `json:"field"`
 			RetryAfterMs int64    `json:"retry_after_ms"`
-			Hold         string   `json:"hold"`
-			Taken        []uint32 `json:"unavailable_seats"`
-			Near         []uint32 `json:"alternatives"`
+			Unavailable  []uint32 `json:"unavailable_seats"`
+			Alternatives []uint32 `json:"alternatives"`
 		} `json:"error"`
 	}
 	p := &APIError{Status: res.StatusCode}
@@ -215,7 +211,7 @@ func parseAPIError(res *http.Response, text []byte) error {
 		return p
 	}
 	e := &parsed.Error
-	p.Code, p.Message, p.Field, p.Hold, p.Unavailable, p.Alternatives = e.Code, e.Message, e.Field, e.Hold, e.Taken, e.Near
+	p.Code, p.Message, p.Unavailable, p.Alternatives = e.Code, e.Message, e.Unavailable, e.Alternatives
 	p.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
 	return p
 }

@@ -235,8 +235,6 @@ func (c *Cluster) Members() int { return c.cfg.Members }
 // machines returns the number of members plus one spare machine: see operate.go.
 func (cfg Config) machines() int { return cfg.Members + 1 }
 
-func (c *Cluster) Namespaces() bool { return c.cfg.Namespaces }
-
 // Client is a client that reaches the members through the proxies.
 func (c *Cluster) Client() *client.Client { return c.client }
 
@@ -253,8 +251,6 @@ func (c *Cluster) Endpoints() (all []string) {
 
 // Folder is a member's data directory.
 func (c *Cluster) Folder(i int) string { return filepath.Join(c.disks.folder(i), "data") }
-
-func (c *Cluster) Binary() string { return c.cfg.Binary }
 
 func (c *Cluster) Dir() string { return c.cfg.Dir }
 

@@ -19,14 +19,12 @@ import (
 
 // Config configures a Disk. Dir and Command are required.
 type Config struct {
-	Dir     string   // holds the durable data; created if necessary; must not itself be on crashfs
-	Mount   string   // mount point, created if necessary; defaults to a folder in Dir
-	Command []string // a program that calls Serve with its standard input and output
-	Env     []string // additional environment of that program
-	// WriteBack and UnsyncedMax are passed on to the Options fields of the same names.
-	WriteBack   time.Duration
-	UnsyncedMax int64
-	LoseSyncs   string // regular expression for Options.LoseSyncs
+	Dir       string        // holds the durable data; created if necessary; must not itself be on crashfs
+	Mount     string        // mount point, created if necessary; defaults to a folder in Dir
+	Command   []string      // a program that calls Serve with its standard input and output
+	Env       []string      // additional environment of that program
+	WriteBack time.Duration // for Options.WriteBack
+	LoseSyncs string        // regular expression for Options.LoseSyncs
 }
 
 // ErrUnsupported means that this machine does not permit mounting a FUSE file system.
@@ -82,7 +80,7 @@ func Start(cfg Config) (_ *Disk, err error) {
 	if err := d.cmd.Start(); err != nil {
 		return nil, err
 	}
-	_, err = d.ask(request{Serve: &served{Dir: cfg.Dir, Mount: cfg.Mount, LoseSyncs: cfg.LoseSyncs, WriteBack: cfg.WriteBack, UnsyncedMax: cfg.UnsyncedMax}})
+	_, err = d.ask(request{Serve: &served{Dir: cfg.Dir, Mount: cfg.Mount, LoseSyncs: cfg.LoseSyncs, WriteBack: cfg.WriteBack}})
 	if err != nil {
 		return nil, errors.Join(err, d.end())
 	}

@@ -25,11 +25,10 @@ type (
 		Timeout time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
 	}
 	served struct {
-		Dir         string        `json:"dir"`
-		Mount       string        `json:"mount"`
-		LoseSyncs   string        `json:"forget,omitempty"`
-		WriteBack   time.Duration `json:"write_back"`
-		UnsyncedMax int64         `json:"unsynced_max"`
+		Dir       string        `json:"dir"`
+		Mount     string        `json:"mount"`
+		LoseSyncs string        `json:"forget,omitempty"`
+		WriteBack time.Duration `json:"write_back"`
 	}
 	answer struct {
 		Error   string `json:"error,omitempty"`
@@ -104,7 +103,7 @@ func (v *server) do(r request) error {
 }
 
 func (v *server) start(what *served) (err error) {
-	o := Options{Dir: what.Dir, WriteBack: what.WriteBack, UnsyncedMax: what.UnsyncedMax}
+	o := Options{Dir: what.Dir, WriteBack: what.WriteBack}
 	if what.LoseSyncs != "" {
 		if o.LoseSyncs, err = regexp.Compile(what.LoseSyncs); err != nil {
 			return err

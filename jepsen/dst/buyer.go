@@ -27,7 +27,7 @@ func (w *simulation) startVisit(number int, s Step) {
 	b := &buyer{w: w, step: s, random: newRandom(s.Seed, 3), frontend: w.frontends[number%len(w.frontends)]}
 	b.id = holdfast.BuyerID{byte(number%5 + 1)} // reuse ids, so that some buyers visit repeatedly
 	w.activeVisits++
-	f := w.spawn("buyer", newRandom(s.Seed, 5), func(f *coroutine) {
+	f := w.spawn(newRandom(s.Seed, 5), func(f *coroutine) {
 		b.f = f
 		b.run()
 	})

@@ -49,14 +49,13 @@ type attempt struct {
 	abandoned bool // the caller has given up
 	failure   *holdfast.Error
 	results   []byte
-	clock     holdfast.Clock
 	wake      func()
 }
 
 func (a *attempt) isWaiting() bool { return a.c != nil && !a.ended && !a.abandoned }
 
 // end finishes the attempt: it reports the result to the caller after a delay.
-func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []byte, clock holdfast.Clock) {
+func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []byte) {
 	if !a.isWaiting() {
 		return
 	}
@@ -64,14 +63,14 @@ func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []by
 		if !a.isWaiting() {
 			return
 		}
-		a.ended, a.failure, a.results, a.clock = true, failure, results, clock
+		a.ended, a.failure, a.results = true, failure, results
 		a.wake()
 	})
 }
 
 // answer sends the results to the caller. If the network loses them, the caller sees either a broken stream or no
 // response at all.
-func (a *attempt) answer(results []byte, clock holdfast.Clock) {
+func (a *attempt) answer(results []byte) {
 	w := a.c.w
 	switch {
 	case w.net.lostAnswers.hits(w.now, a.random):
@@ -79,7 +78,7 @@ func (a *attempt) answer(results []byte, clock holdfast.Clock) {
 			a.broken()
 		}
 	default:
-		a.end(w.networkDelay(a.random), nil, results, clock)
+		a.end(w.networkDelay(a.random), nil, results)
 	}
 }
 
@@ -88,11 +87,11 @@ func (a *attempt) refuse(failure *holdfast.Error) {
 	if w.net.lostAnswers.hits(w.now, a.random) {
 		return
 	}
-	a.end(w.networkDelay(a.random), failure, nil, 0)
+	a.end(w.networkDelay(a.random), failure, nil)
 }
 
 func (a *attempt) broken() {
-	a.end(a.c.w.networkDelay(a.random), retry.ConnectionLost(shardID, a.to, errStreamEnded), nil, 0)
+	a.end(a.c.w.networkDelay(a.random), retry.ConnectionLost(shardID, a.to, errStreamEnded), nil)
 }
 
 // onLeaderLost is called when the leader that received the attempt has lost its leadership. packed means that the

@@ -11,7 +11,6 @@ import (
 // calls park. Switching uses iter.Pull, so the Go scheduler cannot affect the order.
 type coroutine struct {
 	w        *simulation
-	name     string
 	random   *rand.Rand    // source of all the coroutine's randomness
 	deadline time.Duration // deadline for its requests, or 0 for none
 	resume   func() (struct{}, bool)
@@ -27,8 +26,8 @@ type coroutine struct {
 type killed struct{}
 
 // spawn starts a coroutine at the current time.
-func (w *simulation) spawn(who string, random *rand.Rand, body func(f *coroutine)) *coroutine {
-	f := &coroutine{w: w, name: who, random: random}
+func (w *simulation) spawn(random *rand.Rand, body func(f *coroutine)) *coroutine {
+	f := &coroutine{w: w, random: random}
 	f.resume, f.stop = iter.Pull(func(yield func(struct{}) bool) {
 		f.yield = yield
 		defer func() {

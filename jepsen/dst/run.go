@@ -85,7 +85,7 @@ func (w *simulation) open() {
 		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
 			KeepFees: p.KeepFees, PayAgainMs: ms(p.PayAgainWindow), AtOnceMs: ms(p.PayWindow)}}
 	done := false
-	w.spawn("organizer", newRandom(p.Seed, 6), func(f *coroutine) {
+	w.spawn(newRandom(p.Seed, 6), func(f *coroutine) {
 		for _, cmd := range []command.Command{&command.PutEvent{Spec: spec}, &command.SetSale{State: holdfast.SaleOpen}} {
 			if r, failure := w.frontends[0].submit(f, &request{}, cmd); failure != nil || r.Outcome != holdfast.OK {
 				w.fail("setting", "the sale cannot be opened: %v %v", r.Outcome, failure)

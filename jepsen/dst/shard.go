@@ -244,7 +244,7 @@ func (s *shard) commit(e *entry) {
 			from = s.output.Ends[i-1]
 		}
 		if ours && a.isWaiting() && s.w.injected != AnswerBeforeCommit {
-			a.answer(append([]byte(nil), rest[from:s.output.Ends[i]]...), s.machine.Clock())
+			a.answer(append([]byte(nil), rest[from:s.output.Ends[i]]...))
 		}
 		s.resubmitLater(a)
 	}
@@ -370,7 +370,7 @@ func (s *shard) answerEarly(e *entry) {
 	from := uint32(0)
 	for i, a := range e.attempts {
 		if a.isWaiting() {
-			a.answer(append([]byte(nil), out.Results[from:out.Ends[i]]...), m.Clock())
+			a.answer(append([]byte(nil), out.Results[from:out.Ends[i]]...))
 		}
 		from = out.Ends[i]
 	}

@@ -84,7 +84,7 @@ func (k *worker) die() {
 
 func (k *worker) spawn(random *rand.Rand, body func(f *coroutine)) {
 	k.coroutines = slices.DeleteFunc(k.coroutines, func(f *coroutine) bool { return f.finished })
-	k.coroutines = append(k.coroutines, k.w.spawn(k.name, random, body))
+	k.coroutines = append(k.coroutines, k.w.spawn(random, body))
 }
 
 // poll periodically asks the leader for pending tasks, such as captures and refunds.

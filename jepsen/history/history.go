@@ -170,14 +170,6 @@ type UnitBlock struct {
 	General bool // true for general admission, where adjacency does not apply
 }
 
-// Units returns the total number of seats and general admission tickets.
-func (h Layout) Units() (n int) {
-	for _, b := range h {
-		n += b.Count
-	}
-	return n
-}
-
 // Change is a seat update received by a watcher, a client that subscribes to an event's seat changes.
 type Change struct {
 	Watcher  int

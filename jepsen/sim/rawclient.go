@@ -86,10 +86,7 @@ func (cl *rawClient) newCommand(kind history.Kind, cmd command.Command, hold his
 	return c
 }
 
-const (
-	priceMinor = 5000
-	currency   = "eur"
-)
+const priceMinor = 5000
 
 func price(seats int) holdfast.Money {
 	return holdfast.Money{AmountMinor: int64(seats) * priceMinor, Currency: "eur"}

@@ -22,8 +22,6 @@ type Report struct {
 	Violations        []check.Violation
 	Operations        []history.Operation
 	Final             history.Final
-	Changes           []history.Change
-	FullReads         []history.FullRead
 	Faults            []FaultRecord
 	Triggered         map[Kind]int // how often each conditional fault, such as CrashSync, took effect
 	WorkloadHistories []*history.History

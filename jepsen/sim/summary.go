@@ -50,7 +50,7 @@ func (r *Report) History() *history.History {
 			HoldTTL: r.Plan.Rules.HoldTTL, PayWindow: r.Plan.Rules.PayWindow, CoolDown: r.Plan.Rules.CoolDown,
 			SeatsPerBuyer: r.Plan.Rules.SeatsPerBuyer, ManyHolds: r.Plan.Rules.ManyHolds, Extension: r.Plan.Rules.Extension, Price: priceMinor,
 		},
-		Operations: r.Operations, Changes: r.Changes, FullReads: r.FullReads, Final: r.Final,
+		Operations: r.Operations, Final: r.Final,
 	}
 	for i, p := range r.Faults {
 		until := r.Plan.Length

@@ -12,7 +12,6 @@ import (
 
 // State is a snapshot of a shard, taken after applying the log entry at Index.
 type State struct {
-	Shard       holdfast.ShardID
 	Shards      int // initial number of shards, not counting the directory
 	Index, Term uint64
 	Snapshot    []byte
@@ -36,7 +35,7 @@ func Replay(path string, until time.Time) (State, error) {
 	if err := v.checkInvariants(); err != nil {
 		return State{}, err
 	}
-	return State{Shard: v.report.Shard, Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot()}, nil
+	return State{Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot()}, nil
 }
 
 // checkTime returns errUntil if the entry was written after the requested point in time.

@@ -17,8 +17,7 @@ type Peer struct {
 	PeerInfo               // the peer's latest answer to a poll; only Address is set until it answers
 	Known    bool          // the peer has answered since this node started
 	Age      time.Duration // time since the last answer
-	Offset   time.Duration // the peer's wall clock minus the local one, accurate to half of RTT
-	RTT      time.Duration
+	Offset   time.Duration // the peer's wall clock minus the local one, accurate to half of a round trip
 }
 
 // Reachable reports whether the peer answered one of the last four polls. poll is the time between polls.
@@ -145,7 +144,7 @@ func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Dura
 	if was.ID != h.ID || was.Cluster != h.Cluster {
 		p.log.Info("found a peer", "address", address, "peer", h.ID, "cluster", h.Cluster)
 	}
-	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, RTT: rtt, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
+	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
 	if h.Cluster != "" && h.Cluster == p.self().Cluster {
 		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
 		for _, other := range h.Members {

@@ -9,8 +9,6 @@ type Report struct {
 	Scenario Scenario `json:"-"`
 	Figures  Figures  `json:"figures"`
 	Samples  []Sample `json:"samples"`
-
-	calls []int
 }
 
 // Figures summarize a simulation.
@@ -71,7 +69,7 @@ func (r *run) report() Report {
 			f.OutOfOrder++
 		}
 	}
-	return Report{Scenario: r.Scenario, Figures: f, Samples: r.samples, calls: r.calls}
+	return Report{Scenario: r.Scenario, Figures: f, Samples: r.samples}
 }
 
 // calmAfterFault is how many seconds after a fault are left out of the latency statistics.

@@ -122,16 +122,16 @@ type run struct {
 
 	called, active, browsing int
 	// outstanding[s] is the number of visitors admitted in second s who may still open a session.
-	outstanding                          []int
-	arrivalMs                            uint64
-	target                               float64
-	sessionS                             float64 // mean duration of a session, computed as in the state machine
-	free, held, sold                     int
-	calledTotal, arrivedTotal            uint64
-	heldTotal, unitsTotal                uint64
-	soldTotal                            uint64
-	missed, left, foundNothing, released int
-	paidAt                               []float64
+	outstanding               []int
+	arrivalMs                 uint64
+	target                    float64
+	sessionS                  float64 // mean duration of a session, computed as in the state machine
+	free, held, sold          int
+	calledTotal, arrivedTotal uint64
+	heldTotal, unitsTotal     uint64
+	soldTotal                 uint64
+	missed, foundNothing      int
+	paidAt                    []float64
 
 	second  []float64 // latency of each hold in the current second, in ms
 	holds   []timedHold

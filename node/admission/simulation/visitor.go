@@ -94,7 +94,6 @@ func (r *run) hold(begun float64, units int) {
 		r.held -= units
 		r.free += units
 		r.end(begun)
-		r.released++
 	}
 	pay := 5 + r.logNormal(r.Pay)
 	ttl := r.TTL.Seconds()
