@@ -114,11 +114,7 @@ shard; "holdfast archive verify" replays older ones.`,
 				return err
 			}
 			if len(args) > 0 {
-				c, err := a.Connect()
-				if err != nil {
-					return err
-				}
-				e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+				_, e, err := a.ConnectEvent(cmd.Context(), args[0])
 				if err != nil {
 					return err
 				}

@@ -150,11 +150,7 @@ func (o codeCountOutput) Table(w io.Writer) {
 // putCodes creates codes with the terms given by the flags, and returns how many it stored. It skips revoked codes, so
 // that importing an updated list does not make a stolen code valid again.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
-	c, err := a.Connect()
-	if err != nil {
-		return 0, err
-	}
-	e, err := c.Event(cmd.Context(), cli.ParseEventRef(event))
+	c, e, err := a.ConnectEvent(cmd.Context(), event)
 	if err != nil {
 		return 0, err
 	}
@@ -353,11 +349,7 @@ func describeCode(e *client.Event, code client.Code) codeOutput {
 
 // eachCode calls f for every code of an event, in the order of creation.
 func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) error) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	e, err := c.Event(ctx, cli.ParseEventRef(event))
+	c, e, err := a.ConnectEvent(ctx, event)
 	if err != nil {
 		return err
 	}

@@ -125,11 +125,7 @@ func (a *app) holdCreate() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -197,11 +193,7 @@ the hold change.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

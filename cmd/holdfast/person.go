@@ -46,11 +46,7 @@ they are back. Run the same command again to check.`,
   holdfast person erase concert --abandoned`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

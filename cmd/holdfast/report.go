@@ -40,11 +40,7 @@ explains the columns.`,
 }
 
 func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys string) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	e, err := c.Event(cmd.Context(), cli.ParseEventRef(event))
+	c, e, err := a.ConnectEvent(cmd.Context(), event)
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,26 @@ func (a *App) Connect() (*client.Client, error) {
 	return a.Client, err
 }
 
+// ConnectEvent is like Connect, and also reads the event that an argument names: see ParseEventRef.
+func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, client.Event, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return nil, client.Event{}, err
+	}
+	event, err := c.Event(ctx, ParseEventRef(name))
+	return c, event, err
+}
+
+// ConnectEventRef is like ConnectEvent, for commands that need only the event's id and shard.
+func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, client.EventRef, error) {
+	c, err := a.Connect()
+	if err != nil {
+		return nil, client.EventRef{}, err
+	}
+	event, err := c.Locate(ctx, ParseEventRef(name))
+	return c, event, err
+}
+
 // OpenIdentity loads the TLS identity from the --identity folder. It returns nil if the flag is not set.
 func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 	if a.IdentityDir == "" || a.Identity != nil {

@@ -349,11 +349,7 @@ opens, and mail problems to the event's contact.`,
 		Example: "  holdfast event check hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -403,11 +399,7 @@ func (a *app) eventDelete() *cobra.Command {
 		Example: "  holdfast event delete hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			ref, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, ref, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err == nil {
 				err = c.DeleteEvent(cmd.Context(), ref)
 			}

@@ -19,11 +19,7 @@ func (a *app) eventBlock(verb, short string, change func(*client.Client, context
 		Example: "  holdfast event " + verb + " harbour-arena-last-night 104/A/10 104/A/11\n  holdfast event " + verb + " harbour-arena-last-night 104/B    # a whole row",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/orderdesk"
@@ -74,11 +73,7 @@ func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *clien
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SheetOK: "yes"}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		c, err := a.Connect()
-		if err != nil {
-			return err
-		}
-		e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+		c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 		if err == nil {
 			err = a.CheckBinaryOutput(cmd)
 		}

@@ -120,11 +120,7 @@ func (a *app) eventShow() *cobra.Command {
 		Annotations: map[string]string{console.YamlOK: "yes"},
 		Args:        cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			_, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

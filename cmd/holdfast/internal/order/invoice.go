@@ -52,11 +52,7 @@ the questions and sells nothing.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -234,11 +230,7 @@ tickets.`,
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}

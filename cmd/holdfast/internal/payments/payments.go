@@ -307,11 +307,7 @@ func (a *app) paymentsRetry() *cobra.Command {
 			if all == (len(args) > 1) {
 				return console.Usage(cmd, "give effects or --all")
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -353,11 +349,7 @@ First look at the payment provider whether the refund was made after all, so tha
 			if err != nil {
 				return err
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -435,11 +427,7 @@ event of the shard and repair the differences, then resume, then retry the dead-
 			if restoreEpoch == 0 {
 				return console.Usage(cmd, `--restore-epoch: give the epoch that "payments reconcile" has printed`)
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			event, err := c.Locate(cmd.Context(), cli.ParseEventRef(args[0]))
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
