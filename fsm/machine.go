@@ -12,7 +12,7 @@
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
 //   - The waitlist is for sold-out events. A returned seat is held for the first visitor on it, as an offer.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
-//     also stores it. A worker executes it later, and reports the result by a command.
+//     also stores it. A worker in a frontend executes it later, and reports the result by a command.
 //
 // # Two clocks
 //
@@ -86,8 +86,8 @@
 //
 // A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, how
 // many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors for
-// example. While a phase sells one, seating.Inventory treats its seats like all others, so the rest of this package
-// need not know about phases. Package accesscode counts the uses of access codes.
+// example. While a phase sells an allocation, seating.Inventory treats those seats as public, so the rest of this
+// package need not know about phases. Package accesscode counts the uses of access codes.
 //
 // # The queue
 //
@@ -101,8 +101,9 @@
 // # Money
 //
 // An event takes payments if its description (command.EventSpec) has payment rules. Each attempt to pay then has a
-// paymentRecord, with the amounts captured, refunded and charged back. Every call that the shard needs to the payment
-// provider is an effect: read a payment's state, capture it, void it, or refund it. So are receipts and notifications.
+// paymentRecord, with the amounts captured, refunded and charged back. The shard never calls the payment provider
+// itself. It stores each call as an effect: a status check, capture, void or refund. Receipts and notifications are
+// effects too.
 // See docs/payments.md, then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.
 //
 // # State and indexes
@@ -142,8 +143,8 @@ type Config struct {
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is the default size of the deduplication table. It is enough for 100,000 commands a second, even
-// if every command ID has the maximum lifetime, plus a third as headroom.
+// OutcomesMaxDefault is the default size of the deduplication table. It is 100,000 commands a second for 60 s
+// (holdfast.ValidityMax), plus a third as headroom. A full table refuses new commands until older IDs expire.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -174,8 +175,8 @@ type Machine struct {
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLettered    int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
-	// announcementPending is true while the buyers of a cancelled or postponed event may still need a mail or refund.
-	announcementPending bool
+	// mailsOrRefundsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
+	mailsOrRefundsPending bool
 
 	// The remaining fields are not part of the replicated state.
 
@@ -199,7 +200,7 @@ type Machine struct {
 	changedQueues    []*event             // queues to publish at the end of the entry
 	offersDue        []*event             // events with free units to offer to their waitlist
 	unmetSelections  []unmetSelection     // waitlist selections that could not be satisfied
-	repeatedCommand  []byte               // copy of a retried command, with the ID of its first attempt
+	repeatedCommand  []byte               // copy of a command with a known idempotency key, given the ID of the first such command
 	activatedEffects []uint32             // slots of the effects that became due
 }
 
@@ -419,7 +420,7 @@ func (m *Machine) markOffersDue(e *event) {
 // The code below implements deliberate bugs that the tests must detect. It is used only in builds with the tag
 // faultinject: see package fsm/faultinject.
 
-// leaderTick is the longest time between two entries of an active leader.
+// leaderTick is the longest time between two entries while a hold or session is waiting to expire.
 const leaderTick holdfast.Clock = 250_000
 
 // freeOnly drops unavailable seats from the selections, unless that would drop all of them.

@@ -44,13 +44,13 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers caches facts about the state machine after each entry. deadlinePending refers to the hold clock.
+// updateTimers caches facts about the state machine after each entry. expiryPending refers to the hold clock.
 // nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
 // table of recent command ids is.
-func (p *proposer) updateTimers(deadlinePending bool, nextScheduledMs int64, dedupUsage usage) {
+func (p *proposer) updateTimers(expiryPending bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.deadlinePending, p.nextScheduledMs, p.dedup = deadlinePending, nextScheduledMs, dedupUsage
+	p.expiryPending, p.nextScheduledMs, p.dedup = expiryPending, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the

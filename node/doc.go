@@ -17,7 +17,7 @@
 // A new leader first proposes an entry without commands, the barrier. When the barrier is applied, all entries of
 // earlier terms are applied too. From then on the leader serves the shard: it answers reads and proposes commands.
 //
-// A leader whose disk stalls steps down: it stops serving, although Raft may still consider it the leader. If the disk
+// A leader whose disk stalls stops serving, although Raft may still consider it the leader. If the disk
 // recovers before another member is elected, the node starts again with a new barrier, in the same Raft term. So the
 // term cannot identify a period of uninterrupted leadership. A local counter does that: the leader epoch.
 //
@@ -47,7 +47,7 @@
 // # Failures
 //
 // A failed assertion of a state machine stops its shard on this node only (group.halt). A write error of the disk stops
-// the node: Failed reports it, and the process should end. A leader whose disk stalls steps down (slowdisk.go).
+// the node: Failed reports it, and the process should end. A leader whose disk stalls stops serving (slowdisk.go).
 //
 // Known defects of hashicorp/raft have workarounds: a vote that is saved with two writes (#661, package storage), a
 // leadership transfer that never ends (#696, leadertasks.go), a snapshot that is installed again and again (#697,
@@ -62,7 +62,7 @@
 //	personkeys  keeps the keys to personal data outside the log
 //	holdclock   measures the clock deltas
 //	admission   decides how many visitors to admit from the waiting room
-//	outbox      assigns pending captures, refunds and mails to workers
+//	outbox      assigns pending captures, refunds and mails to workers, which run in the frontends
 //	upgrade     keeps new commands out of the log until all members support them
 //	tally       collects statistics, which package metrics exports
 //	raftlog     passes the Raft library's messages to slog

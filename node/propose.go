@@ -56,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour
 	}
 	until := time.Hour
-	if p.deadlinePending {
+	if p.expiryPending {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
@@ -74,7 +74,7 @@ func (p *proposer) scheduledChangeDue() bool {
 
 // mayPropose reports whether a new entry may be proposed now. The caller holds the lock.
 func (p *proposer) mayPropose(now time.Duration) bool {
-	activeLeader := p.leading && !p.paused && !p.fencedByDiskStall
+	activeLeader := p.leading && !p.transferring && !p.fencedByDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.entriesInFlight
 	awaitingBarrier := p.barrierProposed && !p.serving
 	backingOff := p.retryAt > now
@@ -88,7 +88,7 @@ func (p *proposer) needsEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.readers) > 0
-	tickDue := p.deadlinePending && p.holdClock.Since(now) >= p.tick
+	tickDue := p.expiryPending && p.holdClock.Since(now) >= p.tick
 	return readsWaiting || tickDue || p.scheduledChangeDue()
 }
 
@@ -135,7 +135,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	return e, expired
 }
 
-// newEntry returns an empty entry with the current leader epoch, term and wall time. It reuses a spare entry if
+// newEntry returns an entry to fill, with the current leader epoch, term and wall time. It reuses a spare entry if
 // possible.
 func (p *proposer) newEntry() *entry {
 	e := &entry{}

@@ -71,7 +71,7 @@ type proposer struct {
 	barrierProposed bool   // this leader has built its first, empty log entry, called the barrier
 	serving         bool   // the barrier is applied: this leader answers reads and proposes commands
 	term            uint64 // term of the barrier entry
-	paused          bool   // true during a leadership transfer, which stops packing
+	transferring    bool   // true during a leadership transfer, which stops packing
 
 	// A disk stall sets both flags. The first is cleared as soon as the write returns. The second stays until
 	// resumeLeadership is called after that.
@@ -83,7 +83,7 @@ type proposer struct {
 	load          commitLoad      // throughput and latency, by which the waiting room slows its admissions
 
 	// updateTimers copies these from the state machine after each entry.
-	deadlinePending bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	expiryPending   bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
 	nextScheduledMs int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
 	dedup           usage // how full the deduplication table is
 
@@ -271,7 +271,7 @@ func (p *proposer) servingEpoch() (uint64, error) {
 func (p *proposer) pause() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.paused = true
+	p.transferring = true
 	done := make(chan struct{})
 	if len(p.inFlight) == 0 {
 		close(done)
@@ -283,7 +283,7 @@ func (p *proposer) pause() <-chan struct{} {
 
 func (p *proposer) resume() {
 	p.mu.Lock()
-	p.paused = false
+	p.transferring = false
 	p.mu.Unlock()
 	p.notify()
 }

@@ -9,15 +9,17 @@
 // holdfast names each attempt to pay by a Key, from which it derives the provider's idempotency keys. The provider
 // names the payment by a Ref, such as "pi_3Mt…".
 //
-// Every operation can be repeated with the same arguments, by any worker and at any time. Create, Capture, Void and
+// Every operation can be repeated with the same arguments, by any process and at any time. Create, Capture, Void and
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
 // operation may have been executed: repeat it.
 //
-// Webhooks are not trusted as data. ParseWebhook only says which payment may have changed; Fetch reads its state.
-//
-// There is one exception. If the provider answers Create with an error but creates the payment anyway, and does not
+// In one case a repeat is not idempotent. If the provider answers Create with an error but creates the payment anyway, and does not
 // list it yet, a repeat can make a second one. No buyer gets the first one's client secret, so it can never be paid.
 // Find returns both, and reconciliation reports them.
+//
+// # Webhooks
+//
+// Webhooks are not trusted as data. ParseWebhook only says which payment may have changed; Fetch reads its state.
 package payment
 
 import (
@@ -42,7 +44,7 @@ type Provider interface {
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
 	// Find returns the payments with the given key that were created within span, sorted by progress: for example, a
 	// captured payment comes before an unpaid one. Find reads every payment in span, so use it only if the Ref was
-	// lost. Within KeyValidFor of the first Create, it is cheaper to repeat Create, which returns the existing payment.
+	// lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
 	Find(ctx context.Context, key Key, span Span) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
@@ -51,9 +53,9 @@ type Provider interface {
 	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
 	// in Error.Payment.
 	Void(ctx context.Context, op Operation) (Payment, error)
-	// Refund refunds all or part of a captured payment. op.Effect identifies the refund: a repeated call with the same
-	// id returns the existing refund, even a failed one, instead of making another. If the payment was already refunded
-	// or is disputed, Refund returns an error of kind WrongState.
+	// Refund refunds all or part of a captured payment. A payment can have several refunds, which op.Effect tells
+	// apart: a repeated call with the same id returns the existing refund, even a failed one. If other refunds have
+	// already returned the whole amount, or the payment is disputed, Refund returns an error of kind WrongState.
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
@@ -66,15 +68,15 @@ type Provider interface {
 	ParseWebhook(body []byte, signature string) (WebhookEvent, error)
 }
 
-// KeyValidFor is how long holdfast relies on an idempotency key after its first use. Stripe keeps keys for 24 hours;
-// the four-hour margin allows for clock skew and requests in flight.
-const KeyValidFor = 20 * time.Hour
+// IdempotencyKeyValidFor is how long holdfast relies on an idempotency key after its first use. Stripe keeps keys for
+// 24 hours; the four-hour margin allows for clock skew and requests in flight.
+const IdempotencyKeyValidFor = 20 * time.Hour
 
-// KeyMayBeForgotten reports whether an operation's idempotency key may have expired at the provider. If so, a retry
-// could execute the operation twice, so the caller must read the payment's state beforehand. The parameter first is the
-// earliest time at which the key may have been used, or zero if that is unknown.
-func KeyMayBeForgotten(first, now time.Time) bool {
-	return first.IsZero() || now.Sub(first) >= KeyValidFor
+// IdempotencyKeyMayHaveExpired reports whether the provider may have forgotten an operation's idempotency key. If so, a
+// retry could execute the operation twice, so the caller must read the payment's state beforehand. The parameter first
+// is a lower bound for the key's first use, or zero if that is unknown.
+func IdempotencyKeyMayHaveExpired(first, now time.Time) bool {
+	return first.IsZero() || now.Sub(first) >= IdempotencyKeyValidFor
 }
 
 // Ref is the provider's id of a payment, such as "pi_3Mt…", with at most holdfast.PaymentRefBytesMax bytes.
@@ -94,10 +96,10 @@ type Operation struct {
 	Payment Ref
 	Key     Key
 	Amount  holdfast.Money    // the payment's amount; for Refund: the amount to refund
-	Effect  holdfast.EffectID // for Refund: id of the refund task; each id causes at most one refund
-	// EarliestTry is the earliest time at which this operation may already have been sent. If it is zero (unknown), the
+	Effect  holdfast.EffectID // for Refund: id of the task in the shard's outbox (an effect) that asks for this refund
+	// FirstSentAt is a lower bound for when this operation was first sent. If it is zero (unknown), the
 	// idempotency key may have expired, so the payment's state is read first.
-	EarliestTry time.Time
+	FirstSentAt time.Time
 }
 
 // Status is the state of a payment at the provider. StatusCaptured and StatusCancelled are final.
@@ -167,7 +169,7 @@ type Refund struct {
 	Amount  holdfast.Money
 	Status  RefundStatus
 	Key     Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
-	Effect  holdfast.EffectID // id of the background task that made the refund; 0 if not made by holdfast
+	Effect  holdfast.EffectID // Operation.Effect of the call that made the refund; 0 if not made by holdfast
 	Failure string            // the provider's reason for a failure
 	Created time.Time
 }
@@ -205,7 +207,7 @@ type WebhookEvent struct {
 	// differs from ours, the payment was created by another cluster, or before a restore from a backup.
 	Key     Key
 	Created time.Time
-	// Undecided is set if the buyer can still pay, for example after a declined card. Paid is set if the payment was
-	// authorised or captured. Both are only hints for deciding whether to call Fetch.
-	Undecided, Paid bool
+	// StillPayable is set if the buyer can still pay, for example after a declined card. Paid is set if the payment
+	// was authorised or captured. Both are only hints for deciding whether to call Fetch.
+	StillPayable, Paid bool
 }

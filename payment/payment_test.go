@@ -153,7 +153,7 @@ func TestErrorsIsMatchesKind(t *testing.T) {
 func TestOldAttemptsMustReadFirst(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	for first, want := range map[time.Time]bool{{}: true, now: false, now.Add(-19 * time.Hour): false, now.Add(-20 * time.Hour): true, now.Add(-30 * time.Hour): true} {
-		if got := payment.KeyMayBeForgotten(first, now); got != want {
+		if got := payment.IdempotencyKeyMayHaveExpired(first, now); got != want {
 			t.Errorf("first tried %v: %v", first, got)
 		}
 	}

@@ -33,8 +33,8 @@ func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 		e.ID += holdfast.EffectID(e.Tries) << 32
 	}
 	// The provider forgets idempotency keys after a while, so it matters when this request may first have been sent
-	// (EarliestTry). That time is not recorded, but it cannot be before the start of the attempt.
-	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, EarliestTry: a.StartedAt}
+	// (FirstSentAt). That time is not recorded, but it cannot be before the start of the attempt.
+	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, FirstSentAt: a.StartedAt}
 }
 
 // clientRef returns the attempt in the form in which package client sends it to the shard.
@@ -96,7 +96,7 @@ func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (
 			p, err = c.Provider.Fetch(ctx, a.Ref)
 			return err
 		})
-	case !payment.KeyMayBeForgotten(a.StartedAt, c.Now()):
+	case !payment.IdempotencyKeyMayHaveExpired(a.StartedAt, c.Now()):
 		err = c.Call(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
 			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.CaptureMethod, Since: a.StartedAt})
 			return err
@@ -104,7 +104,7 @@ func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (
 	default:
 		var found []payment.Payment
 		err = c.Call(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = c.Provider.Find(ctx, a.Key, payment.Span{From: a.StartedAt.Add(-clockSlack), To: a.StartedAt.Add(payment.KeyValidFor + clockSlack)})
+			found, err = c.Provider.Find(ctx, a.Key, payment.Span{From: a.StartedAt.Add(-clockSlack), To: a.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSlack)})
 			return err
 		})
 		if err == nil && len(found) == 0 {

@@ -31,7 +31,7 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 		w.log.Error("a webhook cannot be read: check the configuration of the provider", "error", err)
 		return err
 	}
-	if webhook.Kind == payment.WebhookOther || webhook.Payment == "" || webhook.Undecided {
+	if webhook.Kind == payment.WebhookOther || webhook.Payment == "" || webhook.StillPayable {
 		w.stats.WebhooksIgnored.Add(1)
 		return nil
 	}

@@ -33,7 +33,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, key, now := t.Context(), paymenttest.NewKey(), time.Now()
-	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 3, EarliestTry: now}
+	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 3, FirstSentAt: now}
 	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 		_, _ = client.Create(ctx, payment.Intent{Key: key, Amount: act.Amount, Capture: capture, Since: now})
 	}
@@ -45,7 +45,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.Refunds(ctx, act.Payment)
 	_, _ = client.Find(ctx, key, payment.Span{From: now.Add(-time.Hour), To: now})
 	_, _ = client.List(ctx, payment.Span{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
-	act.EarliestTry = time.Time{}
+	act.FirstSentAt = time.Time{}
 	_, _ = client.Refund(ctx, act)
 	// Two kinds of requests are sent only in reaction to a response: one that shows a disputed charge, or one that is
 	// marked as an idempotent replay of a refund. stripe-mock returns neither, so fake these responses.
@@ -59,7 +59,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 		return body, nil
 	}
 	_, _ = client.Fetch(ctx, act.Payment)
-	act.EarliestTry = now
+	act.FirstSentAt = now
 	_, _ = client.Refund(ctx, act)
 
 	// Negative control: stripe-mock must refuse an invalid request.

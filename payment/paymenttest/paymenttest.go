@@ -73,7 +73,7 @@ func (b Fixture) pay(t *testing.T, p payment.Payment, method string) {
 }
 
 func (b Fixture) act(p payment.Payment) payment.Operation {
-	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, EarliestTry: b.Now()}
+	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, FirstSentAt: b.Now()}
 }
 
 // wantPayment fetches a payment and checks its state and amounts.
@@ -165,7 +165,7 @@ func testVoid(t *testing.T, b Fixture) {
 		if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
 			t.Errorf("the error does not show the payment: %v", err)
 		}
-		_, err = b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, EarliestTry: b.Now()})
+		_, err = b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, FirstSentAt: b.Now()})
 		if kind := payment.KindOf(err); kind != payment.WrongState && kind != payment.Invalid {
 			t.Errorf("the refund of a void payment: %v", err)
 		}
@@ -244,7 +244,7 @@ func testRefused(t *testing.T, b Fixture) {
 	wantError(t, err, payment.Missing)
 	_, err = b.Provider.Fetch(t.Context(), "pi_/../refunds")
 	wantError(t, err, payment.Invalid)
-	_, err = b.Provider.Void(t.Context(), payment.Operation{Payment: "pi_3AAAAAAAAAAAAAAAAAAAAAAA", Key: NewKey(), EarliestTry: b.Now()})
+	_, err = b.Provider.Void(t.Context(), payment.Operation{Payment: "pi_3AAAAAAAAAAAAAAAAAAAAAAA", Key: NewKey(), FirstSentAt: b.Now()})
 	wantError(t, err, payment.Missing)
 	for name, in := range map[string]payment.Intent{
 		"below the minimum":             {Key: NewKey(), Amount: eur(49), Capture: holdfast.CaptureManual, Since: b.Now()},
@@ -262,7 +262,7 @@ func testRefused(t *testing.T, b Fixture) {
 	}
 	p := b.create(t, eur(10_00), holdfast.CaptureManual)
 	b.pay(t, p, "pm_card_visa")
-	_, err = b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, EarliestTry: b.Now()})
+	_, err = b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, FirstSentAt: b.Now()})
 	if err == nil {
 		t.Error("a payment that was not captured was refunded")
 	}
@@ -281,7 +281,7 @@ func testCurrencies(t *testing.T, b Fixture) {
 		}
 		half := amount
 		half.AmountMinor = amount.AmountMinor / 20 * 10
-		r, err := b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: half, Effect: 1, EarliestTry: b.Now()})
+		r, err := b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: half, Effect: 1, FirstSentAt: b.Now()})
 		must(t, err)
 		if r.Amount != half {
 			t.Errorf("refunded %v, want %v", r.Amount, half)
@@ -294,14 +294,14 @@ func testCurrencies(t *testing.T, b Fixture) {
 // have forgotten its idempotency key.
 func testOldOperations(t *testing.T, b Fixture) {
 	p := b.create(t, eur(40_00), holdfast.CaptureManual)
-	again, err := b.Provider.Create(t.Context(), payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now().Add(-payment.KeyValidFor)})
+	again, err := b.Provider.Create(t.Context(), payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now().Add(-payment.IdempotencyKeyValidFor)})
 	must(t, err)
 	if again.Ref != p.Ref {
 		t.Errorf("an old create made a second payment %s beside %s", again.Ref, p.Ref)
 	}
 	b.pay(t, p, "pm_card_visa")
 	act := b.act(p)
-	act.EarliestTry = time.Time{}
+	act.FirstSentAt = time.Time{}
 	for range 2 {
 		_, err = b.Provider.Capture(t.Context(), act)
 		must(t, err)
@@ -323,7 +323,7 @@ func testRefundOnce(t *testing.T, b Fixture) {
 	_, err := b.Provider.Capture(t.Context(), b.act(p))
 	must(t, err)
 	refund := func(effect holdfast.EffectID, amount int64) (payment.Refund, error) {
-		return b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: eur(amount), Effect: effect, EarliestTry: b.Now()})
+		return b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: eur(amount), Effect: effect, FirstSentAt: b.Now()})
 	}
 	first, err := refund(1, 20_00)
 	must(t, err)

@@ -152,7 +152,7 @@ func (a *attempt) act(w *world, name string) payment.Operation {
 	if a.since[name].IsZero() {
 		a.since[name] = w.bank.Now()
 	}
-	return payment.Operation{Payment: a.ref, Key: a.intent.Key, Amount: a.intent.Amount, EarliestTry: a.since[name]}
+	return payment.Operation{Payment: a.ref, Key: a.intent.Key, Amount: a.intent.Amount, FirstSentAt: a.since[name]}
 }
 
 func (w *world) capture(rt *rapid.T) {

@@ -52,7 +52,7 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	if err := s.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}); err != nil {
 		t.Fatal(err)
 	}
-	act := payment.Operation{Payment: p.Ref, Key: p.Key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 1, EarliestTry: s.Now()}
+	act := payment.Operation{Payment: p.Ref, Key: p.Key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 1, FirstSentAt: s.Now()}
 	if err := s.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Op: "refund", Count: 1}); err != nil {
 		t.Fatal(err)
 	}

@@ -66,7 +66,7 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 			break
 		}
 	}
-	done, err := provider.Capture(t.Context(), payment.Operation{Payment: p.Ref, Key: in.Key, Amount: in.Amount, EarliestTry: s.Now()})
+	done, err := provider.Capture(t.Context(), payment.Operation{Payment: p.Ref, Key: in.Key, Amount: in.Amount, FirstSentAt: s.Now()})
 	if err != nil || done.Status != payment.StatusCaptured {
 		t.Fatalf("captured %+v, %v", done, err)
 	}

@@ -73,7 +73,7 @@ func (b *bank) must(err error) {
 }
 
 func (b *bank) act(p payment.Payment) payment.Operation {
-	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, EarliestTry: b.Now()}
+	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, FirstSentAt: b.Now()}
 }
 
 func (b *bank) refund(p payment.Payment, effect holdfast.EffectID, amount int64) payment.Operation {

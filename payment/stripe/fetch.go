@@ -174,11 +174,11 @@ func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, er
 const skew = 10 * time.Minute
 
 // spanSince returns the period in which to search for a payment that was first requested at time since. If since is in
-// the future, it came from a wrong clock, and the last payment.KeyValidFor is searched instead.
+// the future, it came from a wrong clock, and the last payment.IdempotencyKeyValidFor is searched instead.
 func (c *Client) spanSince(since time.Time) payment.Span {
 	now := c.cfg.Now()
 	if since.After(now.Add(skew)) {
-		since = now.Add(-payment.KeyValidFor)
+		since = now.Add(-payment.IdempotencyKeyValidFor)
 	}
 	return payment.Span{From: since.Add(-skew), To: now.Add(skew)}
 }

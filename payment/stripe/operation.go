@@ -99,7 +99,7 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 	default:
 		return payment.Payment{}, refuse(op, "the capture method is neither manual nor at once")
 	}
-	made, err := runOnce(ctx, c, payment.KeyMayBeForgotten(in.Since, c.cfg.Now()), operation[payment.Payment]{
+	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(in.Since, c.cfg.Now()), operation[payment.Payment]{
 		op: op, key: in.Key.String(),
 		call: func(ctx context.Context, key string) (payment.Payment, bool, error) {
 			params := &api.PaymentIntentParams{
@@ -176,7 +176,7 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 	if err := act.Key.Check(); err != nil {
 		return payment.Payment{}, err
 	}
-	moved, err := runOnce(ctx, c, payment.KeyMayBeForgotten(act.EarliestTry, c.cfg.Now()), operation[payment.Payment]{
+	moved, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
 		op: op, key: act.Key.String() + ":" + op,
 		call: func(_ context.Context, key string) (payment.Payment, bool, error) {
 			return c.converted(op, func() (*api.PaymentIntent, error) { return call(key) })
@@ -218,7 +218,7 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 		return payment.Refund{}, refuse(op, "the amount and the effect are required")
 	}
 	effect := act.Effect.String()
-	made, err := runOnce(ctx, c, payment.KeyMayBeForgotten(act.EarliestTry, c.cfg.Now()), operation[payment.Refund]{
+	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Refund]{
 		op: op, key: act.Key.String() + ":" + op + ":" + effect,
 		call: func(ctx context.Context, key string) (payment.Refund, bool, error) {
 			params := &api.RefundParams{

@@ -17,7 +17,7 @@ func TestMetadataKeysStoredAtStripe(t *testing.T) {
 	key := payment.Key{Cluster: "main", RestoreEpoch: 1, Event: 7, Hold: holdfast.HoldID{1, 2}, Attempt: 2}
 	now := time.Date(2026, time.January, 1, 12, 0, 0, 0, time.UTC)
 	price := holdfast.Money{AmountMinor: 500, Currency: "eur"}
-	act := payment.Operation{Key: key, Payment: "pi_1", Amount: price, Effect: 3, EarliestTry: now}
+	act := payment.Operation{Key: key, Payment: "pi_1", Amount: price, Effect: 3, FirstSentAt: now}
 	intent := func(status string) string {
 		return `{"id":"pi_1","amount":500,"amount_received":500,"currency":"eur","capture_method":"manual",
 			"status":"` + status + `","metadata":{"holdfast_key":"` + name + `"}}`

@@ -67,7 +67,7 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	switch strings.TrimPrefix(event.Type, "v1.") {
 	case "payment_intent.created", "payment_intent.requires_action", "payment_intent.processing", "payment_intent.payment_failed",
 		"charge.pending", "charge.failed":
-		h.Undecided = true
+		h.StillPayable = true
 	case "payment_intent.amount_capturable_updated", "payment_intent.succeeded", "charge.succeeded", "charge.captured":
 		h.Paid = true
 	}
