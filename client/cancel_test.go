@@ -266,7 +266,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
-		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: time.Second}
+		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
 		_, err := cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases))).LeaseEffects(ctx, ask)

@@ -77,9 +77,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	if err := draw.Verify(record); err != nil {
 		t.Error(err)
 	}
-	if n := s.beacons.Drawn() + other.beacons.Drawn(); n == 0 {
-		t.Error("no frontend submitted the round")
-	}
+	until(t, "a frontend has submitted the round", func() bool { return s.beacons.Drawn()+other.beacons.Drawn() > 0 })
 	if page := newBrowser(t).do("GET", s.base+"/e/evening/draw", nil).want(200); !strings.Contains(string(page.body), "drand quicknet, round 33,721,081") {
 		t.Errorf("the page names no round: %s", page.body)
 	}

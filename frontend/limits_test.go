@@ -87,7 +87,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 func TestLimitsOfOneAddress(t *testing.T) {
 	gr := newTestCluster(t, queuedSpec("evening"))
 	s := gr.serve(func(c *Config) {
-		c.Limits.AddressBurst, c.Limits.AddressPerSecond, c.Limits.AddressJoinsPerMinute = 40, 1, 5
+		c.Limits.AddressBurst, c.Limits.AddressPerSecond, c.Limits.AddressJoinsPerMinute = 40, 0.001, 5
 		c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	})
 	joined, refused := 0, 0

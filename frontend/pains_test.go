@@ -63,7 +63,7 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 				}
 				mu.Unlock()
 				// Pause, so that the visitor does not use up all attempts while the frontend is still overloaded.
-				time.Sleep(10 * time.Millisecond)
+				time.Sleep(50 * time.Millisecond)
 			}
 			t.Error("a visitor was refused in every attempt")
 		})

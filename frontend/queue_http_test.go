@@ -448,10 +448,12 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
-	g.clock.advance(2 * time.Second) // to the frontend, this clock jump looks like 2 s of silence from the cluster
-	if p := b.poll(s); !p.Leaderless || p.Number != 0 {
-		t.Errorf("2 s after the last answer of the cluster: %+v", p)
-	}
+	// To the frontend, a clock jump looks like 2 s of silence from the cluster, unless a heartbeat follows at once.
+	until(t, "the lost leader is shown, and the visitor keeps the entry", func() bool {
+		g.clock.advance(2 * time.Second)
+		p := b.poll(s)
+		return p.Leaderless && p.Number == 0
+	})
 	g.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 	late := newBrowser(t)
 	a := late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{})

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -96,12 +97,14 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			// Prepare all requests before sending any: preparing one loads a form page, which would be refused under
 			// load.
 			var requests []func()
+			var returned atomic.Int64
 			for i := range 60 {
 				b, r := need(i)
 				requests = append(requests, func() {
 					if resp, err := b.http.Do(r.WithContext(ctx)); err == nil {
 						resp.Body.Close()
 					}
+					returned.Add(1)
 				})
 			}
 			for _, send := range requests {
@@ -110,7 +113,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			until(t, "only requests that wait for the service are left, and others were refused", func() bool {
 				for _, outside := range s.external.all() {
 					if outside.Name == service && outside.Refused() > 0 && s.gate.InFlight() == outside.Waiting() {
-						return true
+						return returned.Load()+outside.Waiting() == int64(len(requests))
 					}
 				}
 				return false

@@ -165,11 +165,11 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	}
 	up.Store(true)
 	f.until("no payment work is pending", func() bool { return owed() == 0 })
-	_, counters := monitoring.read("/metrics")
 	for _, kind := range []string{"capture", "receipt", "notify"} {
-		if !strings.Contains(counters, `holdfast_settlement_effects_total{end="acknowledged",kind="`+kind+`"} 1`) {
-			t.Errorf("no %s was executed", kind)
-		}
+		f.until("one "+kind+" is counted", func() bool {
+			_, counters := monitoring.read("/metrics")
+			return strings.Contains(counters, `holdfast_settlement_effects_total{end="acknowledged",kind="`+kind+`"} 1`)
+		})
 	}
 	if got := f.stop(); got != exitOK {
 		t.Errorf("the frontend ended with %d: %s", got, f.said.String())

@@ -166,7 +166,11 @@ func (s *site) login(name, mail string) error {
 		s.t.Fatal(err)
 	}
 	code := "AAAAA-BBBBB" // a wrong code, which is entered if no email arrives
-	for range 100 {
+	wait := time.Minute
+	if name == "stranger" { // gets no mail
+		wait = 5 * time.Second
+	}
+	for began := time.Now(); time.Since(began) < wait; {
 		if all := s.mails.Mails(); len(all) > before {
 			text, err := io.ReadAll(all[len(all)-1].Message(s.t).Body)
 			if err != nil {

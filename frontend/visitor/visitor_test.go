@@ -86,16 +86,18 @@ func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	if p, err := v.Join(t.Context()); err != nil || p.Number != 3 {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	d.mu.Lock()
-	d.answers = slices.Repeat([]func(http.ResponseWriter){busy}, 1000)
-	d.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	d.mu.Lock()
+	d.answers = []func(http.ResponseWriter){busy, busy, func(w http.ResponseWriter) { cancel(); busy(w) }}
+	d.mu.Unlock()
 	if _, err := v.QueueEntry(ctx); err == nil {
 		t.Error("a frontend that is always overloaded gave an answer")
 	}
-	if last := d.asked[len(d.asked)-1]; last.Header.Get("Authorization") != "Queue t" {
-		t.Error("the token was not sent")
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if last := d.asked[len(d.asked)-1]; len(d.asked) != 6 || last.Header.Get("Authorization") != "Queue t" {
+		t.Error("the request was not sent three times with the token")
 	}
 }
 

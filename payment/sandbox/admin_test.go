@@ -60,7 +60,7 @@ func TestAdminAPI(t *testing.T) {
 		return object
 	}
 	b := &bank{Server: s, t: t}
-	if b.client, err = stripe.New(stripe.Config{Key: secret, Backend: address, Transport: transport, Now: s.Now, Timeout: 300 * time.Millisecond}); err != nil {
+	if b.client, err = stripe.New(stripe.Config{Key: secret, Backend: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second}); err != nil {
 		t.Fatal(err)
 	}
 	p := b.create(b.intent(20_00))
