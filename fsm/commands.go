@@ -180,7 +180,7 @@ func (m *Machine) expireHolds() {
 	}
 	now := m.state.clock
 	if faultinject.Active(faultinject.EarlyExpiry) {
-		now += leaderTick
+		now += faultEarlyExpiry
 	}
 	m.expired = m.deadlines.Due(now, m.expired[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
 	if faultinject.Active(faultinject.MapOrder) {

@@ -118,8 +118,8 @@ func TestRulesNeverGoBack(t *testing.T) {
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{2, 2}, {3, 3}, {2, 3}} {
 		m.Apply(uint64(i+1), command.FinishEntry(command.BeginEntryAtVersion(nil, step.entry), 0, 0, 0), &command.Output{})
-		if m.Rules() != step.want {
-			t.Errorf("entry %d was decided by rules %d, want %d", i+1, m.Rules(), step.want)
+		if m.RulesVersion() != step.want {
+			t.Errorf("entry %d was decided by rules %d, want %d", i+1, m.RulesVersion(), step.want)
 		}
 		m = restored(t, snapshot(t, m))
 	}

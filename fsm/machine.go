@@ -28,7 +28,8 @@
 // Apply processes an entry in these steps:
 //
 //  1. The hold clock advances by the entry's clock delta. The wall clock advances to the entry's timestamp.
-//  2. Holds, unpaid orders (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id.
+//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. So do orders whose
+//     capture has failed, if the buyer has not paid again.
 //  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
 //  4. Free units are offered to the waitlist (waitlist.go). Effects that wait for a retry become due (outbox.go).
 //  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
@@ -53,7 +54,7 @@
 //	paying  → held      the buyer cancels the payment before the time to pay is over
 //	paying  → sold      Sell, once the card is authorised; or a payment method that charges at once has succeeded
 //	paying  → free      the payment fails, or no result arrives (see "closing" below)
-//	sold    → free      Refund with return of the seats, or an order stays unpaid
+//	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
 //	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
 //	free    → blocked   Block
 //	blocked → free      Unblock
@@ -76,27 +77,29 @@
 //
 //	capturing  the card is authorised, and the capture of the money is pending
 //	paid       the tickets are valid; an order starts here if it is free or was charged at once
-//	unpaid     the capture failed for good; the seats stay sold for a time in which the buyer can pay again
+//	unpaid     the capture has failed for good; the seats stay sold for a time in which the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
 //
-// An order by invoice also starts as paid: the organizer collects its money, and the shard does not track that.
+// The shard knows only money that goes through the payment provider. So an order by invoice counts as paid from the
+// start, and the organizer collects its money.
 //
 // # Phases
 //
 // A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, how
 // many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors for
-// example. While a phase sells an allocation, seating.Inventory treats those seats as public, so the rest of this
-// package need not know about phases. Package accesscode counts the uses of access codes.
+// example. While a phase sells an allocation, seating.Inventory offers those seats along with the others; the
+// phase still decides who may buy. Package accesscode counts the uses of access codes.
 //
 // # The queue
 //
 // If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
 // many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.JoinBatch), with the
-// root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. When their turn comes, the
-// visitor presents the key with its Merkle proof, and the shard computes their position: by the draw, a lottery, for
-// early visitors, and by arrival for the others. Read queue.go, session.go, advancequeue.go and waitlist.go in this
-// order; package draw defines the hashes.
+// root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. Early visitors get their
+// position by the draw, a lottery, and the others by arrival. Browsers compute it themselves. To enter the shop, a
+// visitor presents the key with its Merkle proof, and the shard computes the position again to check that it is their
+// turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order;
+// package draw defines the hashes.
 //
 // # Money
 //
@@ -143,8 +146,9 @@ type Config struct {
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is the default size of the deduplication table. It is 100,000 commands a second for 60 s
-// (holdfast.ValidityMax), plus a third as headroom. A full table refuses new commands until older IDs expire.
+// OutcomesMaxDefault is the default size of the deduplication table. With the client's IDs, which are valid for
+// 30 s, it is enough for about 260,000 commands a second without a break. Higher rates fill it, and a full table refuses
+// new commands until older IDs expire.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -178,15 +182,15 @@ type Machine struct {
 	// mailsOrRefundsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
 	mailsOrRefundsPending bool
 
-	// The remaining fields are not part of the replicated state.
+	// rulesVersion selects the behaviour for the current entry. Each entry names its version, so that an old log gives
+	// the same result after a rule has changed: see command.RulesVersion.
+	rulesVersion uint8
+
+	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHolds uint64 // number of holds that expired since New or Restore
 
 	seed uint64 // hash seed: see container.SeedFrom
-
-	// rulesVersion selects the behaviour for the current entry. Each entry names its version, so that an old log gives
-	// the same result after a rule has changed: see command.RulesVersion.
-	rulesVersion uint8
 
 	output applyOutput // results of the current entry
 	author string      // who sent the current command; empty for buyers
@@ -200,7 +204,7 @@ type Machine struct {
 	changedQueues    []*event             // queues to publish at the end of the entry
 	offersDue        []*event             // events with free units to offer to their waitlist
 	unmetSelections  []unmetSelection     // waitlist selections that could not be satisfied
-	repeatedCommand  []byte               // copy of a command with a known idempotency key, given the ID of the first such command
+	repeatedCommand  []byte               // copy of a command that repeats an idempotency key: see answerRepeatedRequest
 	activatedEffects []uint32             // slots of the effects that became due
 }
 
@@ -224,9 +228,9 @@ type Change struct {
 // NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// Rules returns the rules version under which the last log entry was applied. Snapshots do not store versions below 3,
-// so after restoring such a snapshot it returns 0.
-func (m *Machine) Rules() uint8 { return m.rulesVersion }
+// RulesVersion returns the version of the rules by which the last log entry was applied. It returns 0 after restoring a
+// snapshot of version 1 or 2, because those did not record it.
+func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
 // between replicas.
@@ -388,6 +392,7 @@ func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.sale == holdfast.SalePaused:
 		return holdfast.EventPaused
+	// SaleDraft is any sale that has never opened. It counts as closed once its last phase has ended.
 	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
 		return holdfast.EventNotOpen
 	}
@@ -420,8 +425,8 @@ func (m *Machine) markOffersDue(e *event) {
 // The code below implements deliberate bugs that the tests must detect. It is used only in builds with the tag
 // faultinject: see package fsm/faultinject.
 
-// leaderTick is the longest time between two entries while a hold or session is waiting to expire.
-const leaderTick holdfast.Clock = 250_000
+// faultEarlyExpiry is how much too early one of these bugs lets holds expire.
+const faultEarlyExpiry holdfast.Clock = 250_000
 
 // freeOnly drops unavailable seats from the selections, unless that would drop all of them.
 func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelection {

@@ -44,13 +44,13 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers caches facts about the state machine after each entry. expiryPending refers to the hold clock.
+// updateTimers caches facts about the state machine after each entry. holdClockNeeded refers to the hold clock.
 // nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
 // table of recent command ids is.
-func (p *proposer) updateTimers(expiryPending bool, nextScheduledMs int64, dedupUsage usage) {
+func (p *proposer) updateTimers(holdClockNeeded bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.expiryPending, p.nextScheduledMs, p.dedup = expiryPending, nextScheduledMs, dedupUsage
+	p.holdClockNeeded, p.nextScheduledMs, p.dedup = holdClockNeeded, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the
@@ -62,7 +62,7 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 		p.serving, p.term = true, at.Term
 		p.holdClock.Start(now)
 	}
-	p.load.entryApplied(now, e)
+	p.commitStats.recordApplied(now, e)
 	p.mu.Unlock()
 	p.notify() // wake the proposer, which now has room for another entry in flight
 	if e.answered {

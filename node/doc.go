@@ -49,9 +49,12 @@
 // A failed assertion of a state machine stops its shard on this node only (group.halt). A write error of the disk stops
 // the node: Failed reports it, and the process should end. A leader whose disk stalls stops serving (slowdisk.go).
 //
-// Known defects of hashicorp/raft have workarounds: a vote that is saved with two writes (#661, package storage), a
-// leadership transfer that never ends (#696, leadertasks.go), a snapshot that is installed again and again (#697,
-// snapshot.go), and late election timeouts (shard.go).
+// The package works around these defects of hashicorp/raft:
+//
+//   - A vote is not saved atomically (#661, package storage).
+//   - A leadership transfer may never end (#696, leadertasks.go).
+//   - The same snapshot may be installed again and again (#697, snapshot.go).
+//   - Election timeouts fire late (shard.go).
 //
 // # Subpackages
 //

@@ -56,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour
 	}
 	until := time.Hour
-	if p.expiryPending {
+	if p.holdClockNeeded {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
@@ -88,7 +88,7 @@ func (p *proposer) needsEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.readers) > 0
-	tickDue := p.expiryPending && p.holdClock.Since(now) >= p.tick
+	tickDue := p.holdClockNeeded && p.holdClock.Since(now) >= p.tick
 	return readsWaiting || tickDue || p.scheduledChangeDue()
 }
 
@@ -108,7 +108,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		e = p.newEntry()
 		e.barrier = true
 		p.emptyInFlight++
-		p.load.entryPacked(now, e)
+		p.commitStats.recordPacked(now, e)
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
@@ -130,7 +130,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	}
 	e.readers, p.readers = p.readers, e.readers
 	e.clockDelta = p.holdClock.Next(now)
-	p.load.entryPacked(now, e)
+	p.commitStats.recordPacked(now, e)
 	p.inFlight = append(p.inFlight, e)
 	return e, expired
 }

@@ -80,10 +80,10 @@ type proposer struct {
 
 	emptyInFlight int             // number of entries in flight that have no commands
 	holdClock     holdclock.Clock // measures the time that each entry adds to the hold clock
-	load          commitLoad      // throughput and latency, by which the waiting room slows its admissions
+	commitStats   commitStats     // throughput and latency, by which the waiting room slows its admissions
 
 	// updateTimers copies these from the state machine after each entry.
-	expiryPending   bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	holdClockNeeded bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
 	nextScheduledMs int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
 	dedup           usage // how full the deduplication table is
 
@@ -111,7 +111,7 @@ type entry struct {
 	answered    bool // its batches and readers are already answered
 
 	// These times are readings of Clock.Monotonic, for latency statistics.
-	queuedAt    time.Duration // when the average command was queued; an estimate, see entryPacked
+	queuedAt    time.Duration // when the average command was queued; an estimate, see recordPacked
 	packedAt    time.Duration
 	committedAt time.Duration
 
@@ -149,7 +149,7 @@ func (p *proposer) submit(b Batch) error {
 		}
 	}
 	if p.queue.len() == 0 {
-		p.load.queuedSince = p.clock.Monotonic()
+		p.commitStats.queuedSince = p.clock.Monotonic()
 	}
 	p.queue.push(b)
 	p.notify()
@@ -311,25 +311,25 @@ func (p *proposer) queued() int {
 	return p.queue.commands
 }
 
-// commitLoad counts applied commands and their latency between two calls of takeLoad. The waiting room's admission
+// commitStats counts applied commands and their latency between two calls of takeLoad. The waiting room's admission
 // controller uses the figures: see admission.Gauge.
-type commitLoad struct {
+type commitStats struct {
 	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
 	commands     int           // number of applied commands; an entry without commands counts as one
 	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
 }
 
-// entryPacked records when e was built and estimates when its commands were queued, assuming that the average command
+// recordPacked records when e was built and estimates when its commands were queued, assuming that the average command
 // has waited half as long as the oldest.
-func (l *commitLoad) entryPacked(now time.Duration, e *entry) {
+func (l *commitStats) recordPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
 	if e.commands > 0 {
 		e.queuedAt -= max(now-l.queuedSince, 0) / 2
 	}
 }
 
-// entryApplied adds the commands of e and their latency to the totals.
-func (l *commitLoad) entryApplied(now time.Duration, e *entry) {
+// recordApplied adds the commands of e and their latency to the totals.
+func (l *commitStats) recordApplied(now time.Duration, e *entry) {
 	n := max(e.commands, 1)
 	l.commands += n
 	l.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
@@ -342,16 +342,16 @@ func (p *proposer) takeLoad() (commands int, latency time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
-	if p.load.commands > 0 {
-		latency = p.load.totalLatency / time.Duration(p.load.commands)
+	if p.commitStats.commands > 0 {
+		latency = p.commitStats.totalLatency / time.Duration(p.commitStats.commands)
 	}
-	commands = p.load.commands
-	p.load.commands, p.load.totalLatency = 0, 0
+	commands = p.commitStats.commands
+	p.commitStats.commands, p.commitStats.totalLatency = 0, 0
 	if len(p.inFlight) > 0 {
 		latency = max(latency, now-p.inFlight[0].queuedAt)
 	}
 	if p.queue.len() > 0 {
-		latency = max(latency, now-p.load.queuedSince)
+		latency = max(latency, now-p.commitStats.queuedSince)
 	}
 	return commands, latency
 }

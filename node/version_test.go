@@ -31,7 +31,7 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 			c.checkReplicas(shard)
 			for _, n := range c.nodes {
 				var rules uint8
-				_, err := n.Read(t.Context(), shard, true, func(m *fsm.Machine) { rules = m.Rules() })
+				_, err := n.Read(t.Context(), shard, true, func(m *fsm.Machine) { rules = m.RulesVersion() })
 				if s := n.Status(); err != nil || rules != version || s.ClusterVersion != version {
 					t.Fatalf("%s has rules %d and version %d, want %d: %v", s.Name, rules, s.ClusterVersion, version, err)
 				}

@@ -13,9 +13,10 @@
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
 // operation may have been executed: repeat it.
 //
-// In one case a repeat is not idempotent. If the provider answers Create with an error but creates the payment anyway, and does not
-// list it yet, a repeat can make a second one. No buyer gets the first one's client secret, so it can never be paid.
-// Find returns both, and reconciliation reports them.
+// In one case a repeat is not idempotent. The provider remembers a server error under its idempotency key, so Create
+// must go on with a new key. It first looks for the payment in the provider's list. But that list can lag, and Create
+// then makes a second payment. No buyer has the first one's client secret, so it can never be paid. Find returns both,
+// and reconciliation reports them.
 //
 // # Webhooks
 //
@@ -73,7 +74,7 @@ type Provider interface {
 const IdempotencyKeyValidFor = 20 * time.Hour
 
 // IdempotencyKeyMayHaveExpired reports whether the provider may have forgotten an operation's idempotency key. If so, a
-// retry could execute the operation twice, so the caller must read the payment's state beforehand. The parameter first
+// retry could execute the operation twice, so a Provider must read the payment's state beforehand. The parameter first
 // is a lower bound for the key's first use, or zero if that is unknown.
 func IdempotencyKeyMayHaveExpired(first, now time.Time) bool {
 	return first.IsZero() || now.Sub(first) >= IdempotencyKeyValidFor
@@ -106,7 +107,7 @@ type Operation struct {
 type Status uint8
 
 const (
-	StatusOpen       Status = 1 // waits for the buyer; Payment.Failure says why an earlier attempt failed
+	StatusOpen       Status = 1 // waits for the buyer; Payment.Failure says why an earlier card was declined
 	StatusAction     Status = 2 // waits for the buyer to authenticate, for example with 3-D Secure
 	StatusProcessing Status = 3 // the bank has not decided yet
 	StatusAuthorised Status = 4 // the amount is reserved on the buyer's card until CaptureBefore
@@ -135,7 +136,7 @@ type Payment struct {
 	RefundedMinor int64          // the amount refunded, including pending refunds
 	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
 	Created       time.Time      // by the provider's clock, in whole seconds
-	Failure       Failure        // why the buyer's last attempt failed; zero means none did
+	Failure       Failure        // why the last card or method for this payment was declined; zero if none was
 	Dispute       Dispute        // zero means none; List reports every dispute as open
 	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
 }
@@ -155,7 +156,7 @@ type Dispute struct {
 // RefundStatus is the state of a refund.
 type RefundStatus uint8
 
-// The states of a refund. A completed refund can still fail later, when the buyer's bank returns the money.
+// The states of a refund. A completed refund can still fail later, if the buyer's bank rejects it.
 const (
 	RefundPending RefundStatus = 1
 	RefundDone    RefundStatus = 2
