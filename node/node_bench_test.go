@@ -103,8 +103,8 @@ func BenchmarkHoldsDuringSnapshots(b *testing.B) {
 	}
 }
 
-// commitStats generates single-seat holds for one event. Each seat is requested by two buyers, one after the other.
-type commitStats struct {
+// commitLoad generates single-seat holds for one event. Each seat is requested by two buyers, one after the other.
+type commitLoad struct {
 	c      *cluster
 	event  holdfast.EventID
 	shard  holdfast.ShardID
@@ -116,8 +116,8 @@ type commitStats struct {
 
 const loadSeats = 1_000_000
 
-func newLoad(b *testing.B, c *cluster) *commitStats {
-	l := &commitStats{c: c}
+func newLoad(b *testing.B, c *cluster) *commitLoad {
+	l := &commitLoad{c: c}
 	l.event, l.shard = c.event("bench", loadSeats, command.Rules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
 	l.leader = c.nodes[c.awaitLeader(l.shard)]
 	l.valid = c.id(l.shard)
@@ -126,7 +126,7 @@ func newLoad(b *testing.B, c *cluster) *commitStats {
 
 // run submits holds in batches until all have an outcome. size is the batch size and inFlight the number of concurrent
 // batches. It returns the sorted latencies.
-func (l *commitStats) run(holds, size, inFlight int) (waits []time.Duration) {
+func (l *commitLoad) run(holds, size, inFlight int) (waits []time.Duration) {
 	done := make(chan *pendingBatch, inFlight)
 	submit := func(f *pendingBatch) {
 		l.leader.Submit(node.Batch{Shard: l.shard, Commands: f.commands, Count: f.count, Done: func(r node.Reply) {
@@ -153,7 +153,7 @@ func (l *commitStats) run(holds, size, inFlight int) (waits []time.Duration) {
 	return waits
 }
 
-func (l *commitStats) pack(count int) *pendingBatch {
+func (l *commitLoad) pack(count int) *pendingBatch {
 	f := &pendingBatch{count: count, start: time.Now(), commands: make([]byte, 0, count*64)}
 	for range count {
 		l.next++

@@ -221,12 +221,12 @@ func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 }
 
 func TestAlerts(t *testing.T) {
-	if *prometheusProgram == "" || *baseline == "" {
-		t.Skip("needs -prometheus and -baseline: see .ci/deploy")
+	if *prometheusProgram == "" || *previousBuild == "" {
+		t.Skip("needs -prometheus and -previous: see .ci/deploy")
 	}
 	d := &alertDrill{liveSale: newLiveFolder(t)}
 	d.env = append(d.env, faultsEnv+"=1")
-	d.open(*baseline, "", "")
+	d.open(*previousBuild, "", "")
 	rules, changes := d.read("../../deploy/prometheus/alerts.yaml"),
 		[]string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
 	for _, p := range slices.Concat(d.nodes, d.frontends) {

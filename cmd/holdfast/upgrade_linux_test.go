@@ -10,16 +10,16 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-var baseline = flag.String("baseline", "", "the binary that .ci/build-baseline prints")
+var previousBuild = flag.String("previous", "", "the binary that .ci/build-commit previous prints")
 
 // This test follows docs/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes.
 func TestRollingUpgradeAndRollback(t *testing.T) {
-	if *baseline == "" {
-		t.Skip("needs -baseline: see .ci/deploy")
+	if *previousBuild == "" {
+		t.Skip("needs -previous: see .ci/deploy")
 	}
 	s := newLiveFolder(t)
 	// Take frequent snapshots, so that each build has to load snapshots written by the other.
-	s.open(*baseline, "--snapshot-entries 150", "")
+	s.open(*previousBuild, "--snapshot-entries 150", "")
 	stop := s.startBuyers(time.Minute)
 	s.awaitPurchases(10)
 	expect := func(line string, code int, says string) {
@@ -37,14 +37,14 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			expect("cluster verify", exitOK, "") // old and new builds must have identical state
 		}
 	}
-	// This event uses "questions", which the baseline build does not support. Pick a newer feature when the baseline is
+	// This event uses "questions", which the previous build does not support. Pick a newer feature when .ci/previous is
 	// updated.
 	s.write("new.yaml", dated+"name: new\ntitle: New\ncurrency: eur\ntiers: [{name: seat, price: 0}]\n"+
 		"sections: [{name: floor, tier: seat, capacity: 10}]\nquestions: [{name: guest, label: Guest}]\n")
 	const newCommand = "event apply -f new.yaml"
 
 	replace(s.self, s.nodes[0])
-	s.cli = *baseline
+	s.cli = *previousBuild
 	s.do("order refund direct " + regexp.MustCompile(`ord_\w+`).FindString(s.do("order list direct")))
 	s.cli = s.self
 	replace(s.self, s.nodes[1])
@@ -54,8 +54,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	expect(newCommand, exitConflict, "cluster upgrade finalize")
 	s.awaitPurchases(20)
 
-	replace(*baseline, s.frontends...)
-	replace(*baseline, s.nodes...)
+	replace(*previousBuild, s.frontends...)
+	replace(*previousBuild, s.nodes...)
 
 	replace(s.self, s.nodes...)
 	replace(s.self, s.frontends...)
