@@ -52,7 +52,8 @@ schedule, however slow the shop is, and load what browsers load through a simula
 draw; what they cost is the cost of a waiting visitor. Payments take 1 to 3 s, 10 % of the cards are declined, and 10 %
 of the payments are abandoned. The leader is killed during the sale. docs/performance.md explains the figures.
 
-Exit code 3: the audit of "holdfast demo" found an error, or a cost exceeds --max-ratio. CPU times need Linux.`,
+Exit code 3: the audit of "holdfast demo" found an error, seats stayed unsold, holds expired under a --provider-limit,
+or a cost exceeds --max-ratio. CPU times need Linux.`,
 		Example: `  holdfast bench minute -o json
   holdfast bench minute --provider-limit 100
   holdfast bench minute --buyers 10000 --seats 1000 --duration 10s --against ./holdfast-old`,
@@ -190,6 +191,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
 	_, r.Bare.RequestP99Ms = d.outsideFaults(m.emptyRequests).Percentiles()
 	r.setCosts(&m)
+	r.checkSale(f.short)
 	return r, nil
 }
 

@@ -40,3 +40,16 @@ func TestMinuteHasTheSeatsAskedFor(t *testing.T) {
 		}
 	}
 }
+
+func TestUnsoldSeatsAndExpiredHoldsFailTheMinute(t *testing.T) {
+	for _, c := range []struct {
+		sold, expired int
+		short, ok     bool
+	}{{100, 0, false, true}, {99, 0, false, false}, {99, 0, true, true}, {100, 1, false, false}} {
+		r := MinuteReport{ProviderLimit: 100, HoldsExpiredPaying: c.expired}
+		r.Buyers, r.Capacity, r.Sold = 1000, 100, c.sold
+		if r.checkSale(c.short); r.OK != c.ok {
+			t.Errorf("%+v: failed checks: %q", c, r.failedChecks())
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 )
 
 // MinuteReport is what "bench minute" prints. Its JSON field names must not change: figures are compared over time.
@@ -85,6 +86,18 @@ func (r *MinuteReport) setCosts(m *measurements) {
 	for _, f := range r.Faults {
 		r.WriteGapMs = max(r.WriteGapMs, f.WriteGapMs)
 	}
+}
+
+// checkSale adds the checks that the demo's audit lacks. A short run ends before the event is sold out.
+func (r *MinuteReport) checkSale(short bool) {
+	if !short && r.Buyers >= 2*r.Capacity {
+		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
+	}
+	if r.ProviderLimit < localcluster.RaisedLimit {
+		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
+			"%d holds expired while their buyers paid; the provider refused %d requests", r.HoldsExpiredPaying, r.ProviderLimited)
+	}
+	r.OK = r.failedChecks() == ""
 }
 
 type figure struct {
