@@ -183,7 +183,7 @@ type Limits struct {
 	StreamsMax int
 	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
 	JoinsPerSecond int
-	// PollsPerSecond is the target rate of status polls from all visitors in one queue, including polls that a CDN
+	// PollsPerSecond is the target rate of status polls from all visitors in all queues, including polls that a CDN
 	// answers (default 5,000).
 	PollsPerSecond int
 	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults

@@ -296,7 +296,7 @@ func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Stat
 
 func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue.Status) queueEntryResponse {
 	v := q.event.Summary(s.now())
-	d, state := q.event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond), screen(status, &v)
+	d, state := q.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), screen(status, &v)
 	if !status.Drawn {
 		// status was computed before the draw and has no position, but d may be newer. Clear its seed, so that Outlook
 		// also treats the draw as not yet made.
@@ -358,7 +358,7 @@ func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		doc, err = event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
 			v := event.Summary(s.now())
-			doc.Body, err = json.Marshal(event.QueueDocument(&v, s.now(), s.cfg.Limits.PollsPerSecond))
+			doc.Body, err = json.Marshal(event.QueueDocument(&v, s.now(), s.pollBudget(&v)))
 			return doc, err
 		})
 	}
@@ -407,4 +407,9 @@ func (s *Server) leaveQueue(w http.ResponseWriter, r *http.Request) {
 		s.dropToken(w, &q.visitor, q.event.Ref.ID)
 	}
 	w.WriteHeader(http.StatusNoContent)
+}
+
+// pollBudget returns how many polls per second the visitors of one queue may send.
+func (s *Server) pollBudget(v *eventcache.View) int {
+	return s.events.PollShare(v, s.cfg.Limits.PollsPerSecond)
 }

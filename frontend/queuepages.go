@@ -129,7 +129,7 @@ func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.sharedPage(w, r, event, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
-		v, d := p.waitingRoom(), event.QueueDocument(&p.view, s.now(), s.cfg.Limits.PollsPerSecond)
+		v, d := p.waitingRoom(), event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
 		v.Entry = page.QueueEntry{Drawn: d.Seed != "", Ahead: -1, DelayReason: p.locale.Text(d.WaitReason.Text()), DelayCode: string(d.WaitReason)}
 		v.Screen = screen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
 		return s.pages.WaitingRoom(w, v)

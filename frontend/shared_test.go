@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/hex"
+	"encoding/json"
 	"io"
 	"net/http/httptest"
 	"net/url"
@@ -174,4 +175,25 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 			t.Errorf("the two encodings differ: %v", err)
 		}
 	}
+}
+
+func TestQueuesShareThePollBudget(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	other := g.cluster.LoadEvent(queuedSpec("matinee"))
+	if err := g.client.OpenQueue(t.Context(), other); err != nil {
+		t.Fatal(err)
+	}
+	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {
+		if _, _, err := g.client.JoinBatch(t.Context(), client.JoinBatchRequest{Event: event, Count: visitors}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := g.serve(func(c *Config) { c.Limits.PollsPerSecond = 800 })
+	// Half of a queue's share goes to the back: 100 and 300 polls a second. So every visitor polls every 10 s.
+	until(t, "both queues have the same interval", func() bool {
+		var evening, matinee queue.Document
+		_ = json.Unmarshal(newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).body, &evening)
+		_ = json.Unmarshal(newBrowser(t).api(s, "GET", "/api/v1/events/matinee/queue", nil).want(200).body, &matinee)
+		return evening.PollMaxMs == 10_000 && matinee.PollMaxMs == 10_000
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -57,6 +58,8 @@ type Cache struct {
 	byName  map[string]*Event
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*load
+
+	waiting atomic.Int64 // visitors in the queues of all events, counted once a second: see PollShare
 }
 
 // load tracks an event that is being fetched from the cluster. Concurrent requests for it wait on the same load.

@@ -37,3 +37,18 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Docu
 
 // SoldOut reports whether the event is known to have no seat that is free, held or being paid for.
 func (v *View) SoldOut() bool { return v.SeatsKnown && v.Stock.SoldOut() && v.Event.Spec.Units() > 0 }
+
+// waitingVisitors returns how many visitors are still waiting for their turn.
+func (v *View) waitingVisitors() int64 {
+	if v.Queue == nil || v.Over() {
+		return 0
+	}
+	return max(int64(v.Queue.Joined)-int64(v.Queue.CalledUpTo), 0)
+}
+
+// PollShare divides the cluster's budget of polls per second among the queues, in proportion to their waiting visitors,
+// and returns the share of one. The result is at least 1.
+func (c *Cache) PollShare(v *View, budget int) int {
+	own := max(v.waitingVisitors(), 1)
+	return max(int(int64(budget)*own/max(c.waiting.Load(), own)), 1)
+}

@@ -82,10 +82,13 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 }
 
 // takeLatencies collects and resets the latencies of all cached events. It also returns how many events have visitors
-// queuing for available seats, and the highest p90 hold latency.
+// queuing for available seats, and the highest p90 hold latency. On the way it updates c.waiting.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
+	var visitors int64
+	defer func() { c.waiting.Store(visitors) }()
 	for _, e := range c.Watched() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.Holds.take()
 		r.Checkouts, r.Checkout, _ = e.Checkouts.take()
 		slowest = max(slowest, r.Hold)

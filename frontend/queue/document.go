@@ -48,7 +48,7 @@ type TierStock struct {
 }
 
 const (
-	// PollBudgetDefault is the default limit on polls per second, summed over all visitors of a queue.
+	// PollBudgetDefault is the default limit on polls per second, summed over the visitors of all queues.
 	PollBudgetDefault = 5000
 	// PollLongest caps the poll interval regardless of the budget, so that visitors notice the end of a sale in time.
 	PollLongest = 5 * time.Minute

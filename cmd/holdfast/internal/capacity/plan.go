@@ -50,7 +50,7 @@ type Plan struct {
 	Frontends int `json:"frontends"`
 	Cores     int `json:"cores"`
 
-	PollBudget int `json:"polls_per_second"` // status polls per second allowed for each queue
+	PollBudget int `json:"polls_per_second"` // status polls per second allowed for all queues together
 	InFlight   int `json:"in_flight"`
 	// Ceiling is the number of visitors per event who may shop at the same time.
 	Ceiling         int `json:"ceiling"`
@@ -79,7 +79,7 @@ func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
 // New computes the resources that a sale needs. It assumes the worst case, in which the load from arriving, waiting and
 // buying visitors peaks at the same time.
 func New(s Sale, c Costs) Plan {
-	orders, dates := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare), float64(s.Dates)
+	orders := min(float64(s.Tickets*s.Dates)/s.TicketsPerOrder, float64(s.Visitors)*orderShare)
 	p := Plan{JoinsPerS: float64(s.Visitors) / s.ArriveWithin.Seconds(), OrdersPerS: orders / s.SellWithin.Seconds(),
 		Cores: s.Cores, Warnings: []string{}}
 	if !s.Queue.Enabled {
@@ -91,8 +91,8 @@ func New(s Sale, c Costs) Plan {
 	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
-	p.PollBudget = max(ceil(float64(s.Visitors)/dates/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
-	shared := min(float64(p.PollBudget)*dates, float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
+	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
+	shared := min(float64(p.PollBudget), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.Visitor + p.OrdersPerS*(c.Order-c.NodeOrder)
 	if s.CDN {
 		p.CDNRequestsPerS = ceil(shared)
