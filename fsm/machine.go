@@ -10,7 +10,8 @@
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units.
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
-//   - The waitlist is for sold-out events. A returned seat is held for the first visitor on it, as an offer.
+//   - The waitlist is for sold-out events. When a seat becomes free, it is held for the first visitor on the waitlist.
+//     Such a hold is an offer.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
 //     also stores it. A worker in a frontend executes it later, and reports the result by a command.
 //
@@ -21,7 +22,8 @@
 // a buyer who let a hold expire must wait before the next one.
 //
 // The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
-// a sale or queue opens, the cut-off for the draw, the deadline for a capture, and when old records may be dropped.
+// a sale or queue opens, the last moment to enter the draw (its cut-off), the deadline for a capture, and when old
+// records may be dropped.
 //
 // # One log entry
 //
@@ -76,7 +78,7 @@
 // # States of an order
 //
 //	capturing  the card is authorised, and the capture of the money is pending
-//	paid       the tickets are valid; an order starts here if it is free or was charged at once
+//	paid       the tickets are valid; an order starts here if it costs nothing or was charged at once
 //	unpaid     the capture has failed for good; the seats stay sold for a time in which the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
@@ -88,15 +90,15 @@
 //
 // A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, how
 // many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors for
-// example. While a phase sells an allocation, seating.Inventory offers those seats along with the others; the
-// phase still decides who may buy. Package accesscode counts the uses of access codes.
+// example. During a phase that includes an allocation, the buyers of that phase can hold its seats like any
+// free seat. Package accesscode counts the uses of access codes.
 //
 // # The queue
 //
 // If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
 // many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.JoinBatch), with the
 // root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. Early visitors get their
-// position by the draw, a lottery, and the others by arrival. Browsers compute it themselves. To enter the shop, a
+// position by the draw, a lottery, and the others by arrival. Each browser computes its own position. To enter the shop, a
 // visitor presents the key with its Merkle proof, and the shard computes the position again to check that it is their
 // turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order;
 // package draw defines the hashes.
@@ -146,9 +148,9 @@ type Config struct {
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is the default size of the deduplication table. With the client's IDs, which are valid for
-// 30 s, it is enough for about 260,000 commands a second without a break. Higher rates fill it, and a full table refuses
-// new commands until older IDs expire.
+// OutcomesMaxDefault is the default size of the deduplication table. A command stays in it for 30 s with our
+// client, so it allows a sustained 260,000 commands a second, and shorter peaks above that. A full table refuses new
+// commands until older ones have left.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -228,8 +230,8 @@ type Change struct {
 // NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the rules by which the last log entry was applied. It returns 0 after restoring a
-// snapshot of version 1 or 2, because those did not record it.
+// RulesVersion returns the version of the rules by which the last log entry was applied. Snapshots record it only
+// from version 3 on; after restoring an older one it is 0.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
@@ -366,8 +368,8 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 }
 
 // tickets returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
-// towards purchase limits.
-func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsFrom(h.First, h.Count) }
+// towards purchase limits. A hold's units are a linked list, which starts at h.First.
+func (e *event) tickets(h *holdRecord) uint32 { return e.units.CountTickets(h.First, h.Count) }
 
 // isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
@@ -392,7 +394,7 @@ func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.sale == holdfast.SalePaused:
 		return holdfast.EventPaused
-	// SaleDraft is any sale that has never opened. It counts as closed once its last phase has ended.
+	// SaleDraft means that the sale has never opened, even if the event is published. After the last phase it never will.
 	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
 		return holdfast.EventNotOpen
 	}

@@ -56,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour
 	}
 	until := time.Hour
-	if p.holdClockNeeded {
+	if p.holdOrSessionWillExpire {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
@@ -88,7 +88,7 @@ func (p *proposer) needsEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.readers) > 0
-	tickDue := p.holdClockNeeded && p.holdClock.Since(now) >= p.tick
+	tickDue := p.holdOrSessionWillExpire && p.holdClock.Since(now) >= p.tick
 	return readsWaiting || tickDue || p.scheduledChangeDue()
 }
 

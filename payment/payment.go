@@ -13,10 +13,10 @@
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
 // operation may have been executed: repeat it.
 //
-// In one case a repeat is not idempotent. The provider remembers a server error under its idempotency key, so Create
-// must go on with a new key. It first looks for the payment in the provider's list. But that list can lag, and Create
-// then makes a second payment. No buyer has the first one's client secret, so it can never be paid. Find returns both,
-// and reconciliation reports them.
+// In one case a repeat is not idempotent. After a server error, the provider replays that error for the same
+// idempotency key. So Create looks for the payment in the provider's list and, if it is not there, retries with a new
+// idempotency key. The list can lag, and then two payments have the same Key. No buyer has the first one's client
+// secret, so it can never be paid. Find returns both, and reconciliation reports them.
 //
 // # Webhooks
 //

@@ -27,8 +27,8 @@ func (v *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
 	return count
 }
 
-// TicketsFrom is like Tickets, for a hold's linked list of count units starting at first.
-func (v *Inventory) TicketsFrom(first holdfast.SeatIndex, count uint8) uint32 {
+// CountTickets is like Tickets, for a hold's linked list of count units starting at first.
+func (v *Inventory) CountTickets(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
 	for u := first; v.geometry.hasExtras && count > 0 && int(u) < v.Len(); u, count = v.Next(u), count-1 {
 		if v.IsExtra(u) {
