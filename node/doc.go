@@ -18,8 +18,8 @@
 // earlier terms are applied too. From then on the leader serves the shard: it answers reads and proposes commands.
 //
 // A leader whose disk stalls stops serving, although Raft may still consider it the leader. If the disk
-// recovers before another member is elected, the node starts again with a new barrier, in the same Raft term. So the
-// term cannot identify a period of uninterrupted leadership. A local counter does that: the leader epoch.
+// recovers before another member is elected, it proposes a new barrier and resumes serving in the same Raft term. So
+// the term cannot identify a period of uninterrupted leadership. A local counter does that: the leader epoch.
 //
 // # Guarantees
 //
@@ -41,8 +41,9 @@
 //
 // Holds expire by the shard's hold clock, which is the sum of the clock deltas in its entries. A delta is the time
 // since the leader's previous entry, on its monotonic clock, and at most ClockDeltaMax. So the hold clock stops while
-// there is no leader, and no failover, pause or jump of the wall clock expires a hold early. While a deadline is
-// pending and no commands arrive, the leader writes empty entries to keep the clock advancing.
+// there is no leader, and no failover, pause or jump of the wall clock expires a hold early. While something will
+// expire and no commands arrive, the leader writes empty entries to keep the clock advancing. Besides holds, that can
+// be a session: the time in which a visitor from the waiting room may shop.
 //
 // # Failures
 //

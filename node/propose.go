@@ -154,7 +154,7 @@ func (p *proposer) propose(e *entry) {
 		size += len(e.batches[i].Commands)
 	}
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.version.Get())
-	var authors []command.AuthorRange
+	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""
 	for i := range e.batches {
 		b := &e.batches[i]

@@ -13,10 +13,11 @@
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
 // operation may have been executed: repeat it.
 //
-// In one case a repeat is not idempotent. After a server error, the provider replays that error for the same
-// idempotency key. So Create looks for the payment in the provider's list and, if it is not there, retries with a new
-// idempotency key. The list can lag, and then two payments have the same Key. No buyer has the first one's client
-// secret, so it can never be paid. Find returns both, and reconciliation reports them.
+// In one case Create can make a duplicate. A call that ends in a server error may still have created the payment, and
+// repeating it only replays the error. So Create looks for the payment in the provider's list and, if it is missing,
+// retries with a new idempotency key. If the list was lagging, two payments now have the same Key. The one from the
+// failed call can never be paid, because no buyer has its client secret. Find returns both, and reconciliation reports
+// them.
 //
 // # Webhooks
 //
@@ -54,9 +55,10 @@ type Provider interface {
 	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
 	// in Error.Payment.
 	Void(ctx context.Context, op Operation) (Payment, error)
-	// Refund refunds all or part of a captured payment. A payment can have several refunds, which op.Effect tells
-	// apart: a repeated call with the same id returns the existing refund, even a failed one. If other refunds have
-	// already returned the whole amount, or the payment is disputed, Refund returns an error of kind WrongState.
+	// Refund refunds all or part of a captured payment. A payment can have several refunds. Each is identified by
+	// op.Effect, the id of the shard's task that asks for it. A repeated call with that id returns the existing refund,
+	// even a failed one. If other refunds have already returned the whole amount, or the payment is disputed, Refund
+	// returns an error of kind WrongState.
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)

@@ -21,20 +21,18 @@ import (
 // when the span is over. No outcome is dropped early: a full table refuses new commands before they are executed.
 //
 // A window has an append-only list of outcomes and a hash index. Snapshots store only the lists; the indexes are
-// rebuilt from them. List and index together take 26 to 32 bytes per outcome, or 160 to 190 MB at 100,000 commands a
-// second that are valid for 60 seconds. New windows reuse the pages of dropped ones.
+// rebuilt from them. List and index together take 26 to 32 bytes per outcome, or 80 to 95 MB at 100,000 commands a
+// second, whose ids the client makes valid for 30 seconds. New windows reuse the pages of dropped ones.
 //
 // Clients choose the ids, so an attacker could try to choose ids with equal hashes; the secret seed prevents this (see
-// container.SeedFrom). Many ids with the same validity only make one window larger, up to the limit of the table.
+// container.SeedFrom). Many ids with the same expiry time only make one window larger, up to the limit of the table.
 type Table struct {
 	Max   int    // capacity; must be the same on all replicas
 	count int    // outcomes in all windows
 	seed  uint64 // hash seed; set before the first Add
 
-	// windows is a ring buffer, indexed by span % windowsMax. All spans before the one in the field oldest have
-	// expired.
-	windows []window
-	oldest  uint64
+	windows []window // a ring buffer, indexed by span % windowsMax
+	oldest  uint64   // the first span that has not expired
 
 	lastWindowLen int    // size of the last dropped window; a size hint for new indexes
 	newestSpan    uint64 // span of the newest window
@@ -155,7 +153,8 @@ func (m *Table) Expire(clock holdfast.Clock) {
 	}
 }
 
-// Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
+// Freeze returns a read-only copy for a snapshot. Only Write may be called on it. Its memory stays unchanged until l is
+// released.
 func (m *Table) Freeze(l *container.Lease) Table {
 	frozen := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
 	for i := range m.windows {
