@@ -232,7 +232,7 @@ func (j *JoinBatcher) commitList(batch []*pendingJoin) {
 	for i, pending := range batch {
 		keys[i] = pending.key
 	}
-	ctx, cancel := context.WithTimeout(j.ctx, joinAttemptTimeout)
+	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
 	defer cancel()
 	entries, err := j.joinOnce(ctx, keys...)
 	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 { // those who have joined before must still get their entries
