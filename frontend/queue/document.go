@@ -57,6 +57,8 @@ const (
 	// pollStepMin is the lower bound for Document.PollStep. It makes visitors near the front poll often even before the
 	// admission rate has been measured.
 	pollStepMin = 200
+	// FrontPollsMax is how many polls per second pollStepMin can add to the budget of one queue.
+	FrontPollsMax = 1500
 )
 
 // PlanPolls sets the poll intervals so that all waiting visitors together send at most budget polls per second. It

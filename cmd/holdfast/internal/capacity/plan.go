@@ -92,7 +92,8 @@ func New(s Sale, c Costs) Plan {
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
 	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
-	shared := min(float64(p.PollBudget), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
+	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.FrontPollsMax) // the back gets half of the budget
+	shared := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.Visitor + p.OrdersPerS*(c.Order-c.NodeOrder)
 	if s.CDN {
 		p.CDNRequestsPerS = ceil(shared)
