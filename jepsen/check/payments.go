@@ -42,6 +42,9 @@ func Money(h *history.History) (found []Violation) {
 		}
 		return found
 	}
+	for _, c := range stillPayable(h.Charges) {
+		wrong("all payments are settled, but %s for %s was not cancelled: it is in the state %s", c.Payment, c.Hold, c.Status)
+	}
 	kept := map[holdfast.OrderID]int64{}
 	for _, c := range h.Charges {
 		id := c.Hold.Order()
@@ -97,3 +100,24 @@ const (
 	waiting  = "waiting"
 	admitted = "admitted"
 )
+
+// stillPayable returns the payments of attempts that were neither captured nor cancelled. An attempt counts as ended if
+// one of its payments is: a provider's error can leave a second one behind, which no buyer can pay (see package payment).
+func stillPayable(charges []history.Charge) (open []history.Charge) {
+	type attempt struct {
+		hold   holdfast.HoldID
+		number int
+	}
+	ended := map[attempt]bool{}
+	for _, c := range charges {
+		if c.Captured > 0 || c.Status == "canceled" {
+			ended[attempt{c.Hold, c.Attempt}] = true
+		}
+	}
+	for _, c := range charges {
+		if !ended[attempt{c.Hold, c.Attempt}] {
+			open = append(open, c)
+		}
+	}
+	return open
+}

@@ -44,7 +44,7 @@ func shop() *history.History {
 			poll(1, 0, 0, -1, waiting), poll(2, ms, 1, -1, waiting), poll(3, 2*ms, 2, -1, waiting),
 			poll(1, time.Second, 0, 1, admitted), poll(2, 2*time.Second, 1, 0, admitted), poll(3, time.Minute, 2, 2, waiting),
 		},
-		Charges: []history.Charge{{Payment: "pi_1", Hold: id(1), Captured: 100}, {Payment: "pi_2", Hold: id(2)}},
+		Charges: []history.Charge{{Payment: "pi_1", Hold: id(1), Captured: 100}, {Payment: "pi_2", Hold: id(2), Status: "canceled"}},
 		Final: history.Final{Settled: true, Seats: []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Free},
 			Orders: []history.Order{{ID: id(1).Order(), Seats: seats{0, 1}, Amount: 100, Captured: 100}}},
 	}
@@ -81,6 +81,7 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 			h.Charges = append(h.Charges, history.Charge{Payment: "pi_3", Hold: id(1), Captured: 100})
 		}},
 		{"money kept for seats that are gone", "money", func(h *history.History) { h.Charges[1].Captured = 50 }},
+		{"a payment that is never cancelled", "money", func(h *history.History) { h.Charges[1].Status = "requires_action" }},
 		{"an order without money", "money", func(h *history.History) { h.Charges[0].Captured = 0 }},
 		{"seats that never come back", "money", func(h *history.History) { h.Final.Seats[2] = holdfast.Paying }},
 		{"a shop that does not come to rest", "liveness", func(h *history.History) { h.Final.Settled = false }},
