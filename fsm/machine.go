@@ -98,9 +98,9 @@
 // If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
 // many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.JoinBatch), with the
 // root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. Early visitors get their
-// position by the draw, a lottery, and the others by arrival. Each browser computes its own position. To enter the shop, a
-// visitor presents the key with its Merkle proof, and the shard computes the position again to check that it is their
-// turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order;
+// position by the draw, a lottery, and the others by arrival. Each browser computes its own position. To enter the
+// shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to check that it is
+// their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order;
 // package draw defines the hashes.
 //
 // # Money

@@ -131,7 +131,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total,
 		Promo: promoCode(details.Promo), Contact: s.Contact(event.Ref.ID, details.Mail)}
 	if errors.As(err, new(*client.Refusal)) && key != "" {
-		request.Amount = h.Amount
+		request.Amount = h.Amount // a refused quote may have no total, and the command needs an amount
 		err = cmp.Or(s.useUpKey(ctx, request, noAttempt), err)
 	}
 	if err != nil {
@@ -188,8 +188,8 @@ func (s *Service) completed(ctx context.Context, event *eventcache.Event, h clie
 	return Payment{Hold: h, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
 }
 
-// prepare stores the buyer's details and deals with the latest attempt of p.Hold, and updates p. An attempt in progress
-// keeps its amount and details, unless a promotion code changes the total: then it is cancelled.
+// prepare stores the buyer's details before a new attempt, and updates p. If an attempt is in progress, it keeps its
+// amount and details, unless a promotion code changes the total: then prepare cancels it.
 func (s *Service) prepare(ctx context.Context, event *eventcache.Event, p *Payment, details Buyer, key string) error {
 	h := p.Hold
 	otherTotal := h.State == holdfast.HoldPaying && p.Quote.Total != h.Amount
@@ -222,7 +222,7 @@ func (s *Service) prepare(ctx context.Context, event *eventcache.Event, p *Payme
 	return nil // another copy of the request was faster; the next command gets its answer
 }
 
-// noAttempt is an attempt number that the shard always refuses.
+// noAttempt is an attempt number that the shard always refuses: it is neither the current nor the next one of any hold.
 const noAttempt = holdfast.AttemptsMax + 2
 
 // useUpKey stores the key of a request that begins no attempt, so that a repetition cannot begin one either. Pass the
