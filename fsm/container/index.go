@@ -2,8 +2,9 @@ package container
 
 import (
 	"encoding/binary"
-	"github.com/holdfast-db/holdfast/fsm/invariant"
 	"math/bits"
+
+	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
 // Index is a hash table that maps a record's key to its slot. Each cell stores only the slot and 32 bits of the key's
@@ -128,7 +129,10 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 
 // moveCells does one step of growth: it moves a few cells from the old table to the new one. It stops only at a cell
 // that is empty or in its home position, so that no probe sequence is split between the tables.
+//
+// The cells come in hash order, and the new table has only smaller hashes. So a cell is appended, and shifts no other.
 func (x *Index) moveCells() {
+	next := uint32(0) // position after the cell that this step appended last
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
 		if cell == 0 || x.old.home(cell) == x.moved {
@@ -144,7 +148,11 @@ func (x *Index) moveCells() {
 			}
 		}
 		if cell != 0 {
-			x.current.insert(cell, x.pool)
+			at := max(x.current.home(cell), next)
+			for next == 0 && x.current.at(at) != 0 {
+				at++
+			}
+			x.current.page(at, x.pool)[at%cellPage], next = cell, at+1
 		}
 		if x.moved++; x.moved%cellPage == 0 {
 			done := x.moved/cellPage - 1
