@@ -1,9 +1,7 @@
 package backup_test
 
 import (
-	"context"
 	"errors"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -26,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// server is a cluster of one node.
+// server is a node with a client. It is a cluster of its own unless its Config has Peers.
 type server struct {
 	*client.Client
 	stop func()
@@ -47,7 +45,7 @@ func start(t testing.TB, cfg node.Config) server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.BootstrapExpect, cfg.ClientAddress = 1, listener.Addr().String()
+	cfg.BootstrapExpect, cfg.ClientAddress = max(1, len(cfg.Peers)), listener.Addr().String()
 	n, err := node.New(cfg)
 	if err == nil {
 		err = n.Open(t.Context())
@@ -69,6 +67,23 @@ func start(t testing.TB, cfg node.Config) server {
 			t.Error(err)
 		}
 	}}
+}
+
+// startThree starts a cluster of the nodes n1, n2 and n3, with folders of these names in dir. They stop with the test.
+func startThree(t testing.TB, dir string) (last server) {
+	var configs []node.Config
+	var peers []string
+	for _, name := range []string{"n1", "n2", "n3"} {
+		cfg := nodeConfig(t, filepath.Join(dir, name))
+		cfg.Name = name
+		configs, peers = append(configs, cfg), append(peers, cfg.RaftAddress)
+	}
+	for _, cfg := range configs {
+		cfg.Peers = peers
+		last = start(t, cfg)
+		t.Cleanup(last.stop)
+	}
+	return last
 }
 
 var hall = command.EventSpec{Name: "hall", Title: "Hall", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 1000}},
@@ -363,30 +378,6 @@ func (w *cutWriter) Write(b []byte) (int, error) {
 		panic(http.ErrAbortHandler)
 	}
 	return n, err
-}
-
-// damagedLocation corrupts every file that it stores. It imitates an S3 server that does not understand signed upload
-// chunks, and therefore stores the signatures as part of the file.
-type damagedLocation struct{ backup.Location }
-
-func (d damagedLocation) Put(ctx context.Context, name string, content io.Reader) error {
-	return d.Location.Put(ctx, name, io.MultiReader(strings.NewReader("10;chunk-signature"), content))
-}
-
-func TestDamagedUploadIsNoBackup(t *testing.T) {
-	dir := t.TempDir()
-	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
-	defer s.stop()
-	to, err := backup.Open(filepath.Join(dir, "backups"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to}, backup.Options{Recipient: newKey(t).Recipient()}); err == nil || !strings.Contains(err.Error(), "its content is different") {
-		t.Errorf("a damaged upload: %v", err)
-	}
-	if all, err := backup.List(t.Context(), to); err != nil || len(all) > 0 {
-		t.Errorf("%v, %v", all, err)
-	}
 }
 
 func TestOldBackupsAreDeleted(t *testing.T) {

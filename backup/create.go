@@ -29,14 +29,17 @@ type Options struct {
 	PersonalRecipient age.Recipient
 	PersonalKeep      time.Duration // how long to keep personal-data keys; 0 means PersonalKeepDefault
 	Keep              int           // number of backups to keep; 0 keeps all
+	// Skipped is optional. It is called when a shard could not be copied from a member, for example because that member
+	// is down or its archive is damaged. Create then tries the next member.
+	Skipped func(member string, err error)
 }
 
 // PersonalKeepDefault is the default retention period for backups of personal-data keys.
 const PersonalKeepDefault = 7 * 24 * time.Hour
 
 // Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
-// as complete only after each file has been read back and its checksum verified. Finally, Create deletes old backups
-// according to the options.
+// as complete only after each file has been read back and its checksum verified. Members check their archives while
+// they send them, so a damaged one is never copied. Finally, Create deletes old backups according to the options.
 func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Manifest, err error) {
 	before, err := List(ctx, to)
 	if err != nil {
@@ -65,7 +68,7 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if err := UpdateErased(ctx, c, to); err != nil {
 		return m, err
 	}
-	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, o.Recipient); err != nil {
+	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, o); err != nil {
 		return m, err
 	}
 	if o.PersonalRecipient != nil {
@@ -86,7 +89,7 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 // copyShards copies the archive of every shard to the backup location. The since map gives, for each shard, the log
 // index at which the previous backup ended.
 func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
-	since map[holdfast.ShardID]uint64, r age.Recipient) (files []File, err error) {
+	since map[holdfast.ShardID]uint64, o Options) (files []File, err error) {
 	before, err := moveProgress(ctx, c, len(routes.GetShards()))
 	if err != nil {
 		return nil, err
@@ -97,7 +100,7 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
 	for _, shard := range shards {
-		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), r)
+		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), o)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +116,8 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 }
 
 // copyShard stores the archive of a shard. It tries to download it from followers first, to keep load off the leader.
-func copyShard(ctx context.Context, c *client.Client, to Location, name string, shard *api.Route, since uint64, members []*api.Member, r age.Recipient) (f File, err error) {
+func copyShard(ctx context.Context, c *client.Client, to Location, name string, shard *api.Route, since uint64,
+	members []*api.Member, o Options) (f File, err error) {
 	f.Shard = holdfast.ShardID(shard.GetShard())
 	at, err := c.HashState(ctx, f.Shard)
 	if err != nil {
@@ -126,10 +130,13 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 		order = append(order, members[i])
 	}
 	for _, m := range order {
-		if f.Bytes, f.SHA256, err = encrypt(ctx, to, shardName(name, f.Shard), r, func(w io.Writer) error {
+		if f.Bytes, f.SHA256, err = encrypt(ctx, to, shardName(name, f.Shard), o.Recipient, func(w io.Writer) error {
 			return c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
 		}); err == nil || ctx.Err() != nil {
 			return f, err
+		}
+		if o.Skipped != nil {
+			o.Skipped(m.GetName(), err)
 		}
 	}
 	return f, fmt.Errorf("shard %d: %w", f.Shard, err)
@@ -140,7 +147,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 func encrypt(ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()
-	h := sha256.New()
+	h, written := sha256.New(), make(chan error, 1)
 	go func() {
 		out, err := age.Encrypt(io.MultiWriter(pipe, h), r)
 		if err == nil {
@@ -149,10 +156,16 @@ func encrypt(ctx context.Context, to Location, name string, r age.Recipient, wri
 		if err == nil {
 			err = out.Close()
 		}
+		written <- err
 		pipe.CloseWithError(err)
 	}()
 	if err := to.Put(ctx, name, content); err != nil {
-		return 0, "", unavailable(err)
+		select {
+		case failed := <-written: // if the source failed, the location is not to blame
+			return 0, "", cmp.Or(failed, unavailable(err))
+		default:
+			return 0, "", unavailable(err)
+		}
 	}
 	size, got, err := checksum(ctx, to, name)
 	if err != nil {

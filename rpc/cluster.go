@@ -3,6 +3,8 @@ package rpc
 import (
 	"bufio"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/directory"
 	"github.com/holdfast-db/holdfast/node"
+	"github.com/holdfast-db/holdfast/node/disk"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/convert"
 	"github.com/holdfast-db/holdfast/timezone"
@@ -115,7 +118,10 @@ func (s *members) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer
 	}
 	defer files.Close()
 	out := bufio.NewWriterSize(partWriter{stream}, backupPartBytes)
-	if err := files.WriteTar(out); err != nil {
+	if err := files.WriteTar(out); errors.Is(err, disk.ErrDamaged) {
+		return &holdfast.Error{Kind: holdfast.Internal, Op: "backup", Shard: holdfast.ShardID(q.GetShard()),
+			Message: fmt.Sprintf("this member's archive cannot be backed up: %v", err)}
+	} else if err != nil {
 		return err
 	}
 	return out.Flush()

@@ -92,6 +92,7 @@ their erasure.`,
 				return console.Usage(cmd, "--personal-days must be at least 1, --keep not negative, and --every at least 1m")
 			}
 			o.PersonalKeep = time.Duration(days) * 24 * time.Hour
+			o.Skipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
 			to, err := backup.Open(args[0])
 			if err != nil {
 				return err

@@ -3,7 +3,9 @@ package archive
 import (
 	"archive/tar"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/node/disk"
 )
@@ -68,17 +70,48 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 }
 
 // WriteTar writes the files as a tar stream. Verify and Replay accept the extracted folder.
+//
+// It checks the checksums of the bytes that it writes, and that no segment is missing. If not, the error wraps
+// disk.ErrDamaged, and the caller must discard the stream.
 func (e *Export) WriteTar(w io.Writer) error {
 	out := tar.NewWriter(w)
+	var previous *segmentReader
 	for _, f := range e.files {
-		if err := out.WriteHeader(&tar.Header{Name: f.name, Size: f.size, Mode: 0o600}); err != nil {
+		err := out.WriteHeader(&tar.Header{Name: f.name, Size: f.size, Mode: 0o600})
+		if err != nil {
 			return err
 		}
-		if _, err := io.CopyN(out, f, f.size); err != nil {
-			return err
+		content := io.TeeReader(io.LimitReader(f, f.size), out)
+		if _, ok := parseFileName(f.name, segmentSuffix); ok {
+			previous, err = e.checkSegment(content, f.size, previous)
+		} else {
+			err = disk.CheckContent(content, f.size)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
 	}
 	return out.Close()
+}
+
+// checkSegment reads a whole segment of the given size. It must continue the previous one, if any, or a checkpoint.
+func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentReader) (*segmentReader, error) {
+	r, err := newSegmentReader(content)
+	for err == nil {
+		_, err = r.next()
+	}
+	switch {
+	case errors.Is(err, errTorn):
+		return nil, fmt.Errorf("%w: %w", disk.ErrDamaged, err)
+	case !errors.Is(err, io.EOF):
+		return nil, err
+	case r.end < size:
+		return nil, fmt.Errorf("%w: the entries after %d are missing", disk.ErrDamaged, r.last)
+	case previous == nil, r.head.Before == previous.last && r.head.Chain == previous.chain:
+	case !slices.ContainsFunc(e.files, func(f exportedFile) bool { return f.name == checkpointName(r.head.Before) }):
+		return nil, fmt.Errorf("%w: it does not continue after entry %d", disk.ErrDamaged, previous.last)
+	}
+	return r, nil
 }
 
 func (e *Export) Close() error {

@@ -107,17 +107,26 @@ func VerifyChecksum(dir Dir, name string) error {
 		return err
 	}
 	defer body.Close()
-	sum, last := crc32.New(CRC32C), make([]byte, checksumBytes)
-	if _, err := io.Copy(sum, body); err != nil {
-		return err
-	}
-	if _, err := io.ReadFull(body.file, last); err != nil {
-		return err
-	}
-	if binary.LittleEndian.Uint32(last) != sum.Sum32() {
-		return fmt.Errorf("%s: the checksum does not match: %w", name, ErrDamaged)
+	if err := CheckContent(io.MultiReader(body, body.file), body.Size+checksumBytes); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return nil
+}
+
+// CheckContent reads a checksummed file of the given size, checksum included, from r and compares its checksum.
+func CheckContent(r io.Reader, size int64) error {
+	sum, last := crc32.New(CRC32C), make([]byte, checksumBytes)
+	_, err := io.CopyN(sum, r, size-checksumBytes)
+	if err == nil {
+		_, err = io.ReadFull(r, last)
+	}
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return fmt.Errorf("the end is missing: %w", ErrDamaged)
+	case err == nil && binary.LittleEndian.Uint32(last) != sum.Sum32():
+		return fmt.Errorf("the checksum does not match: %w", ErrDamaged)
+	}
+	return err
 }
 
 // ChecksummedFile reads the content of a checksummed file, without the checksum at its end.
