@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -39,11 +38,11 @@ func audience(event *eventcache.Event) command.Audience {
 }
 
 // storedCode returns the event's access code from the cookie, or "" if there is none or no code is currently required.
-func storedCode(r *http.Request, event *eventcache.Event) string {
-	if audience(event) != command.ForCodes {
+func storedCode(r *request) string {
+	if audience(r.event) != command.ForCodes {
 		return ""
 	}
-	c, err := r.Cookie(codeCookie(event.Ref.ID))
+	c, err := r.Cookie(codeCookie(r.event.Ref.ID))
 	if err != nil {
 		return ""
 	}
@@ -53,13 +52,13 @@ func storedCode(r *http.Request, event *eventcache.Event) string {
 // accessCode returns the visitor's credential for a restricted sale phase. It is derived from code if that is not
 // empty. In a phase for invited email addresses, it is otherwise derived from the visitor's verified address. It is
 // zero if the visitor has neither.
-func (s *Server) accessCode(r *http.Request, a account, event *eventcache.Event, code string) holdfast.AccessCode {
+func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 	if code != "" {
 		return command.AccessCodeOf(code)
 	}
-	if audience(event) == command.ForAddresses {
+	if audience(r.event) == command.ForAddresses {
 		if c, err := r.Cookie(cookieMail); err == nil {
-			if address, ok := s.decryptAddress(a, c.Value); ok {
+			if address, ok := s.decryptAddress(r.visitor.account, c.Value); ok {
 				return command.AddressCodeOf(address)
 			}
 		}
@@ -72,9 +71,9 @@ func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 
 // checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; if it is
 // empty, the code in the cookie is used.
-func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor, event *eventcache.Event, code string) error {
+func (s *Server) checkAudience(ctx context.Context, r *request, code string) error {
 	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
-	phase := event.Phase()
+	phase := r.event.Phase()
 	if phase == nil || phase.Audience == command.ForEveryone {
 		return nil
 	}
@@ -82,8 +81,8 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 		return apierror.Invalid("code", "%d characters, at most %d", len(code), codeCharsMax)
 	}
 	// A cookie can be forged, so a stored code is checked and rate-limited like a typed one.
-	code = cmp.Or(code, storedCode(r, event))
-	proof := s.accessCode(r, v.account, event, code)
+	code = cmp.Or(code, storedCode(r))
+	proof := s.accessCode(r, code)
 	switch {
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)
@@ -96,29 +95,29 @@ func (s *Server) checkAudience(ctx context.Context, r *http.Request, v *visitor,
 		return refused(holdfast.CodeInvalid)
 	}
 	return s.useCode(r, code, wrongCode, func() error {
-		found, err := s.cfg.Client.CheckCode(ctx, event.Ref, proof)
+		found, err := s.cfg.Client.CheckCode(ctx, r.event.Ref, proof)
 		switch {
 		case errors.Is(err, holdfast.NotFound):
 			return refused(holdfast.CodeInvalid)
 		case err == nil && found.Outcome != holdfast.OK:
 			return refused(found.Outcome)
 		case err == nil:
-			s.creditOnce(s.wrongCodes, r, proof)
+			s.creditOnce(s.wrongCodes, r.address, proof)
 		}
 		return err
 	})
 }
 
 // setCodeCookie stores a correct code in the browser.
-func (s *Server) setCodeCookie(w http.ResponseWriter, event *eventcache.Event, code string) {
+func (s *Server) setCodeCookie(r *request, code string) {
 	if code != "" {
-		s.setCookie(w, codeCookie(event.Ref.ID), strings.TrimSpace(code), visitorLife)
+		s.setCookie(r.w, codeCookie(r.event.Ref.ID), strings.TrimSpace(code), visitorLife)
 	}
 }
 
 // needsCode reports whether the visitor must enter an access code before they can buy or join the waiting room.
 func (p *pageRequest) needsCode() bool {
-	return audience(p.event) == command.ForCodes && storedCode(p.r, p.event) == ""
+	return audience(p.event) == command.ForCodes && storedCode(p.request) == ""
 }
 
 // phaseResponse is a phase of the sale.

@@ -66,43 +66,36 @@ func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
 	return checkout.Buyer{Mail: address, Name: in.Name, Promo: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
 }
 
-func (s *Server) beginCheckout(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
-	if err == nil {
-		err = s.limitPayments(r)
+func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
+	if err := s.limitPayments(r); err != nil {
+		return err
 	}
 	var in checkoutRequest
-	if err == nil {
-		err = readJSON(r, &in)
+	if err := r.readJSON(&in); err != nil {
+		return err
 	}
+	p, err := s.beginPayment(r, ref, &in)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	details, err := in.buyer(s.locale(r))
-	var p checkout.Payment
-	if err == nil {
-		p, err = s.beginPayment(r, &b, id, details, b.idempotencyKey)
-	}
-	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
-	}
-	s.json(w, http.StatusOK, s.checkoutResponse(b.event, p, s.buyerLinkToken(&b, id.Order())))
+	return r.json(http.StatusOK, s.checkoutResponse(r.event, p, s.buyerLinkToken(r, ref.Hold.Order())))
 }
 
 // beginPayment begins the payment for a hold, and counts it under the limits for wrong codes and failed payments.
-func (s *Server) beginPayment(r *http.Request, b *buyer, id holdfast.HoldID, details checkout.Buyer,
-	key string) (checkout.Payment, error) {
+func (s *Server) beginPayment(r *request, ref client.HoldRef, in *checkoutRequest) (checkout.Payment, error) {
+	details, err := in.buyer(s.locale(r))
+	if err != nil {
+		return checkout.Payment{}, err
+	}
 	done, err := s.tryCode(r, details.Promo)
 	if err != nil {
 		return checkout.Payment{}, err
 	}
 	details.PromoAccepted = func() { done(false) }
-	p, err := s.checkout.Begin(r.Context(), b.event, b.id, id, details, key)
+	p, err := s.checkout.Begin(r.Context(), r.event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
 	done(checkout.IsPromoError(err))
 	if err == nil {
-		s.paymentBegun(r, b.event, &p, false)
+		s.paymentBegun(r, &p, false)
 	}
 	return p, err
 }
@@ -122,26 +115,21 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, l
 // that the result is current.
 func (s *Server) until(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
 
-func (s *Server) getPaymentStatus(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
+func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
+	status, expires, err := s.checkout.Status(r.Context(), r.event, ref.Buyer, ref.Hold)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	status, expires, err := s.checkout.Status(r.Context(), b.event, b.id, id)
-	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
-	}
-	s.paymentChecked(id, status)
-	s.json(w, http.StatusOK, s.paymentStatusResponse(r, b.event.Ref, id.Order(), s.buyerLinkToken(&b, id.Order()), status, expires))
+	s.paymentChecked(ref.Hold, status)
+	order := ref.Hold.Order()
+	return r.json(http.StatusOK, s.paymentStatusResponse(r, order, s.buyerLinkToken(r, order), status, expires))
 }
 
-func (s *Server) paymentStatusResponse(r *http.Request, event client.EventRef, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time) paymentStatusResponse {
+func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time) paymentStatusResponse {
 	out := paymentStatusResponse{State: "pending", RemainingMs: s.until(expires).Milliseconds(), NextPollMs: paymentPoll.Milliseconds()}
 	switch {
 	case status.State == checkout.PaymentSold:
-		out = paymentStatusResponse{State: "sold", Order: orderName(event.ID, order), URL: s.orderURL(event.ID, order, linkToken)}
+		out = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}
 	case status.State == checkout.PaymentFailed:
 		out.State, out.Message, out.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
 	case status.Declined != "":
@@ -167,69 +155,50 @@ func declinedText(l *locale.Locale, code string) string {
 }
 
 // payAgain begins a new payment for an order whose earlier payment could not be captured.
-func (s *Server) payAgain(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err == nil {
-		err = s.limitPayments(r)
+func (s *Server) payAgain(r *request, order client.Order) error {
+	if err := s.limitPayments(r); err != nil {
+		return err
 	}
+	p, err := s.checkout.PayAgain(r.Context(), r.event, order, r.idempotencyKey)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	var p checkout.Payment
-	key, err := idempotencyKey(r)
-	if err == nil {
-		p, err = s.checkout.PayAgain(r.Context(), event, order, key)
-	}
-	if err != nil {
-		s.failEvent(w, r, err, event.Ref.ID)
-		return
-	}
-	s.paymentBegun(r, event, &p, true)
-	s.json(w, http.StatusOK, s.checkoutResponse(event, p, s.linkToken(r, order)))
+	s.paymentBegun(r, &p, true)
+	return r.json(http.StatusOK, s.checkoutResponse(r.event, p, s.linkToken(r, order)))
 }
 
-func (s *Server) getRepaymentStatus(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
+func (s *Server) getRepaymentStatus(r *request, order client.Order) error {
+	status, expires, err := s.checkout.RepaidStatus(r.Context(), r.event, order)
 	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	status, expires, err := s.checkout.RepaidStatus(r.Context(), event, order)
-	if err != nil {
-		s.failEvent(w, r, err, event.Ref.ID)
-		return
+		return err
 	}
 	s.paymentChecked(order.ID.Hold(), status)
-	s.json(w, http.StatusOK, s.paymentStatusResponse(r, event.Ref, order.ID, s.linkToken(r, order), status, expires))
+	return r.json(http.StatusOK, s.paymentStatusResponse(r, order.ID, s.linkToken(r, order), status, expires))
 }
 
 // webhook handles a webhook of the payment provider. It answers 2xx only after the resulting changes are committed, and
 // 503 if that is not possible right now. The provider then sends the webhook again.
-func (s *Server) webhook(w http.ResponseWriter, r *http.Request) {
+func (s *Server) webhook(r *request) error {
 	if s.cfg.Payments == nil {
-		s.fail(w, r, checkout.ErrUnavailable)
-		return
+		return checkout.ErrUnavailable
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, checkout.WebhookBytesMax))
+	body, err := io.ReadAll(http.MaxBytesReader(r.w, r.Body, checkout.WebhookBytesMax))
 	if err != nil {
-		s.fail(w, r, apierror.Invalid("body", "it cannot be read"))
-		return
+		return apierror.Invalid("body", "it cannot be read")
 	}
 	if err := s.cfg.Payments.Webhook(r.Context(), body, r.Header.Get("Stripe-Signature")); err != nil {
 		var known *holdfast.Error
 		if !errors.As(err, &known) {
 			s.log.Warn("a webhook of the payment provider was refused", "err", err)
 		}
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	w.WriteHeader(http.StatusNoContent)
+	return r.noContent()
 }
 
 // serveSettlement handles payment requests from frontends that do not have the payment provider's secret key.
-func (s *Server) serveSettlement(w http.ResponseWriter, r *http.Request) {
-	out, err := checkout.HandleSettlementRequest(r, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
+func (s *Server) serveSettlement(r *request) error {
+	out, err := checkout.HandleSettlementRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())
 		if err != nil {
 			return client.EventRef{}, err
@@ -237,8 +206,7 @@ func (s *Server) serveSettlement(w http.ResponseWriter, r *http.Request) {
 		return event.Ref, nil
 	})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, out)
 }

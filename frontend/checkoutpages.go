@@ -19,51 +19,40 @@ import (
 // The checkout pages. With JavaScript, the page begins the payment through the API. Without JavaScript, checkoutForm
 // begins the payment, the buyer pays on a page of the sandbox provider, and then returns to see the result.
 
-func (s *Server) checkoutPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
-	h, held := p.openHold(r.Context())
+func (s *Server) checkoutPage(p *pageRequest) error {
+	h, held := p.openHold(p.Context())
 	if !held {
 		if order := p.lastOrder(); order != "" {
-			http.Redirect(w, r, order, http.StatusSeeOther)
-			return
+			return p.seeOther(order)
 		}
 		v := page.CheckoutView{Frame: p.frame, Event: p.head(), State: page.CheckoutExpired}
-		p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
-		return
+		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 	}
-	v := page.CheckoutView{State: page.CheckoutDetails, Promo: r.FormValue("promo")}
+	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
 	switch h.State {
 	case holdfast.HoldPaying:
 		v.State = page.CheckoutPaying
-		if p.showPaymentStatus(h) {
-			return
+		if p.checkPayment(h) {
+			return p.seeOther(s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order(), 0))
 		}
 	case holdfast.HoldClosing, holdfast.HoldCancelling:
 		v.State = page.CheckoutClosing
 	}
-	p.writeCheckout(v, h)
+	return p.writeCheckout(v, h)
 }
 
-// showPaymentStatus checks the payment when the buyer returns to the page. If the payment succeeded, it redirects the
-// browser to the order and returns true. If the payment failed, it adds a notice to the page.
-func (p *pageRequest) showPaymentStatus(h client.Hold) (redirected bool) {
-	status, expires, err := p.s.checkout.Status(p.r.Context(), p.event, h.Buyer, h.ID)
+// checkPayment checks the payment when the buyer returns to the page. If it failed, it adds a notice to the page.
+func (p *pageRequest) checkPayment(h client.Hold) (sold bool) {
+	status, expires, err := p.s.checkout.Status(p.Context(), p.event, h.Buyer, h.ID)
 	if err != nil {
 		return false
 	}
 	p.s.paymentChecked(h.ID, status)
-	out := p.s.paymentStatusResponse(p.r, p.event.Ref, h.ID.Order(), "", status, expires)
-	if out.Order != "" {
-		http.Redirect(p.w, p.r, p.s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order(), 0), http.StatusSeeOther)
-		return true
-	}
+	out := p.s.paymentStatusResponse(p.request, h.ID.Order(), "", status, expires)
 	if out.Message != "" {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
-	return false
+	return status.State == checkout.PaymentSold
 }
 
 // lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
@@ -72,11 +61,11 @@ func (p *pageRequest) lastOrder() string {
 	if !ok {
 		return ""
 	}
-	key, err := p.s.queueKey(&p.visitor, p.event)
+	key, err := p.s.queueKey(p.request)
 	if err != nil {
 		return ""
 	}
-	order, err := p.s.cfg.Client.GetOrder(p.r.Context(), p.event.Ref, id.Order())
+	order, err := p.s.cfg.Client.GetOrder(p.Context(), p.event.Ref, id.Order())
 	if err != nil || order.Buyer != key.Buyer() {
 		return ""
 	}
@@ -84,10 +73,10 @@ func (p *pageRequest) lastOrder() string {
 }
 
 // writeCheckout fills in the rest of v and writes the page.
-func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
-	s, ctx := p.s, p.r.Context()
+func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
+	s, ctx := p.s, p.Context()
 	var quote checkout.Quote
-	err := s.useCode(p.r, v.Promo, checkout.IsPromoError, func() (err error) {
+	err := s.useCode(p.request, v.Promo, checkout.IsPromoError, func() (err error) {
 		quote, err = s.checkout.Quote(ctx, p.event, h, v.Promo)
 		return err
 	})
@@ -102,8 +91,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 		p.frame.Notice, err = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}, nil
 	}
 	if err != nil {
-		s.failEvent(p.w, p.r, err, p.event.Ref.ID)
-		return
+		return err
 	}
 	v.Event, v.Hold, v.Total, v.LineItems = p.head(), *p.hold(h), quote.Total, p.lineItems(quote.LineItems)
 	if v.State == page.CheckoutDetails {
@@ -128,22 +116,17 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) {
 		}
 	}
 	p.policy.Pay, v.Frame = v.Pay, p.frame
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
 // checkoutForm handles a submitted checkout form. It starts the payment, unless the buyer applied a promotion code or
 // changed the order; then it shows the form again with the new total.
-func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	h, held := p.openHold(r.Context())
+func (s *Server) checkoutForm(p *pageRequest) error {
+	h, held := p.openHold(p.Context())
 	if !held {
-		p.redirect("/checkout")
-		return
+		return p.redirect("/checkout")
 	}
-	in := checkoutRequest{Mail: r.PostFormValue("mail"), Name: r.PostFormValue("name"), Promo: r.PostFormValue("promo")}
+	in := checkoutRequest{Mail: p.PostFormValue("mail"), Name: p.PostFormValue("name"), Promo: p.PostFormValue("promo")}
 	v := page.CheckoutView{State: page.CheckoutDetails, Mail: in.Mail, Name: in.Name, Promo: in.Promo}
 	in.Answers = p.answers(h.Seats)
 	h, changed, err := p.changePriceTypes(h)
@@ -156,24 +139,23 @@ func (s *Server) checkoutForm(w http.ResponseWriter, r *http.Request) {
 	}
 	// Show the form again instead of starting the payment if the total may have changed or the hold cannot be paid.
 	// This applies even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
-	if action := r.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
-		p.writeCheckout(v, h)
-		return
+	if action := p.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
+		return p.writeCheckout(v, h)
 	}
 	payment, err := s.beginFormPayment(p, h, &in)
 	var wrong *holdfast.Error
 	switch {
 	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
-		p.writeCheckout(v, h)
+		return p.writeCheckout(v, h)
 	case errors.As(err, &wrong) && wrong.Kind == holdfast.Invalid && wrong.Field != "":
 		v.Errors = map[string]string{wrong.Field: errorText(p.locale, wrong)}
-		p.writeCheckout(v, h)
+		return p.writeCheckout(v, h)
 	case err != nil:
-		p.redirectError(err, "/checkout")
+		return p.redirectError(err, "/checkout")
 	case payment.Order != nil:
-		http.Redirect(w, r, s.cfg.Secret.OrderPath(p.event.Ref.ID, payment.Order.ID, 0), http.StatusSeeOther)
+		return p.seeOther(s.cfg.Secret.OrderPath(p.event.Ref.ID, payment.Order.ID, 0))
 	default:
-		p.redirect("/checkout")
+		return p.redirect("/checkout")
 	}
 }
 
@@ -203,7 +185,7 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 	changed := map[string]int{}
 	for _, x := range p.extras(units) {
-		if count, err := strconv.Atoi(p.r.PostFormValue(x.Field)); err == nil && count != x.Count {
+		if count, err := strconv.Atoi(p.PostFormValue(x.Field)); err == nil && count != x.Count {
 			changed[x.Name] = count
 		}
 	}
@@ -212,11 +194,11 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 
 // setExtras sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
-	_, err := p.s.holdOrSwap(p.r.Context(), &buyer{event: p.event, id: h.Buyer}, h.ID, &createHoldRequest{Extras: extras})
-	if err != nil {
+	ref := client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	if _, err := p.s.holdOrSwap(p.request, ref, &createHoldRequest{Extras: extras}); err != nil {
 		return h, err
 	}
-	next, err := p.s.cfg.Client.GetHold(p.r.Context(), p.event.Ref, h.ID)
+	next, err := p.s.cfg.Client.GetHold(p.Context(), p.event.Ref, h.ID)
 	if err != nil {
 		return h, err
 	}
@@ -228,7 +210,7 @@ func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
 	values := map[string]string{}
 	for q, seat := range checkout.Questions(p.view.Event, units) {
 		key := checkout.AnswerKey(q.Name, seat)
-		values[key] = p.r.PostFormValue(checkout.AnswerField + key)
+		values[key] = p.PostFormValue(checkout.AnswerField + key)
 	}
 	return values
 }
@@ -245,7 +227,7 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 		}
 		field, group := checkout.AnswerField+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
 		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
-			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.r.PostFormValue(field), Error: v.Errors[field]})
+			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
 	}
 	return groups
 }
@@ -257,7 +239,7 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	if len(questions) == 0 || p.s.cfg.Persons == nil {
 		return nil
 	}
-	buyer, _, _ := p.s.cfg.Persons.Lookup(p.r.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
+	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), p.s.cfg.Client, p.event.Ref, order.ID.Hold())
 	for _, a := range buyer.Answers.List(order.Seats) {
 		at := slices.IndexFunc(questions, func(q command.Question) bool { return q.Name == a.Question })
 		if at >= 0 && questions[at].Kind != command.AskConsent {
@@ -268,80 +250,62 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 }
 
 func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutRequest) (checkout.Payment, error) {
-	if err := s.limitPayments(p.r); err != nil {
+	if err := s.limitPayments(p.request); err != nil {
 		return checkout.Payment{}, err
 	}
-	b, err := s.identify(p.r, &p.visitor, p.event)
+	ref, err := s.holdRef(p.request, h.ID)
 	if err != nil {
 		return checkout.Payment{}, err
 	}
-	details, err := in.buyer(p.locale)
-	if err != nil {
-		return checkout.Payment{}, err
-	}
-	return s.beginPayment(p.r, &b, h.ID, details, "")
+	return s.beginPayment(p.request, ref, in)
 }
 
 // payAgainForm begins a new payment for an unpaid order, and redirects to payAgainPage, which asks for the card.
-func (s *Server) payAgainForm(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err == nil {
-		v := s.visitor(r)
-		err = s.checkCSRF(&v, r.PostFormValue("csrf"))
+func (s *Server) payAgainForm(r *request, order client.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
 	}
-	if err == nil {
-		err = s.limitPayments(r)
-	}
-	if err != nil {
-		s.fail(w, r, err)
-		return
+	if err := s.limitPayments(r); err != nil {
+		return err
 	}
 	token := s.linkToken(r, order)
-	next := payAgainPath(event.Ref.ID, order.ID, token)
-	if p, err := s.checkout.PayAgain(r.Context(), event, order, ""); err != nil {
-		s.setErrorNotice(w, r, err, event.Ref.ID)
-		next = orderPath(event.Ref.ID, order.ID, token)
+	next := payAgainPath(r.event.Ref.ID, order.ID, token)
+	if p, err := s.checkout.PayAgain(r.Context(), r.event, order, ""); err != nil {
+		s.setErrorNotice(r, err)
+		next = orderPath(r.event.Ref.ID, order.ID, token)
 	} else {
-		s.paymentBegun(r, event, &p, true)
+		s.paymentBegun(r, &p, true)
 	}
-	http.Redirect(w, r, next, http.StatusSeeOther)
+	return r.seeOther(next)
 }
 
 // payAgainPage shows the payment form for an unpaid order, or redirects to the order if there is nothing to pay. It
 // never starts a new payment attempt, because link scanners may fetch this page automatically.
-func (s *Server) payAgainPage(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
+func (s *Server) payAgainPage(r *request, order client.Order) error {
 	token := s.linkToken(r, order)
-	orderPath := orderPath(event.Ref.ID, order.ID, token)
-	h, err := s.checkout.UnpaidHold(r.Context(), event, order)
+	orderPath := orderPath(r.event.Ref.ID, order.ID, token)
+	h, err := s.checkout.UnpaidHold(r.Context(), r.event, order)
 	if err != nil {
-		http.Redirect(w, r, orderPath, http.StatusSeeOther)
-		return
+		return r.seeOther(orderPath)
 	}
-	status, expires, statusErr := s.checkout.RepaidStatus(r.Context(), event, order)
+	status, expires, statusErr := s.checkout.RepaidStatus(r.Context(), r.event, order)
 	s.paymentChecked(h.ID, status)
 	if statusErr == nil && status.State != checkout.PaymentPending {
-		http.Redirect(w, r, orderPath, http.StatusSeeOther)
-		return
+		return r.seeOther(orderPath)
 	}
-	pay := s.pagePay(s.cfg.PublicURL+payAgainPath(event.Ref.ID, order.ID, token), h.Amount.Currency)
-	if pay.ClientSecret, err = s.cfg.Payments.Begin(r.Context(), s.checkout.RepaymentAttempt(event, h)); err != nil {
-		s.setErrorNotice(w, r, err, event.Ref.ID)
-		http.Redirect(w, r, orderPath, http.StatusSeeOther)
-		return
+	pay := s.pagePay(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
+	if pay.ClientSecret, err = s.cfg.Payments.Begin(r.Context(), s.checkout.RepaymentAttempt(r.event, h)); err != nil {
+		s.setErrorNotice(r, err)
+		return r.seeOther(orderPath)
 	}
-	p := s.pageRequest(w, r, event)
-	if out := s.paymentStatusResponse(r, event.Ref, order.ID, token, status, expires); statusErr == nil && out.Message != "" {
+	p := s.pageRequest(r)
+	if out := s.paymentStatusResponse(r, order.ID, token, status, expires); statusErr == nil && out.Message != "" {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
 	p.policy.Pay = pay
 	v := page.CheckoutView{Frame: p.frame, Event: p.head(), State: page.CheckoutPaying, Hold: *p.hold(h), Total: h.Amount, Pay: pay,
-		LineItems: p.lineItems(checkout.FixedQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(event.Ref.ID, order.ID) + "/confirm?t=" + token}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+		LineItems: p.lineItems(checkout.FixedQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
 // pagePay returns what a page needs to know about the payment provider.
@@ -366,7 +330,7 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bool, err error) {
 	q := client.PriceTypesRequest{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	for i, seat := range h.Seats {
-		kind, err := strconv.ParseUint(p.r.PostFormValue(priceTypeField(seat)), 10, 8)
+		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(seat)), 10, 8)
 		if err == nil && holdfast.PriceTypeIndex(kind) != h.Prices[i].Type {
 			q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
 		}
@@ -374,7 +338,7 @@ func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bo
 	if len(q.Seats) == 0 {
 		return h, false, nil
 	}
-	next, err := p.s.checkout.SetPriceTypes(p.r.Context(), q)
+	next, err := p.s.checkout.SetPriceTypes(p.Context(), q)
 	if err != nil {
 		return h, false, err
 	}

@@ -107,11 +107,10 @@ type eventSummaryResponse struct {
 	Title string `json:"title"`
 }
 
-func (s *Server) listEvents(w http.ResponseWriter, r *http.Request) {
+func (s *Server) listEvents(r *request) error {
 	list, err := s.events.List(r.Context())
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	out := eventListResponse{Events: []eventSummaryResponse{}, ServerTimeMs: s.now().UnixMilli()}
 	for _, e := range list {
@@ -119,17 +118,12 @@ func (s *Server) listEvents(w http.ResponseWriter, r *http.Request) {
 			out.Events = append(out.Events, eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title})
 		}
 	}
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, out)
 }
 
-func (s *Server) getEvent(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	v := event.View(s.now())
-	s.json(w, http.StatusOK, newEventResponse(&v, s.now()))
+func (s *Server) getEvent(r *request) error {
+	v := r.event.View(s.now())
+	return r.json(http.StatusOK, newEventResponse(&v, s.now()))
 }
 
 func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
@@ -162,72 +156,54 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 }
 
 // getMap serves the layout of an event's seats. It contains no seat states (see getSeats), so it rarely changes.
-func (s *Server) getMap(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	g := event.Summary(s.now()).Geometry
-	w.Header().Set("Cache-Control", "public, max-age=30")
-	s.cacheable(w, r, g.ETag, g.Document)
+func (s *Server) getMap(r *request) error {
+	g := r.event.Summary(s.now()).Geometry
+	r.w.Header().Set("Cache-Control", "public, max-age=30")
+	return r.cacheable(g.ETag, g.Document)
 }
 
 // getSeats serves the current state of every seat. The response depends only on the revision (version number) of the
 // seat states, not on which frontend serves it.
-func (s *Server) getSeats(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	body, revision := event.SeatsDocument(s.now())
+func (s *Server) getSeats(r *request) error {
+	body, revision := r.event.SeatsDocument(s.now())
 	if body == nil {
-		s.fail(w, r, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryDefault})
-		return
+		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryDefault}
 	}
-	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
-	s.cacheable(w, r, `"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
+	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	return r.cacheable(`"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
 }
 
 // getDraw serves the public record of the lottery that ordered the waiting room. Once created, it never changes.
-func (s *Server) getDraw(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
+func (s *Server) getDraw(r *request) error {
+	record, err := s.cfg.Client.DrawRecord(r.Context(), r.event.Ref, client.AllowStale())
 	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	record, err := s.cfg.Client.DrawRecord(r.Context(), event.Ref, client.AllowStale())
-	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	body, err := json.Marshal(record)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	if record.Drawn {
-		w.Header().Set("Cache-Control", "public, max-age=86400, immutable")
+		r.w.Header().Set("Cache-Control", "public, max-age=86400, immutable")
 	} else {
-		w.Header().Set("Cache-Control", "public, max-age=2")
+		r.w.Header().Set("Cache-Control", "public, max-age=2")
 	}
 	sum := sha256.Sum256(body)
-	s.cacheable(w, r, `"`+hex.EncodeToString(sum[:8])+`"`, httpcache.NewBody(append(body, '\n')))
+	return r.cacheable(`"`+hex.EncodeToString(sum[:8])+`"`, httpcache.NewBody(append(body, '\n')))
 }
 
 // cacheable answers with a document and its ETag, or with 304 if the browser already has this version.
-func (s *Server) cacheable(w http.ResponseWriter, r *http.Request, etag string, body *httpcache.Body) {
-	encoded := body.Encode(w.Header(), r)
+func (r *request) cacheable(etag string, body *httpcache.Body) error {
+	encoded := body.Encode(r.w.Header(), r.Request)
 	// The ETag is weak (W/) because the compressed and uncompressed responses share it.
-	w.Header().Set("ETag", "W/"+etag)
+	r.w.Header().Set("ETag", "W/"+etag)
 	for _, have := range strings.Split(r.Header.Get("If-None-Match"), ",") {
 		if have = strings.TrimPrefix(strings.TrimSpace(have), "W/"); have == etag || have == "*" {
-			w.WriteHeader(http.StatusNotModified)
-			return
+			r.w.WriteHeader(http.StatusNotModified)
+			return nil
 		}
 	}
-	s.bytes(w, http.StatusOK, "application/json", encoded)
+	return r.bytes(http.StatusOK, "application/json", encoded)
 }
 
 type keysResponse struct {
@@ -243,13 +219,13 @@ type keyResponse struct {
 	NotAfterMs  int64  `json:"not_after_ms"`
 }
 
-func (s *Server) publicKeys(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) publicKeys(r *request) error {
 	out := keysResponse{Keys: []keyResponse{}}
 	for _, key := range s.keys.All() {
 		out.Keys = append(out.Keys, keyResponse{ID: key.ID().String(), Frontend: key.Frontend, Public: b64.EncodeToString(key.Public[:]), NotBeforeMs: key.NotBeforeMs, NotAfterMs: key.NotAfterMs})
 	}
-	w.Header().Set("Cache-Control", "public, max-age=60")
-	s.json(w, http.StatusOK, out)
+	r.w.Header().Set("Cache-Control", "public, max-age=60")
+	return r.json(http.StatusOK, out)
 }
 
 //go:embed openapi.yaml
@@ -264,7 +240,7 @@ func readOpenAPI() ([]byte, error) {
 	return json.Marshal(doc)
 }
 
-func (s *Server) openAPI(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Cache-Control", "public, max-age=300")
-	s.bytes(w, http.StatusOK, "application/json", s.api)
+func (s *Server) openAPI(r *request) error {
+	r.w.Header().Set("Cache-Control", "public, max-age=300")
+	return r.bytes(http.StatusOK, "application/json", s.api)
 }

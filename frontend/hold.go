@@ -81,7 +81,7 @@ const cookieHold = "hf_hold"
 
 // parseHoldOrOrderName parses a hold or order name, such as "hold_<hex id>.<event number>". If the event number is
 // missing, the event is taken from the request, or else from the browser's last hold.
-func parseHoldOrOrderName(r *http.Request, prefix, text string) (id [16]byte, event string, err error) {
+func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event string, err error) {
 	name, number, numbered := strings.Cut(text, ".")
 	digits, ok := strings.CutPrefix(name, prefix)
 	raw, parseErr := hex.DecodeString(digits)
@@ -107,63 +107,64 @@ func parseHoldOrOrderName(r *http.Request, prefix, text string) (id [16]byte, ev
 	return id, event, nil
 }
 
-func (s *Server) createHold(w http.ResponseWriter, r *http.Request) {
-	b, err := s.newBuyer(w, r, r.PathValue("event"))
+func (s *Server) createHold(r *request) error {
+	// Without a queue, a browser's very first request may be for seats.
+	if r.visitor.token == "" && r.event.Spec().Queue.Who == command.Anonymous {
+		s.ensureSecret(r)
+	}
+	ref, err := s.holdRef(r, holdfast.HoldID{})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	var in createHoldRequest
-	if err = readJSON(r, &in); err != nil {
-		s.fail(w, r, err)
-		return
+	if err := r.readJSON(&in); err != nil {
+		return err
 	}
-	hold, err := s.holdWithinLimits(r, &b, holdfast.HoldID{}, &in)
+	hold, err := s.holdWithinLimits(r, ref, &in)
 	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
+		return err
 	}
-	s.setCookie(w, cookieHold, holdName(b.event.Ref.ID, hold.ID), visitorLife)
-	s.json(w, http.StatusCreated, s.holdResponse(b.event, hold, true))
+	s.setCookie(r.w, cookieHold, holdName(ref.Event.ID, hold.ID), visitorLife)
+	return r.json(http.StatusCreated, s.holdResponse(r.event, hold, true))
 }
 
 // holdWithinLimits holds seats through holdOrSwap, with two protections against abuse. If the event has a waiting room,
 // only admitted visitors may try access codes. Without a waiting room, each IP network may hold only a share of the
 // free seats, because one person could pose as many visitors.
-func (s *Server) holdWithinLimits(r *http.Request, b *buyer, id holdfast.HoldID, in *createHoldRequest) (hold client.Hold, err error) {
-	in.Code = cmp.Or(in.Code, storedCode(r, b.event))
-	in.proof = s.accessCode(r, b.account, b.event, in.Code)
-	if in.Code != "" && b.event.Spec().Queue.Enabled {
-		if err := s.requireSession(r.Context(), b); err != nil {
+func (s *Server) holdWithinLimits(r *request, ref client.HoldRef, in *createHoldRequest) (hold client.Hold, err error) {
+	in.Code = cmp.Or(in.Code, storedCode(r))
+	in.proof = s.accessCode(r, in.Code)
+	if in.Code != "" && r.event.Spec().Queue.Enabled {
+		if err := s.requireSession(r.Context(), ref); err != nil {
 			return hold, err
 		}
 	}
-	perHold := int(b.event.Spec().Rules.WithDefaults().SeatsPerHold)
+	perHold := int(r.event.Spec().Rules.WithDefaults().SeatsPerHold)
 	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
-	addr, seats, now := s.address(r), min(in.seatCount(), perHold), s.now()
-	limited, taken := !b.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
+	seats, now := min(in.seatCount(), perHold), s.now()
+	limited, taken := !r.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
 	if limited {
 		var ok bool
-		free := b.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
-		if taken, ok = s.holds.Take(b.event.Ref.ID, addr, id, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
+		free := r.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
+		if taken, ok = s.holds.Take(ref.Event.ID, r.address, ref.Hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
 			return hold, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 		}
 	}
 	err = s.useCode(r, in.Code, wrongCode, func() error {
 		began := time.Now()
-		if hold, err = s.holdOrSwap(r.Context(), b, id, in); !errors.Is(err, holdfast.Invalid) {
-			b.event.Holds.Record(began)
+		if hold, err = s.holdOrSwap(r, ref, in); !errors.Is(err, holdfast.Invalid) {
+			r.event.Holds.Record(began)
 		}
 		if err == nil {
-			b.event.Holds.Succeeded(began)
+			r.event.Holds.Succeeded(began)
 		}
 		return err
 	})
 	if limited && err != nil {
-		s.holds.Release(b.event.Ref.ID, addr, taken)
+		s.holds.Release(ref.Event.ID, r.address, taken)
 	} else if limited {
-		held := slices.DeleteFunc(slices.Clone(hold.Seats), b.event.Description().Layout.IsExtra)
-		s.holds.Confirm(b.event.Ref.ID, addr, hold.ID, len(held), taken, now.Add(hold.Remaining))
+		held := slices.DeleteFunc(slices.Clone(hold.Seats), r.event.Description().Layout.IsExtra)
+		s.holds.Confirm(ref.Event.ID, r.address, hold.ID, len(held), taken, now.Add(hold.Remaining))
 	}
 	return hold, err
 }
@@ -178,8 +179,8 @@ const (
 )
 
 // requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
-func (s *Server) requireSession(ctx context.Context, b *buyer) error {
-	v, err := s.cfg.Client.Visitor(ctx, b.event.Ref, b.id)
+func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
+	v, err := s.cfg.Client.Visitor(ctx, ref.Event, ref.Buyer)
 	if errors.Is(err, holdfast.NotFound) || err == nil && v.State != holdfast.EntryAdmitted && v.State != holdfast.EntryOffered {
 		return &client.Refusal{Op: "hold", Outcome: holdfast.SessionRequired}
 	}
@@ -198,39 +199,39 @@ func (in *createHoldRequest) seatCount() int {
 	return max(n, 1)
 }
 
-// holdOrSwap creates a hold on the requested seats. Given a non-zero hold id, it replaces that hold's seats instead.
-func (s *Server) holdOrSwap(ctx context.Context, b *buyer, id holdfast.HoldID, in *createHoldRequest) (client.Hold, error) {
+// holdOrSwap creates a hold on the requested seats. If ref names a hold, it replaces that hold's seats instead.
+func (s *Server) holdOrSwap(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
 	selections, err := in.selections()
 	if err != nil {
 		return client.Hold{}, err
 	}
 	// Sort the extras, so that a retried request produces an identical command.
 	for _, name := range slices.Sorted(maps.Keys(in.Extras)) {
-		extra, err := b.event.Description().SelectExtra(name, in.Extras[name])
+		extra, err := r.event.Description().SelectExtra(name, in.Extras[name])
 		if err != nil {
 			return client.Hold{}, err
 		}
 		selections = append(selections, extra)
 	}
-	if len(selections) == 0 || id.IsZero() && len(selections) == len(in.Extras) {
+	if len(selections) == 0 || ref.Hold.IsZero() && len(selections) == len(in.Extras) {
 		return client.Hold{}, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
-	allocation, err := in.allocation(b.event)
+	allocation, err := in.allocation(r.event)
 	if err != nil {
 		return client.Hold{}, err
 	}
 	var hold client.Hold
-	if id.IsZero() {
-		hold, err = s.cfg.Client.Hold(ctx, client.HoldRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id,
+	if ref.Hold.IsZero() {
+		hold, err = s.cfg.Client.Hold(r.Context(), client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer,
 			Allocation: allocation, Selections: selections, Code: in.proof})
 	} else {
-		hold, err = s.checkout.Swap(ctx, client.SwapRequest{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: id,
-			Allocation: allocation, Selections: selections, Code: in.proof})
+		hold, err = s.checkout.Swap(r.Context(), client.SwapRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer,
+			Hold: ref.Hold, Allocation: allocation, Selections: selections, Code: in.proof})
 	}
 	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
 	// the sale. In that case, read the hold's actual prices from the cluster.
-	if p := &b.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
-		if current, err := s.cfg.Client.GetHold(ctx, b.event.Ref, hold.ID); err == nil {
+	if p := &r.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
+		if current, err := s.cfg.Client.GetHold(r.Context(), ref.Event, hold.ID); err == nil {
 			hold.Prices = current.Prices
 		}
 	}
@@ -340,70 +341,61 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 	return out
 }
 
-// buyerAndHold returns the buyer who sent the request, and the id of the hold in its URL path.
-func (s *Server) buyerAndHold(r *http.Request) (buyer, holdfast.HoldID, error) {
-	id, name, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
-	if err != nil {
-		return buyer{}, id, err
+// withHold adapts a handler for the hold in the path. It looks up the hold's event and identifies the buyer.
+func (s *Server) withHold(next func(*request, client.HoldRef) error) handler {
+	return func(r *request) error {
+		id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
+		if err != nil {
+			return err
+		}
+		if r.event, err = s.events.Get(r.Context(), event); err != nil {
+			return err
+		}
+		ref, err := s.holdRef(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
 	}
-	b, err := s.buyer(r, name)
-	return b, id, err
 }
 
-func (s *Server) getHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
+func (s *Server) getHold(r *request, ref client.HoldRef) error {
+	hold, err := s.checkout.OwnHold(r.Context(), ref.Event, ref.Buyer, ref.Hold)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	hold, err := s.checkout.OwnHold(r.Context(), b.event.Ref, b.id, id)
-	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
-	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, false))
+	return r.json(http.StatusOK, s.holdResponse(r.event, hold, false))
 }
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
-func (s *Server) changeHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
+func (s *Server) changeHold(r *request, ref client.HoldRef) error {
 	var in createHoldRequest
-	if err := readJSON(r, &in); err != nil {
-		s.fail(w, r, err)
-		return
+	if err := r.readJSON(&in); err != nil {
+		return err
 	}
-	hold, err := s.holdWithinLimits(r, &b, id, &in)
+	hold, err := s.holdWithinLimits(r, ref, &in)
 	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
+		return err
 	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, true))
+	return r.json(http.StatusOK, s.holdResponse(r.event, hold, true))
 }
 
-func (s *Server) releaseHold(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
-	if err == nil {
-		err = s.release(r.Context(), &b, id)
+func (s *Server) releaseHold(r *request, ref client.HoldRef) error {
+	if err := s.release(r.Context(), ref); err != nil {
+		return err
 	}
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	w.WriteHeader(http.StatusNoContent)
+	return r.noContent()
 }
 
 // release releases the seats of a hold. It succeeds if the hold has already ended.
-func (s *Server) release(ctx context.Context, b *buyer, id holdfast.HoldID) error {
-	err := s.checkout.Release(ctx, client.HoldRef{IdempotencyKey: b.idempotencyKey, Event: b.event.Ref, Buyer: b.id, Hold: id, CoolDown: true})
+func (s *Server) release(ctx context.Context, ref client.HoldRef) error {
+	ref.CoolDown = true
+	err := s.checkout.Release(ctx, ref)
 	if errors.Is(err, holdfast.HoldReleased) || errors.Is(err, holdfast.HoldExpired) {
 		err = nil
 	}
 	if err == nil {
-		s.holds.End(id)
+		s.holds.End(ref.Hold)
 	}
 	return err
 }
@@ -418,27 +410,21 @@ type seatPriceTypeRequest struct {
 	PriceType string             `json:"price_type"`
 }
 
-func (s *Server) setPriceTypes(w http.ResponseWriter, r *http.Request) {
-	b, id, err := s.buyerAndHold(r)
+func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	var in priceTypesRequest
-	if err == nil {
-		err = readJSON(r, &in)
+	if err := r.readJSON(&in); err != nil {
+		return err
 	}
-	q := client.PriceTypesRequest{IdempotencyKey: b.idempotencyKey, Buyer: b.id, Hold: id}
-	if err == nil {
-		q.Event = b.event.Ref
-		q.Seats, err = in.seats(b.event.Spec().Prices.Types)
-	}
+	seats, err := in.seats(r.event.Spec().Prices.Types)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
+	q := client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
 	hold, err := s.checkout.SetPriceTypes(r.Context(), q)
 	if err != nil {
-		s.failEvent(w, r, err, b.event.Ref.ID)
-		return
+		return err
 	}
-	s.json(w, http.StatusOK, s.holdResponse(b.event, hold, false))
+	return r.json(http.StatusOK, s.holdResponse(r.event, hold, false))
 }
 
 // seats validates the request and looks up each seat's price type by name in types.

@@ -179,8 +179,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	}
 
 	// Three tries are earned, and no lookup ends.
-	r := &http.Request{RemoteAddr: "127.0.0.1:1"}
-	s.creditOnce(s.wrongCodes, r, command.AccessCodeOf("GOLD"))
+	r := &request{address: netip.MustParseAddr("127.0.0.1")}
+	s.creditOnce(s.wrongCodes, r.address, command.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
 		if _, err := s.tryCode(r, code); (err == nil) != (i < 7) {
 			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)

@@ -7,9 +7,7 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -23,7 +21,6 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
-	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -39,35 +36,6 @@ var identityStrength = map[command.Identity]string{
 	command.ByLink:      "counts mail addresses: one person with several addresses counts several times",
 	command.ByAccount:   "counts accounts at the sign-in provider: as strong as its rules for opening one",
 	command.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
-}
-
-// The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
-// entries and orders.
-const (
-	cookieVisitor = "hf_visitor" // a random secret that identifies the browser
-	cookieAccount = "hf_account" // the identity of the signed-in visitor
-	cookieLink    = "hf_link"    // ties a sign-in link to the browser that requested it
-	cookieToken   = "hf_place_"  // name prefix of the per-event cookie with the queue token
-	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
-)
-
-const (
-	accountLife = 12 * time.Hour
-	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
-	// of the sale.
-	visitorLife = 30 * 24 * time.Hour
-	// tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
-	// request headers could grow too large.
-	tokenCookiesMax = 6
-)
-
-var b64 = base64.RawURLEncoding
-
-// account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
-// that these do not appear in cookies or logs.
-type account struct {
-	kind command.Identity
-	hash [32]byte
 }
 
 // newAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
@@ -88,85 +56,20 @@ func (s *Server) encodeAccount(a account, until time.Time) string {
 	return b64.EncodeToString(s.cookieKeys().Append(b, []byte("account"), b))
 }
 
-func (s *Server) decodeAccount(text string) (account, bool) {
-	raw, err := b64.DecodeString(text)
-	b, ok := s.cookieKeys().Cut(raw, "account")
-	if err != nil || !ok || len(b) != 1+32+8 {
-		return account{}, false
-	}
-	a := account{kind: command.Identity(b[0])}
-	copy(a.hash[:], b[1:])
-	return a, s.now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
-}
-
 func (s *Server) setAccount(w http.ResponseWriter, a account) {
 	s.setCookie(w, cookieAccount, s.encodeAccount(a, s.now().Add(accountLife)), accountLife)
 }
 
-// visitor holds the credentials parsed from a request.
-type visitor struct {
-	secret    [32]byte // identifies the browser
-	hasSecret bool
-	ownSecret bool                       // the secret was chosen by an API client, and is used unchanged for every event
-	rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
-	account   account                    // has the kind command.Anonymous if not signed in
-	token     string                     // the queue token from the Authorization header, if any
-}
-
-// visitor parses the request's cookies and Authorization header.
-func (s *Server) visitor(r *http.Request) (v visitor) {
-	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	switch {
-	case strings.EqualFold(scheme, "Queue"):
-		v.token = credential
-	case strings.EqualFold(scheme, "Visitor"):
-		v.secret, v.hasSecret = parseSecret(credential)
-		v.ownSecret = v.hasSecret
-	}
-	if !v.hasSecret {
-		if c, err := r.Cookie(cookieVisitor); err == nil {
-			v.secret, v.hasSecret = parseSecret(c.Value)
-		}
-	}
-	if c, err := r.Cookie(cookieAccount); err == nil {
-		if a, ok := s.decodeAccount(c.Value); ok {
-			v.account = a
-		}
-	}
-	for _, c := range r.Cookies() {
-		if event, ok := strings.CutPrefix(c.Name, cookieRejoins); ok {
-			id, e1 := strconv.ParseUint(event, 10, 32)
-			n, e2 := strconv.ParseUint(c.Value, 10, 8)
-			if e1 == nil && e2 == nil {
-				if v.rejoins == nil {
-					v.rejoins = map[holdfast.EventID]uint8{}
-				}
-				v.rejoins[holdfast.EventID(id)] = uint8(n)
-			}
-		}
-	}
-	return v
-}
-
-// parseSecret reads a browser's secret: 32 bytes in base64url or hex.
-func parseSecret(text string) (secret [32]byte, ok bool) {
-	for _, decode := range []func(string) ([]byte, error){b64.DecodeString, hex.DecodeString} {
-		if raw, err := decode(text); err == nil && len(raw) == len(secret) {
-			return [32]byte(raw), true
-		}
-	}
-	return secret, false
-}
-
 // ensureSecret sets the visitor cookie, a random secret that identifies the browser, unless the browser already has
 // one.
-func (s *Server) ensureSecret(w http.ResponseWriter, v *visitor) {
+func (s *Server) ensureSecret(r *request) {
+	v := &r.visitor
 	if v.hasSecret {
 		return
 	}
 	_, _ = rand.Read(v.secret[:]) // crypto/rand does not fail
 	v.hasSecret = true
-	s.setCookie(w, cookieVisitor, b64.EncodeToString(v.secret[:]), visitorLife)
+	s.setCookie(r.w, cookieVisitor, b64.EncodeToString(v.secret[:]), visitorLife)
 }
 
 func (s *Server) setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
@@ -184,8 +87,8 @@ func tokenCookie(event holdfast.EventID) string {
 
 // setToken stores a queue token in a cookie. If the browser would then have more than tokenCookiesMax such cookies, it
 // deletes those listed first in the request.
-func (s *Server) setToken(w http.ResponseWriter, r *http.Request, event holdfast.EventID, text string) {
-	name := tokenCookie(event)
+func (s *Server) setToken(r *request, text string) {
+	name := tokenCookie(r.event.Ref.ID)
 	var others []string
 	for _, c := range r.Cookies() {
 		if strings.HasPrefix(c.Name, cookieToken) && c.Name != name {
@@ -193,25 +96,26 @@ func (s *Server) setToken(w http.ResponseWriter, r *http.Request, event holdfast
 		}
 	}
 	for len(others) >= tokenCookiesMax {
-		s.dropCookie(w, others[0])
+		s.dropCookie(r.w, others[0])
 		others = others[1:]
 	}
-	s.setCookie(w, name, text, visitorLife)
+	s.setCookie(r.w, name, text, visitorLife)
 }
 
 // dropToken deletes the queue token cookie after the visitor has left the queue. It also increments the rejoin counter,
 // which changes the browser's queue key. With the old key, joining again would return the abandoned entry.
-func (s *Server) dropToken(w http.ResponseWriter, v *visitor, event holdfast.EventID) {
-	s.setCookie(w, cookieRejoins+strconv.FormatUint(uint64(event), 10), strconv.Itoa(int(v.rejoins[event]+1)), visitorLife)
-	s.dropCookie(w, tokenCookie(event))
+func (s *Server) dropToken(r *request) {
+	event := r.event.Ref.ID
+	s.setCookie(r.w, cookieRejoins+strconv.FormatUint(uint64(event), 10), strconv.Itoa(int(r.visitor.rejoins[event]+1)), visitorLife)
+	s.dropCookie(r.w, tokenCookie(event))
 }
 
 // tokenText returns the queue token that came with the request, from Authorization or the event's cookie.
-func tokenText(r *http.Request, v *visitor, event holdfast.EventID) string {
-	if v.token != "" {
-		return v.token
+func tokenText(r *request) string {
+	if r.visitor.token != "" {
+		return r.visitor.token
 	}
-	if c, err := r.Cookie(tokenCookie(event)); err == nil {
+	if c, err := r.Cookie(tokenCookie(r.event.Ref.ID)); err == nil {
 		return c.Value
 	}
 	return ""
@@ -232,11 +136,11 @@ func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, e
 // or a previous user of the browser. Any token is accepted in two cases: from an API client, and from a signed-out
 // visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
 // still sign in to buy.
-func (s *Server) ownsToken(v *visitor, event *eventcache.Event, t *queue.Token) bool {
-	if v.token != "" || event.Spec().Queue.Who != command.Anonymous && v.account.kind == command.Anonymous {
+func (s *Server) ownsToken(r *request, t *queue.Token) bool {
+	if r.visitor.token != "" || r.event.Spec().Queue.Who != command.Anonymous && r.visitor.account.kind == command.Anonymous {
 		return true
 	}
-	key, err := s.queueKey(v, event)
+	key, err := s.queueKey(r)
 	return err == nil && key == t.Key
 }
 
@@ -246,7 +150,8 @@ func errIdentityRequired(kind command.Identity) error {
 }
 
 // queueKey returns the key that identifies the visitor in the event's queue.
-func (s *Server) queueKey(v *visitor, event *eventcache.Event) (holdfast.QueueKey, error) {
+func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
+	v, event := &r.visitor, r.event
 	kind := event.Spec().Queue.Who
 	if kind != command.Anonymous {
 		if v.account.kind != kind {
@@ -281,98 +186,46 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 	return holdfast.QueueKey(sha256.Sum256(secret[:]))
 }
 
-// buyer identifies the sender of a request within one event.
-type buyer struct {
-	event   *eventcache.Event
-	id      holdfast.BuyerID
-	account account
-	// byToken is true if the buyer is identified only by a queue token. Such a buyer may not access orders, because the
-	// token may have been shared with others.
-	byToken bool
-	// idempotencyKey is the request's Idempotency-Key; empty means none.
-	idempotencyKey string
-}
-
-// idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.
-const idempotencyKeyMax = 128
-
-// idempotencyKey returns the Idempotency-Key header, which lets the shard recognise a retried request.
-func idempotencyKey(r *http.Request) (string, error) {
-	key := r.Header.Get("Idempotency-Key")
-	if len(key) > idempotencyKeyMax {
-		return "", apierror.Invalid("idempotency-key", "%d bytes, at most %d", len(key), idempotencyKeyMax)
-	}
-	return key, nil
-}
-
-// buyer identifies who sent a request for the named event, and applies the per-buyer rate limit.
-func (s *Server) buyer(r *http.Request, name string) (buyer, error) {
-	event, err := s.events.Get(r.Context(), name)
+// holdRef identifies the buyer who sent a request, applies the per-buyer rate limit, and returns a reference to that
+// buyer's hold. id is zero for a hold that is yet to be made.
+func (s *Server) holdRef(r *request, id holdfast.HoldID) (client.HoldRef, error) {
+	key, err := s.buyerKey(r)
 	if err != nil {
-		return buyer{}, err
+		return client.HoldRef{}, err
 	}
-	v := s.visitor(r)
-	return s.identify(r, &v, event)
-}
-
-// newBuyer is like Server.buyer, but first sets the visitor cookie if it is missing. This is needed because, without a
-// queue, a browser's very first request may be for seats.
-func (s *Server) newBuyer(w http.ResponseWriter, r *http.Request, name string) (buyer, error) {
-	event, err := s.events.Get(r.Context(), name)
-	if err != nil {
-		return buyer{}, err
+	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
+		return client.HoldRef{}, s.limitExceeded(wait, "too many requests in a short time; nothing was changed, and your seats stay held")
 	}
-	v := s.visitor(r)
-	if v.token == "" && event.Spec().Queue.Who == command.Anonymous {
-		s.ensureSecret(w, &v)
-	}
-	return s.identify(r, &v, event)
-}
-
-func (s *Server) identify(r *http.Request, v *visitor, event *eventcache.Event) (buyer, error) {
-	key, err := s.buyerKey(r.Context(), v, event)
-	if err != nil {
-		return buyer{}, err
-	}
-	b := buyer{event: event, id: key.Buyer(), account: v.account, byToken: v.token != ""}
-	if b.idempotencyKey, err = idempotencyKey(r); err != nil {
-		return buyer{}, err
-	}
-	if wait, ok := s.perBuyer.Take(b.id); !ok {
-		return buyer{}, s.limitExceeded(wait, "too many requests in a short time; nothing was changed, and your seats stay held")
-	}
-	return b, nil
+	return client.HoldRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref, Buyer: key.Buyer(), Hold: id}, nil
 }
 
 // buyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
 // there is one, and otherwise from the visitor's own identity. A queue token in a cookie is ignored: it may come from a
 // link sent by someone else, who would then own the tickets.
-func (s *Server) buyerKey(ctx context.Context, v *visitor, event *eventcache.Event) (holdfast.QueueKey, error) {
-	if v.token == "" {
-		return s.queueKey(v, event)
+func (s *Server) buyerKey(r *request) (holdfast.QueueKey, error) {
+	if r.visitor.token == "" {
+		return s.queueKey(r)
 	}
-	q := queueEntry{event: event, visitor: *v, text: v.token}
+	q := queueEntry{event: r.event, text: r.visitor.token}
 	var err error
-	if q.token, err = s.openToken(v.token, event); err != nil {
+	if q.token, err = s.openToken(q.text, r.event); err != nil {
 		return holdfast.QueueKey{}, err
 	}
 	if !q.token.Fresh(s.now()) {
 		return holdfast.QueueKey{}, errTokenExpired
 	}
-	return q.token.Key, s.verifyToken(ctx, &q)
+	return q.token.Key, s.verifyToken(r.Context(), &q)
 }
-
-func (s *Server) cookieKeys() mac.Keys { return s.cfg.Secret.keys(forCookies, 0) }
 
 // csrf returns the CSRF token for a browser's forms. Only pages of this site can read it.
 func (s *Server) csrf(v *visitor) string {
 	return b64.EncodeToString(s.cookieKeys().Append(nil, []byte("csrf"), v.secret[:]))
 }
 
-// checkCSRF returns an error unless the submitted CSRF token was issued to this browser.
-func (s *Server) checkCSRF(v *visitor, given string) error {
-	code, err := b64.DecodeString(given)
-	if err != nil || !v.hasSecret || !s.cookieKeys().Valid(code, []byte("csrf"), v.secret[:]) {
+// checkCSRF returns an error unless the submitted form's CSRF token was issued to this browser.
+func (s *Server) checkCSRF(r *request) error {
+	code, err := b64.DecodeString(r.PostFormValue("csrf"))
+	if err != nil || !r.visitor.hasSecret || !s.cookieKeys().Valid(code, []byte("csrf"), r.visitor.secret[:]) {
 		return errFormForged
 	}
 	return nil
@@ -380,11 +233,10 @@ func (s *Server) checkCSRF(v *visitor, given string) error {
 
 // queueEntry is a visitor's place in an event's waiting room, as seen by the current request.
 type queueEntry struct {
-	event   *eventcache.Event
-	visitor visitor
-	token   queue.Token
-	text    string // the token as it was in the request
-	joined  bool   // true if the current request created the entry
+	event  *eventcache.Event
+	token  queue.Token
+	text   string // the token as it was in the request
+	joined bool   // true if the current request created the entry
 
 	idempotencyKey string // the request's Idempotency-Key; empty means none
 }

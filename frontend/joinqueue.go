@@ -32,12 +32,9 @@ var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you le
 
 // identifyJoiner identifies the joining visitor, and sets the visitor cookie if it is missing. The boolean result is
 // true if the visitor already has their own queue token for this event, even an expired one.
-func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
-	if q.event, err = s.events.Get(r.Context(), r.PathValue("event")); err != nil {
-		return q, false, err
-	}
-	q.visitor = s.visitor(r)
-	v := &q.visitor
+func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
+	q.event = r.event
+	v := &r.visitor
 	if in.Secret != "" {
 		if v.secret, v.hasSecret = parseSecret(in.Secret); !v.hasSecret {
 			return q, false, apierror.Invalid("secret", "32 bytes in base64url or hex")
@@ -48,9 +45,9 @@ func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *join
 		if v.account, err = s.checkAssertion(in.Assertion, q.event.Ref.Name); err != nil {
 			return q, false, err
 		}
-		s.setAccount(w, v.account)
+		s.setAccount(r.w, v.account)
 	}
-	if q.text = tokenText(r, v, q.event.Ref.ID); q.text != "" {
+	if q.text = tokenText(r); q.text != "" {
 		q.token, err = s.openToken(q.text, q.event)
 		if v.token != "" {
 			return q, err == nil, err
@@ -58,9 +55,9 @@ func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *join
 		known = err == nil
 	}
 	if q.event.Spec().Queue.Who == command.Anonymous {
-		s.ensureSecret(w, v)
+		s.ensureSecret(r)
 	}
-	key, err := s.queueKey(v, q.event)
+	key, err := s.queueKey(r)
 	known = known && q.token.Key == key
 	q.token.Key = key
 	return q, known, err
@@ -68,7 +65,7 @@ func (s *Server) identifyJoiner(w http.ResponseWriter, r *http.Request, in *join
 
 // join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
 // token has expired. known says whether the request came with the visitor's own token.
-func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known bool, in *joinQueueRequest) error {
+func (s *Server) join(ctx context.Context, r *request, q *queueEntry, known bool, in *joinQueueRequest) error {
 	q.event.Arrivals.Prolong(s.now())
 	view := q.event.Summary(s.now())
 	if known && (q.token.Fresh(s.now()) || view.Over()) {
@@ -109,12 +106,8 @@ func (s *Server) join(ctx context.Context, r *http.Request, q *queueEntry, known
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
 // that it recognises a retry from any frontend.
-func (s *Server) addEntry(ctx context.Context, r *http.Request, q *queueEntry) (queue.Entry, error) {
-	key, err := idempotencyKey(r)
-	if err != nil {
-		return queue.Entry{}, err
-	}
-	entry, err := q.event.Joins.Join(ctx, q.token.Key, key != "")
+func (s *Server) addEntry(ctx context.Context, r *request, q *queueEntry) (queue.Entry, error) {
+	entry, err := q.event.Joins.Join(ctx, q.token.Key, r.idempotencyKey != "")
 	if errors.Is(err, holdfast.UpgradePending) {
 		return q.event.Joins.Join(ctx, q.token.Key, false)
 	}
@@ -139,14 +132,14 @@ func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Vi
 const tooManyFromAddress = "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
 // mayJoin checks the join rate limits and the proof-of-work challenge.
-func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in *joinQueueRequest) error {
+func (s *Server) mayJoin(ctx context.Context, r *request, q *queueEntry, in *joinQueueRequest) error {
 	if s.draining.Load() {
 		return errDraining
 	}
-	if err := s.checkAudience(ctx, r, &q.visitor, q.event, in.Code); err != nil {
+	if err := s.checkAudience(ctx, r, in.Code); err != nil {
 		return err
 	}
-	address, rules := s.address(r), s.challengeRules(r, q.event)
+	address, rules := r.address, s.challengeRules(r)
 	if rules.WorkBits > q.event.Spec().Queue.WorkBits {
 		// The difficulty may have risen since the visitor fetched the challenge, so accept one bit less.
 		rules.WorkBits--
@@ -174,50 +167,45 @@ func (s *Server) mayJoin(ctx context.Context, r *http.Request, q *queueEntry, in
 	return nil
 }
 
-func (s *Server) getChallenge(w http.ResponseWriter, r *http.Request) {
-	q, _, err := s.identifyJoiner(w, r, &joinQueueRequest{Secret: r.FormValue("secret")})
+func (s *Server) getChallenge(r *request) error {
+	q, _, err := s.identifyJoiner(r, &joinQueueRequest{Secret: r.FormValue("secret")})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	rules := s.challengeRules(r, q.event)
-	s.json(w, http.StatusOK, q.event.Challenger.New(&rules, q.token.Key, s.now()))
+	rules := s.challengeRules(r)
+	return r.json(http.StatusOK, q.event.Challenger.New(&rules, q.token.Key, s.now()))
 }
 
 // joinQueue adds the visitor to the queue, or returns their existing entry.
-func (s *Server) joinQueue(w http.ResponseWriter, r *http.Request) {
+func (s *Server) joinQueue(r *request) error {
 	var in joinQueueRequest
-	if err := readJSON(r, &in); err != nil {
-		s.fail(w, r, err)
-		return
+	if err := r.readJSON(&in); err != nil {
+		return err
 	}
-	q, known, err := s.identifyJoiner(w, r, &in)
+	q, known, err := s.identifyJoiner(r, &in)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), joinTimeout)
 	defer cancel()
 	if err := s.join(ctx, r, &q, known, &in); err != nil {
-		s.failEvent(w, r, err, q.event.Ref.ID)
-		return
+		return err
 	}
-	s.setCodeCookie(w, q.event, in.Code)
+	s.setCodeCookie(r, in.Code)
 	view := q.event.Summary(s.now())
 	status := q.token.Status(view.Queue)
 	if view.Over() {
 		if status, _, err = s.advance(ctx, &q); err != nil {
-			s.failEvent(w, r, err, q.event.Ref.ID)
-			return
+			return err
 		}
 	}
 	out := s.queueEntryResponse(r, &q, status)
-	out.Token = s.issueToken(w, r, &q)
+	out.Token = s.issueToken(r, &q)
 	if q.joined {
 		s.mailRecoveryLink(r, &q, out.Token)
 	}
 	out.Key, out.BatchIndex, out.Proof = hex.EncodeToString(q.token.Key[:]), &q.token.Index, hexHashes(q.token.Proof)
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, out)
 }
 
 func hexHashes(hashes [][32]byte) []string {

@@ -8,13 +8,20 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/frontend/queue"
+	"github.com/holdfast-db/holdfast/frontend/staff"
+	"github.com/holdfast-db/holdfast/identity"
 )
 
 // This file starts and stops a frontend.
@@ -162,4 +169,48 @@ func boundServices(inFlight int64) externalServices {
 	o.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
 	o.mailer = service("mail", mailTimeout, errMailUnavailable)
 	return o
+}
+
+// newStaff returns the staff sign-in service, or nil if this frontend does not support staff sign-in.
+func (s *Server) newStaff() *staff.Service {
+	if s.cfg.Identity != nil && s.cfg.Identity.Name().Role != identity.Settlement {
+		return nil
+	}
+	cfg := staff.Config{Client: s.cfg.Client, Identity: s.cfg.Identity, Now: s.now,
+		AddMAC:   s.cfg.Secret.addMAC,
+		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return s.cookieKeys().Cut(signed, purpose) },
+	}
+	if s.cfg.OIDC != nil {
+		cfg.Provider = func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
+			ctx, cancel := context.WithTimeout(s.ctx, signInTimeout)
+			defer cancel()
+			p, err := s.signIn.provider(ctx)
+			if err != nil {
+				return nil, nil, err
+			}
+			withMail := p.oauth
+			withMail.Scopes = []string{oidc.ScopeOpenID, "email"}
+			return &withMail, p.verifier, nil
+		}
+	}
+	if s.cfg.Mail != nil {
+		cfg.Mail = func(ctx context.Context, to, subject, text string) error {
+			return s.external.mailer.Do(ctx, func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) })
+		}
+	}
+	return staff.New(cfg)
+}
+
+// newDashboard returns the organizer dashboard, or nil if this frontend does not support staff sign-in.
+func (s *Server) newDashboard() *dashboard.Dashboard {
+	if s.staff == nil {
+		return nil
+	}
+	return dashboard.New(dashboard.Config{Client: s.cfg.Client, Staff: s.staff, Persons: s.cfg.Persons, Log: s.log,
+		PublicURL: s.cfg.PublicURL, Secure: s.cfg.secure(), Draining: s.draining.Load, OrderPath: s.cfg.Secret.OrderPath,
+		LimitMails: func(r *http.Request, address string) error { return s.limitMails(s.address(r), address) },
+		Explain: func(err error) *apierror.Error {
+			status, body := httpError(err, 0)
+			return &apierror.Error{Status: status, Code: body.Code, Message: body.Message, Field: body.Field}
+		}})
 }

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"io"
 	"math/bits"
-	"net"
 	"net/http"
 	"net/netip"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,57 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
-	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
-
-// address returns the visitor's IP address. Normally this is the connection's remote address. If that is a trusted
-// proxy, it is the right-most X-Forwarded-For entry that is not a trusted proxy. The header is ignored on all other
-// connections, because visitors could forge it to evade rate limits.
-func (s *Server) address(r *http.Request) netip.Addr {
-	peer, err := netip.ParseAddrPort(r.RemoteAddr)
-	addr := peer.Addr().Unmap()
-	if err != nil || !s.trusted(addr) {
-		if (addr.IsPrivate() || addr.IsLoopback()) && r.Header.Get("X-Forwarded-For") != "" {
-			s.proxyWarning.Do(func() {
-				s.log.Warn("a proxy that is not in --trusted-proxies forwards visitors: all of them count as one address", "proxy", addr)
-			})
-		}
-		return addr
-	}
-	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
-	for i := len(hops) - 1; i >= 0; i-- {
-		hop, err := parseHop(strings.TrimSpace(hops[i]))
-		if err != nil {
-			return addr // stop at a malformed entry, since those to its left cannot be trusted
-		}
-		if addr = hop; !s.trusted(addr) {
-			return addr
-		}
-	}
-	return addr
-}
-
-// parseHop reads one entry of X-Forwarded-For: an address, with or without a port.
-func parseHop(hop string) (netip.Addr, error) {
-	if host, _, err := net.SplitHostPort(hop); err == nil {
-		hop = host
-	}
-	addr, err := netip.ParseAddr(strings.Trim(hop, "[]"))
-	return addr.Unmap().WithZone(""), err
-}
-
-func (s *Server) trusted(addr netip.Addr) bool {
-	for _, p := range s.cfg.TrustedProxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
-}
 
 const (
 	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each paid order,
@@ -94,8 +46,8 @@ const (
 
 // limitMails returns an error if another sign-in link must not be mailed: either the mailbox has received too many, or
 // the visitor's IP network has requested too many that nobody opened.
-func (s *Server) limitMails(r *http.Request, address string) error {
-	if wait, ok := s.unusedLinks.Take(s.address(r)); !ok {
+func (s *Server) limitMails(from netip.Addr, address string) error {
+	if wait, ok := s.unusedLinks.Take(from); !ok {
 		return s.limitExceeded(wait, "many links were sent for people on your network who did not open them; try again later")
 	}
 	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
@@ -107,10 +59,10 @@ func (s *Server) limitMails(r *http.Request, address string) error {
 // challengeRules returns the queue rules with the proof-of-work difficulty adjusted for the visitor's network, to make
 // mass joining expensive. The difficulty rises by one bit when the network's joins in the last minute reach a sixth of
 // the limit (200 by default), and by another bit each time they double.
-func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) command.QueueRules {
-	rules := event.Spec().Queue
+func (s *Server) challengeRules(r *request) command.QueueRules {
+	rules := r.event.Spec().Queue
 	if rules.Challenge == command.ChallengeWork {
-		used := uint(12 * s.joinsPerAddress.Used(s.address(r)))
+		used := uint(12 * s.joinsPerAddress.Used(r.address))
 		rules.WorkBits = min(rules.WorkBits+uint8(bits.Len(used/2)), command.WorkBitsMax)
 	}
 	return rules
@@ -119,7 +71,7 @@ func (s *Server) challengeRules(r *http.Request, event *eventcache.Event) comman
 // useCode rate-limits the guessing of access and promotion codes. It calls f to redeem the code, unless the visitor's
 // IP network has already tried too many invalid codes. The callback "wrong" reports whether an error from f means that
 // the code was invalid.
-func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f func() error) error {
+func (s *Server) useCode(r *request, code string, wrong func(error) bool, f func() error) error {
 	done, err := s.tryCode(r, code)
 	if err != nil {
 		return err
@@ -131,27 +83,27 @@ func (s *Server) useCode(r *http.Request, code string, wrong func(error) bool, f
 
 // tryCode returns an error if the visitor's IP network has tried too many invalid codes. Otherwise the caller looks the
 // code up, and calls done as soon as it knows the result. Only the first call of done counts.
-func (s *Server) tryCode(r *http.Request, code string) (done func(wrong bool), err error) {
+func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err error) {
 	if code == "" {
 		return func(bool) {}, nil
 	}
 	// Count the try before it runs, so that parallel guesses cannot exceed the limit. A presale code that was valid
 	// within creditInterval is no guess. It is still refused at the limit, or the refusal would reveal wrong codes.
-	addr, admit := s.address(r), s.wrongCodes.Check
+	admit := s.wrongCodes.Check
 	_, counted := s.credited.Check(command.AccessCodeOf(code))
 	if counted {
 		admit = s.wrongCodes.Take
 	}
-	if wait, ok := admit(addr); !ok {
+	if wait, ok := admit(r.address); !ok {
 		return nil, s.limitExceeded(wait, "too many wrong codes were entered; nothing was changed, and your seats stay held")
 	}
 	var once sync.Once
 	return func(wrong bool) {
 		once.Do(func() {
 			if counted && !wrong {
-				s.wrongCodes.Credit(addr, 1)
+				s.wrongCodes.Credit(r.address, 1)
 			} else if wrong && !counted {
-				s.wrongCodes.Take(addr)
+				s.wrongCodes.Take(r.address)
 			}
 		})
 	}, nil
@@ -159,16 +111,16 @@ func (s *Server) tryCode(r *http.Request, code string) (done func(wrong bool), e
 
 // creditOnce allows the visitor's network creditTokens more tries under the given limit. key identifies the valid code
 // or the mailbox that earned them, so that a bot cannot refill the limit by repeating one success.
-func (s *Server) creditOnce(limit *overload.NetworkBuckets, r *http.Request, key [16]byte) {
+func (s *Server) creditOnce(limit *overload.NetworkBuckets, from netip.Addr, key [16]byte) {
 	if _, first := s.credited.Take(key); first {
-		limit.Credit(s.address(r), creditTokens)
+		limit.Credit(from, creditTokens)
 	}
 }
 
 // limitPayments refuses new payments from a network with too many failed payments: a person there is probably testing
 // stolen cards.
-func (s *Server) limitPayments(r *http.Request) error {
-	if wait, ok := s.holds.MayPay(s.address(r)); !ok {
+func (s *Server) limitPayments(r *request) error {
+	if wait, ok := s.holds.MayPay(r.address); !ok {
 		return s.limitExceeded(wait, "too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
 	}
 	return nil
@@ -176,12 +128,12 @@ func (s *Server) limitPayments(r *http.Request) error {
 
 // paymentBegun registers a new payment with the failed-payment limit (see limitPayments). It counts as a failure unless
 // it later succeeds. again is true for the payment of an unpaid order.
-func (s *Server) paymentBegun(r *http.Request, event *eventcache.Event, p *checkout.Payment, again bool) {
+func (s *Server) paymentBegun(r *request, p *checkout.Payment, again bool) {
 	if p.Order != nil {
 		s.paymentEnded(p.Hold.ID, p.Order)
 		return
 	}
-	s.holds.PaymentBegun(s.address(r), overload.Attempt{Event: event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
+	s.holds.PaymentBegun(r.address, overload.Attempt{Event: r.event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
 		Again: again, Until: p.Expires.Add(holdfast.GraceMax)}, s.now())
 }
 
@@ -229,10 +181,10 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 	}
 }
 
-// guard wraps a handler with the per-IP rate limit and the concurrency limit (overload.Gate). It reads the body before
+// guard applies the concurrency limit (overload.Gate) and the per-IP rate limit to a handler. It reads the body before
 // it enters the gate, so that slow uploads do not count against InFlightMax.
-func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
+func (s *Server) guard(c overload.Class, next handler) handler {
+	return func(r *request) error {
 		// Internal requests such as webhooks may be larger, so their handlers read the body themselves.
 		if c != overload.Internal && r.ContentLength != 0 {
 			s.uploads.Add(1)
@@ -240,33 +192,28 @@ func (s *Server) guard(c overload.Class, next http.HandlerFunc) http.HandlerFunc
 			s.uploads.Add(-1)
 			var large *http.MaxBytesError
 			if err != nil && !errors.As(err, &large) {
-				s.fail(w, r, errBodyIncomplete)
-				return
+				return errBodyIncomplete
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
-		addr := s.address(r)
-		if err := s.gate.Enter(c, addr); err != nil {
-			s.shed(w, r, c, err)
-			return
+		if err := s.gate.Enter(c, r.address); err != nil {
+			return s.shed(r, c, err)
 		}
-		defer s.gate.Leave(c, addr)
+		defer s.gate.Leave(c, r.address)
 		if c != overload.Internal {
-			if wait, ok := s.perAddress.Take(addr); !ok {
-				s.fail(w, r, s.limitExceeded(wait, "too many requests from your address; nothing was changed"))
-				return
+			if wait, ok := s.perAddress.Take(r.address); !ok {
+				return s.limitExceeded(wait, "too many requests from your address; nothing was changed")
 			}
 		}
-		next(w, r)
+		return next(r)
 	}
 }
 
 // shed responds to a request that was rejected because of overload. The page is rendered once for all visitors and sets
 // no cookie, because rejecting must be cheaper than serving.
-func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, refusal error) {
-	if !isPage(r) || r.Method != http.MethodGet {
-		s.fail(w, r, refusal)
-		return
+func (s *Server) shed(r *request, c overload.Class, refusal error) error {
+	if !isPage(r.Request) || r.Method != http.MethodGet {
+		return refusal
 	}
 	status, body := httpError(refusal, 0)
 	l := s.locale(r)
@@ -277,14 +224,12 @@ func (s *Server) shed(w http.ResponseWriter, r *http.Request, c overload.Class, 
 		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins})}, err
 	})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
-	retryAfter(w.Header(), body.RetryAfterMs)
-	w.Header().Set("Refresh", w.Header().Get("Retry-After"))
-	w.Header().Set("Content-Security-Policy", out.Policy)
-	s.bytes(w, status, "text/html; charset=utf-8", out.Body)
+	retryAfter(r.w.Header(), body.RetryAfterMs)
+	r.w.Header().Set("Refresh", r.w.Header().Get("Retry-After"))
+	return r.html(status, out)
 }
 
 var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")

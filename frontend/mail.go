@@ -3,7 +3,6 @@ package frontend
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -22,7 +21,7 @@ import (
 // the visitor's sign-in link and cookie.
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
-func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) {
+func (s *Server) mailRecoveryLink(r *request, q *queueEntry, token string) {
 	if kind := q.event.Spec().Queue.Who; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
 		return
 	}
@@ -30,7 +29,7 @@ func (s *Server) mailRecoveryLink(r *http.Request, q *queueEntry, token string) 
 	if err != nil {
 		return
 	}
-	address, ok := s.decryptAddress(q.visitor.account, c.Value)
+	address, ok := s.decryptAddress(r.visitor.account, c.Value)
 	if !ok {
 		return // the cookie is left over from a different account
 	}
@@ -70,28 +69,26 @@ func (s *Server) mailsOrders(event *eventcache.Event) bool {
 
 // mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
 // first one had a typo.
-func (s *Server) mailOrderForm(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderForm(r)
-	if err == nil && !s.mailsOrders(event) {
-		err = apierror.NotFound("mail: this shop sends none for the event")
+func (s *Server) mailOrderForm(r *request, order client.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
 	}
-	if err != nil {
-		s.fail(w, r, err)
-		return
+	if !s.mailsOrders(r.event) {
+		return apierror.NotFound("mail: this shop sends none for the event")
 	}
-	if err := s.mailOrder(r, event, &order); err != nil {
-		s.setErrorNotice(w, r, err, event.Ref.ID)
+	if err := s.mailOrder(r, &order); err != nil {
+		s.setErrorNotice(r, err)
 	} else {
-		s.setNotice(w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
+		s.setNotice(r.w, page.NoticeSuccess, s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."))
 	}
-	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
+	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
 }
 
 // mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
 // order. In that case mailOrder updates order.Serial, from which the caller builds the new link.
-func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *client.Order) error {
+func (s *Server) mailOrder(r *request, order *client.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
-	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(event.Ref.ID, order.ID, order.Serial) {
+	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.Serial) {
 		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
 	}
 	// Rate-limit the mails both per order and per recipient.
@@ -106,14 +103,14 @@ func (s *Server) mailOrder(r *http.Request, event *eventcache.Event, order *clie
 	var contact holdfast.ContactID
 	if address != "" {
 		var err error
-		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, event.Ref, order.ID, address); err != nil {
+		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.event.Ref, order.ID, address); err != nil {
 			return err
 		}
 	}
-	if err := s.cfg.Client.MailOrder(r.Context(), event.Ref, order.ID, contact); err != nil || address == "" {
+	if err := s.cfg.Client.MailOrder(r.Context(), r.event.Ref, order.ID, contact); err != nil || address == "" {
 		return err
 	}
-	changed, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, order.ID)
+	changed, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, order.ID)
 	if err == nil && changed.Contact == contact {
 		order.Serial = changed.Serial
 	}

@@ -86,17 +86,20 @@ func (w *statusWriter) WriteHeader(status int) {
 // Unwrap lets http.ResponseController reach the connection.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// withMetrics counts a handler's responses and their duration.
-func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFunc {
+// withMetrics runs a handler and writes its error, if any. It counts the responses and their duration.
+func (s *Server) withMetrics(route string, next handler) http.HandlerFunc {
 	seconds := s.metrics.seconds.WithLabelValues(route)
 	isHold := route == "POST /api/v1/events/{event}/holds" || route == "POST /e/{event}/hold"
 	ok := s.metrics.requests.WithLabelValues(route, "200")
-	return func(w http.ResponseWriter, r *http.Request) {
+	return func(w http.ResponseWriter, from *http.Request) {
 		began := time.Now()
 		sw := &statusWriter{ResponseWriter: w}
-		r, endSpan := s.cfg.Tracer.Request(r, route)
+		from, endSpan := s.cfg.Tracer.Request(from, route)
 		defer s.reportPanic(route)
-		next(sw, r)
+		r := s.newRequest(sw, from)
+		if err := next(r); err != nil {
+			s.fail(r, err)
+		}
 		if endSpan != nil {
 			endSpan(cmp.Or(sw.status, http.StatusOK))
 		}
@@ -128,8 +131,8 @@ func (s *Server) reportPanic(route string) {
 }
 
 // livez is the liveness probe.
-func (s *Server) livez(w http.ResponseWriter, _ *http.Request) {
-	s.bytes(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+func (s *Server) livez(r *request) error {
+	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
 // clusterTimeout is how long the whole cluster may be unreachable before /readyz fails and load balancers send visitors
@@ -148,10 +151,9 @@ func (s *Server) Ready() error {
 	return nil
 }
 
-func (s *Server) readyz(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) readyz(r *request) error {
 	if err := s.Ready(); err != nil {
-		s.bytes(w, http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
-		return
+		return r.bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
 	}
-	s.bytes(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
+	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
 }

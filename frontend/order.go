@@ -127,8 +127,8 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
-func (s *Server) linkToken(r *http.Request, o client.Order) string {
-	// The token may have expired since orderRequest accepted it, so check it at a time before the request began.
+func (s *Server) linkToken(r *request, o client.Order) string {
+	// The token may have expired since readOrder accepted it, so check it at a time before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
 	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && serial == o.Serial {
 		return t
@@ -138,60 +138,61 @@ func (s *Server) linkToken(r *http.Request, o client.Order) string {
 
 // buyerLinkToken returns the token for the link to the buyer's order. It returns "" for a buyer identified only by a
 // queue token, which must not give access to orders.
-func (s *Server) buyerLinkToken(b *buyer, id holdfast.OrderID) string {
-	if b.byToken {
+func (s *Server) buyerLinkToken(r *request, id holdfast.OrderID) string {
+	if r.visitor.token != "" {
 		return ""
 	}
-	return s.cfg.Secret.orderToken(b.event.Ref.ID, id, 0)
+	return s.cfg.Secret.orderToken(r.event.Ref.ID, id, 0)
 }
 
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined")
 
-// orderRequest loads the order named in the request's URL, and its event. The request must either carry the access
-// token from the order's link, or come from the buyer.
-func (s *Server) orderRequest(r *http.Request) (*eventcache.Event, client.Order, error) {
-	id, name, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
-	if err != nil {
-		return nil, client.Order{}, err
-	}
-	event, err := s.events.Get(r.Context(), name)
-	if err != nil {
-		return nil, client.Order{}, err
-	}
-	if serial, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), event.Ref.ID, id, s.now()); ok {
-		if order, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, id); err != nil || order.Serial == serial {
-			return event, order, err
+// withOrder adapts a handler for the order in the path. It looks up the event and reads the order.
+func (s *Server) withOrder(next func(*request, client.Order) error) handler {
+	return func(r *request) error {
+		id, event, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
+		if err != nil {
+			return err
 		}
+		if r.event, err = s.events.Get(r.Context(), event); err != nil {
+			return err
+		}
+		order, err := s.readOrder(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, order)
 	}
-	v := s.visitor(r)
-	if v.token != "" {
-		return nil, client.Order{}, errOrderByToken
-	}
-	key, err := s.queueKey(&v, event)
-	if err != nil {
-		return nil, client.Order{}, err
-	}
-	order, err := s.cfg.Client.GetOrder(r.Context(), event.Ref, id)
-	if err != nil {
-		return nil, client.Order{}, err
-	}
-	if order.Buyer != key.Buyer() {
-		return nil, client.Order{}, apierror.NotFound("order") // do not reveal that the order exists
-	}
-	return event, order, nil
 }
 
-func (s *Server) getOrder(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
+// readOrder reads an order. The request must either carry the access token from the order's link, or come from the
+// buyer.
+func (s *Server) readOrder(r *request, id holdfast.OrderID) (client.Order, error) {
+	if serial, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
+		if order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id); err != nil || order.Serial == serial {
+			return order, err
+		}
 	}
-	v := event.Summary(s.now())
-	s.json(w, http.StatusOK, orderResponse{ID: orderName(event.Ref.ID, order.ID), Event: event.Ref.Name, Title: v.Event.Spec.Title, State: orderState(order),
+	if r.visitor.token != "" {
+		return client.Order{}, errOrderByToken
+	}
+	key, err := s.queueKey(r)
+	if err != nil {
+		return client.Order{}, err
+	}
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
+	if err == nil && order.Buyer != key.Buyer() {
+		return client.Order{}, apierror.NotFound("order") // do not reveal that the order exists
+	}
+	return order, err
+}
+
+func (s *Server) getOrder(r *request, order client.Order) error {
+	v := r.event.Summary(s.now())
+	return r.json(http.StatusOK, orderResponse{ID: orderName(r.event.Ref.ID, order.ID), Event: r.event.Ref.Name, Title: v.Event.Spec.Title, State: orderState(order),
 		Seats: seatResponses(&v, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &v.Event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
-		URL: s.orderURL(event.Ref.ID, order.ID, s.linkToken(r, order))})
+		URL: s.orderURL(r.event.Ref.ID, order.ID, s.linkToken(r, order))})
 }
 
 // promisedRefunds returns the amount that the buyer has got back, or will get without anyone's action. Money that the
@@ -218,19 +219,13 @@ func orderState(o client.Order) string {
 	return o.State.String()
 }
 
-func (s *Server) getTickets(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
+func (s *Server) getTickets(r *request, order client.Order) error {
+	v := r.event.Summary(s.now())
+	tickets, err := s.ticketsOf(&v, order)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	out := ticketsResponse{Order: orderName(event.Ref.ID, order.ID), State: orderState(order)}
-	v := event.Summary(s.now())
-	if out.Tickets, err = s.ticketsOf(&v, order); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, ticketsResponse{orderName(r.event.Ref.ID, order.ID), orderState(order), tickets})
 }
 
 // invalidReasons say why an order's tickets are not valid.
@@ -277,16 +272,6 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 	return tickets, nil
 }
 
-// orderForm is like orderRequest, but for a form submitted from the order page.
-func (s *Server) orderForm(r *http.Request) (*eventcache.Event, client.Order, error) {
-	event, order, err := s.orderRequest(r)
-	if err == nil {
-		v := s.visitor(r)
-		err = s.checkCSRF(&v, r.PostFormValue("csrf"))
-	}
-	return event, order, err
-}
-
 // returnOffer supports refunds for postponed events. It returns the URL of the form with which the buyer gives the
 // tickets back, and the deadline for doing so. Both are empty if this order is not eligible.
 func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
@@ -295,18 +280,16 @@ func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
 	if !s.TicketsValid() || s.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
-	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.r, o)
+	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.request, o)
 	return action, eventinfo.Date(spec.Postponed.RefundUntilMs, spec, p.locale)
 }
 
-func (s *Server) returnOrderForm(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderForm(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
+func (s *Server) returnOrderForm(r *request, order client.Order) error {
+	if err := s.checkCSRF(r); err != nil {
+		return err
 	}
-	if err := s.cfg.Client.ReturnOrder(r.Context(), event.Ref, order.ID); err != nil {
-		s.setErrorNotice(w, r, err, event.Ref.ID)
+	if err := s.cfg.Client.ReturnOrder(r.Context(), r.event.Ref, order.ID); err != nil {
+		s.setErrorNotice(r, err)
 	}
-	http.Redirect(w, r, orderPath(event.Ref.ID, order.ID, s.linkToken(r, order)), http.StatusSeeOther)
+	return r.seeOther(orderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order)))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	_ "embed"
 	"html/template"
-	"net/http"
 	"net/url"
 	"slices"
 	"time"
@@ -19,27 +18,19 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// beginEventPage prepares to render a page for the event named in the URL. If the event cannot be loaded, it writes an
-// error response and returns false.
-func (s *Server) beginEventPage(w http.ResponseWriter, r *http.Request) (p *pageRequest, ok bool) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return nil, false
-	}
-	return s.pageRequest(w, r, event), true
+// page adapts a handler that renders a page.
+func (s *Server) page(next func(*pageRequest) error) handler {
+	return func(r *request) error { return next(s.pageRequest(r)) }
 }
 
-// beginEventForm is like beginEventPage, but for a submitted form: it also checks the form's CSRF token.
-func (s *Server) beginEventForm(w http.ResponseWriter, r *http.Request) (p *pageRequest, ok bool) {
-	if p, ok = s.beginEventPage(w, r); !ok {
-		return nil, false
-	}
-	if err := s.checkCSRF(&p.visitor, r.PostFormValue("csrf")); err != nil {
-		s.fail(w, r, err)
-		return nil, false
-	}
-	return p, true
+// form is like page, but for a submitted form: it also checks the form's CSRF token.
+func (s *Server) form(next func(*pageRequest) error) handler {
+	return s.page(func(p *pageRequest) error {
+		if err := s.checkCSRF(p.request); err != nil {
+			return err
+		}
+		return next(p)
+	})
 }
 
 // The following functions return parts that several pages have in common.
@@ -184,7 +175,7 @@ func (p *pageRequest) hold(h client.Hold) *page.Hold {
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
 // cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
 func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
-	key, err := p.s.queueKey(&p.visitor, p.event)
+	key, err := p.s.queueKey(p.request)
 	if err != nil || p.isNew {
 		return client.Hold{}, false
 	}
@@ -210,17 +201,17 @@ func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
 
 // lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
 func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
-	c, err := p.r.Cookie(cookieHold)
+	c, err := p.Cookie(cookieHold)
 	if err != nil {
 		return holdfast.HoldID{}, false
 	}
-	id, event, err := parseHoldOrOrderName(p.r, "hold_", c.Value)
+	id, event, err := parseHoldOrOrderName(p.request, "hold_", c.Value)
 	return id, err == nil && event == p.event.Ref.ID.String()
 }
 
 // join returns the form with which the visitor joins the queue.
 func (p *pageRequest) join() page.JoinForm {
-	rules, now := p.s.challengeRules(p.r, p.event), p.s.now()
+	rules, now := p.s.challengeRules(p.request), p.s.now()
 	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.head().Zone, NeedsCode: p.needsCode()}
 	if q := p.view.Queue; q != nil {
 		j.Open = q.State != holdfast.QueueClosed && q.State != holdfast.QueueOver
@@ -238,7 +229,7 @@ func (p *pageRequest) join() page.JoinForm {
 	case command.ByAssertion:
 		j.NeedsAccount = !signedIn
 	}
-	key, err := p.s.queueKey(&p.visitor, p.event)
+	key, err := p.s.queueKey(p.request)
 	if err != nil && !p.frame.IsShared() {
 		return j
 	}

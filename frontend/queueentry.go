@@ -119,20 +119,14 @@ func screen(s queue.Status, v *eventcache.View) page.Screen {
 }
 
 // queueEntry reads the entry from the request's token.
-func (s *Server) queueEntry(r *http.Request) (q queueEntry, err error) {
-	if q.event, err = s.events.Get(r.Context(), r.PathValue("event")); err != nil {
-		return q, err
-	}
-	if q.idempotencyKey, err = idempotencyKey(r); err != nil {
-		return q, err
-	}
-	q.visitor = s.visitor(r)
-	if q.text = tokenText(r, &q.visitor, q.event.Ref.ID); q.text == "" {
+func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
+	q = queueEntry{event: r.event, text: tokenText(r), idempotencyKey: r.idempotencyKey}
+	if q.text == "" {
 		return q, errTokenMissing
 	}
 	q.token, err = s.openToken(q.text, q.event)
 	switch {
-	case err == nil && !s.ownsToken(&q.visitor, q.event, &q.token):
+	case err == nil && !s.ownsToken(r, &q.token):
 		err = errTokenMissing
 	case err == nil && !q.token.Fresh(s.now()):
 		err = errTokenExpired
@@ -142,29 +136,27 @@ func (s *Server) queueEntry(r *http.Request) (q queueEntry, err error) {
 
 // getQueueEntry answers a poll. It does not contact the cluster while the visitor is still waiting. When their turn has
 // come, it starts their session.
-func (s *Server) getQueueEntry(w http.ResponseWriter, r *http.Request) {
+func (s *Server) getQueueEntry(r *request) error {
 	q, err := s.queueEntry(r)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	status, changed, err := s.advance(r.Context(), &q)
 	if err != nil {
-		s.failEvent(w, r, err, q.event.Ref.ID)
-		return
+		return err
 	}
 	out := s.queueEntryResponse(r, &q, status)
 	if changed || q.token.NeedsRenewal(s.now()) {
-		out.Token = s.issueToken(w, r, &q)
+		out.Token = s.issueToken(r, &q)
 	}
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, out)
 }
 
 // issueToken gives the visitor a new token with the entry's current state.
-func (s *Server) issueToken(w http.ResponseWriter, r *http.Request, q *queueEntry) string {
+func (s *Server) issueToken(r *request, q *queueEntry) string {
 	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, q.event.Ref.ID), s.keys.Signer(), s.now())
-	if q.visitor.token == "" {
-		s.setToken(w, r, q.event.Ref.ID, text)
+	if r.visitor.token == "" {
+		s.setToken(r, text)
 	}
 	return text
 }
@@ -294,7 +286,7 @@ func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Stat
 	return status, err
 }
 
-func (s *Server) queueEntryResponse(r *http.Request, q *queueEntry, status queue.Status) queueEntryResponse {
+func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Status) queueEntryResponse {
 	v := q.event.Summary(s.now())
 	d, state := q.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), screen(status, &v)
 	if !status.Drawn {
@@ -352,22 +344,17 @@ func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page
 }
 
 // getQueue serves the document that all waiting visitors poll.
-func (s *Server) getQueue(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	var doc httpcache.Response
-	if err == nil {
-		doc, err = event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
-			v := event.Summary(s.now())
-			doc.Body, err = json.Marshal(event.QueueDocument(&v, s.now(), s.pollBudget(&v)))
-			return doc, err
-		})
-	}
+func (s *Server) getQueue(r *request) error {
+	doc, err := r.event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
+		v := r.event.Summary(s.now())
+		doc.Body, err = json.Marshal(r.event.QueueDocument(&v, s.now(), s.pollBudget(&v)))
+		return doc, err
+	})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
-	s.bytes(w, http.StatusOK, "application/json", doc.Body)
+	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	return r.bytes(http.StatusOK, "application/json", doc.Body)
 }
 
 // isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard keeps no
@@ -394,19 +381,18 @@ func (s *Server) leave(ctx context.Context, q *queueEntry) error {
 	return err
 }
 
-func (s *Server) leaveQueue(w http.ResponseWriter, r *http.Request) {
+func (s *Server) leaveQueue(r *request) error {
 	q, err := s.queueEntry(r)
 	if err == nil {
 		err = s.leave(r.Context(), &q)
 	}
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	if q.visitor.token == "" {
-		s.dropToken(w, &q.visitor, q.event.Ref.ID)
+	if r.visitor.token == "" {
+		s.dropToken(r)
 	}
-	w.WriteHeader(http.StatusNoContent)
+	return r.noContent()
 }
 
 // pollBudget returns how many polls per second the visitors of one queue may send.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/overload"
@@ -25,13 +24,13 @@ import (
 
 // entry returns the visitor's queue entry, if they have a token for this event. The token may have expired.
 func (p *pageRequest) entry() (queueEntry, bool) {
-	q := queueEntry{event: p.event, visitor: p.visitor, text: tokenText(p.r, &p.visitor, p.event.Ref.ID)}
+	q := queueEntry{event: p.event, text: tokenText(p.request)}
 	if q.text == "" {
 		return q, false
 	}
 	var err error
 	q.token, err = p.s.openToken(q.text, p.event)
-	return q, err == nil && p.s.ownsToken(&p.visitor, p.event, &q.token)
+	return q, err == nil && p.s.ownsToken(p.request, &q.token)
 }
 
 // currentEntry is like entry, but renews an expired token if the shard confirms the entry. Visitors therefore keep their
@@ -41,10 +40,10 @@ func (p *pageRequest) currentEntry() (queueEntry, bool) {
 	if !ok || q.token.Fresh(p.s.now()) {
 		return q, ok
 	}
-	if err := p.s.confirmEntry(p.r.Context(), &q); err != nil {
+	if err := p.s.confirmEntry(p.Context(), &q); err != nil {
 		return q, false
 	}
-	q.text = p.s.issueToken(p.w, p.r, &q)
+	q.text = p.s.issueToken(p.request, &q)
 	return q, true
 }
 
@@ -78,26 +77,20 @@ func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, 
 	return status, nil
 }
 
-func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
-	if token := r.FormValue("token"); token != "" {
-		p.recoverEntry(token, false)
-		return
+func (s *Server) queuePage(p *pageRequest) error {
+	if token := p.FormValue("token"); token != "" {
+		return p.recoverEntry(token, false)
 	}
 	v := p.waitingRoom()
 	if q, ok := p.currentEntry(); ok {
-		status, err := p.status(r.Context(), &q)
+		status, err := p.status(p.Context(), &q)
 		if err != nil {
-			s.failEvent(w, r, err, p.event.Ref.ID)
-			return
+			return err
 		}
-		out := s.queueEntryResponse(r, &q, status)
+		out := s.queueEntryResponse(p.request, &q, status)
 		v.Screen, v.Entry = screen(status, &p.view), pageEntry(&out)
 		v.Refresh = int((out.NextPollMs + 999) / 1000)
-		if _, err := s.queueKey(&p.visitor, p.event); err != nil {
+		if _, err := s.queueKey(p.request); err != nil {
 			v.Join, v.SignIn = p.join(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
 		} else if q.isStillWaiting() {
@@ -107,7 +100,7 @@ func (s *Server) queuePage(w http.ResponseWriter, r *http.Request) {
 	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
 		v.Join = p.join()
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.WaitingRoom(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.WaitingRoom(w, v) })
 }
 
 // waitingRoom returns the part of the page that is the same for all visitors.
@@ -122,14 +115,9 @@ func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 
 // sharedQueuePage serves one cacheable waiting-room page to all waiting visitors; a script fills in each visitor's
 // numbers. This avoids rendering a page per visitor when the draw, a pause or a sell-out makes them all reload.
-func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.sharedPage(w, r, event, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
-		v, d := p.waitingRoom(), event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
+func (s *Server) sharedQueuePage(r *request) error {
+	return s.sharedPage(r, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
+		v, d := p.waitingRoom(), r.event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
 		v.Entry = page.QueueEntry{Drawn: d.Seed != "", Ahead: -1, DelayReason: p.locale.Text(d.WaitReason.Text()), DelayCode: string(d.WaitReason)}
 		v.Screen = screen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
 		return s.pages.WaitingRoom(w, v)
@@ -138,36 +126,30 @@ func (s *Server) sharedQueuePage(w http.ResponseWriter, r *http.Request) {
 
 // sharedPage serves an event page that is the same for everyone, so a CDN may cache it. The render callback gets a
 // blank request without headers or cookies, so that no visitor's data can leak to others.
-func (s *Server) sharedPage(w http.ResponseWriter, r *http.Request, event *eventcache.Event, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) {
-	out, err := event.Pages.Get(l.Tag+below, func() (httpcache.Response, error) {
-		blank := (&http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + event.Ref.Name + below}}).WithContext(r.Context())
-		p := &pageRequest{s: s, r: blank, locale: l, event: event, view: event.View(s.now()), isNew: true,
+func (s *Server) sharedPage(r *request, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) error {
+	out, err := r.event.Pages.Get(l.Tag+below, func() (httpcache.Response, error) {
+		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.event.Ref.Name + below}}
+		blank := &request{Request: get.WithContext(r.Context()), event: r.event}
+		p := &pageRequest{request: blank, s: s, locale: l, view: r.event.View(s.now()), isNew: true,
 			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
 		var b bytes.Buffer
 		err := render(p, &b)
 		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err
 	})
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	w.Header().Set("Cache-Control", httpcache.ForOneSecond)
-	w.Header().Set("Content-Security-Policy", out.Policy)
-	s.bytes(w, http.StatusOK, "text/html; charset=utf-8", out.Body)
+	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
+	return r.html(http.StatusOK, out)
 }
 
 // legacyQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
 // earlier versions.
-func (s *Server) legacyQueuePage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
+func (s *Server) legacyQueuePage(p *pageRequest) error {
+	if token := p.FormValue("place"); token != "" {
+		return p.recoverEntry(token, false)
 	}
-	if token := r.FormValue("place"); token != "" {
-		p.recoverEntry(token, false)
-		return
-	}
-	p.redirect("/queue")
+	return p.redirect("/queue")
 }
 
 var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
@@ -175,28 +157,26 @@ var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 
 // recoverEntry stores the queue token from a mailed link in a cookie, then redirects to the queue page to remove the
 // token from the URL. If the browser already has a different entry, it is replaced only if agreed is true.
-func (p *pageRequest) recoverEntry(text string, agreed bool) {
+func (p *pageRequest) recoverEntry(text string, agreed bool) error {
 	token, err := p.s.openToken(text, p.event)
 	q := queueEntry{event: p.event, token: token}
-	if err == nil && !p.s.ownsToken(&p.visitor, p.event, &token) {
+	if err == nil && !p.s.ownsToken(p.request, &token) {
 		err = errEntryNotYours
 	}
 	if err == nil && !token.Fresh(p.s.now()) {
-		err = p.s.confirmEntry(p.r.Context(), &q)
+		err = p.s.confirmEntry(p.Context(), &q)
 	}
 	if err != nil {
-		p.redirectError(err, "/queue")
-		return
+		return p.redirectError(err, "/queue")
 	}
 	if own, ok := p.entry(); ok && own.token.Key != token.Key && !agreed {
 		v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Use this place in the queue?"), Button: p.locale.Text("Use the place from the link"),
 			Message: p.locale.Text("This browser has another place in the queue. If someone sent you the link, keep your own place."),
 			Action:  "/e/" + url.PathEscape(p.event.Ref.Name) + "/queue", Fields: []page.Field{{Name: "token", Value: text}}}
-		p.write(http.StatusOK, func(w io.Writer) error { return p.s.pages.Confirm(w, v) })
-		return
+		return p.write(http.StatusOK, func(w io.Writer) error { return p.s.pages.Confirm(w, v) })
 	}
-	p.s.issueToken(p.w, p.r, &q)
-	p.redirect("/queue")
+	p.s.issueToken(p.request, &q)
+	return p.redirect("/queue")
 }
 
 var pageAvailability = map[queue.Availability]page.Availability{queue.AvailabilityUnknown: page.AvailabilityUnknown, queue.AvailabilityLikely: page.AvailabilityLikely,
@@ -237,75 +217,67 @@ func (p *pageRequest) drawFacts() *page.Draw {
 }
 
 // joinForm handles the waiting room's form. It adds the visitor to the queue, or admits them if their turn has come.
-func (s *Server) joinForm(w http.ResponseWriter, r *http.Request) {
+func (s *Server) joinForm(r *request) error {
 	// This form came from the page that is cached for all visitors, so its CSRF token is only a placeholder. That
 	// happens in browsers without JavaScript. Redirect them to an uncached page with a real token.
 	if r.PostFormValue("csrf") == page.SharedCSRF {
-		http.Redirect(w, r, r.URL.EscapedPath(), http.StatusSeeOther)
-		return
+		return r.seeOther(r.URL.EscapedPath())
 	}
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
+	p := s.pageRequest(r)
+	if err := s.checkCSRF(r); err != nil {
+		return err
 	}
-	if token := r.PostFormValue("token"); token != "" {
-		p.recoverEntry(token, true)
-		return
+	if token := p.PostFormValue("token"); token != "" {
+		return p.recoverEntry(token, true)
 	}
 	// The route has the priority of waiting visitors, who also submit this form. Newcomers are shed earlier.
 	if _, waiting := p.entry(); !waiting {
-		from := s.address(r)
-		if err := s.gate.Enter(overload.Arrival, from); err != nil {
-			s.fail(w, r, err)
-			return
+		if err := s.gate.Enter(overload.Arrival, r.address); err != nil {
+			return err
 		}
-		s.gate.Leave(overload.Arrival, from)
+		s.gate.Leave(overload.Arrival, r.address)
 	}
 	if p.event.Spec().Queue.Who == command.ByLink && p.visitor.account.kind != command.ByLink {
-		r.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
-		s.signIn.mailLink(w, r)
-		return
+		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
+		return s.signIn.mailLink(r)
 	}
-	in := joinQueueRequest{Code: r.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: r.PostFormValue("challenge"), Work: r.PostFormValue("work"), Delay: r.PostFormValue("delay")}}
+	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Work: p.PostFormValue("work"), Delay: p.PostFormValue("delay")}}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
 		if in.Captcha == "" {
-			in.Captcha = r.PostFormValue(field)
+			in.Captcha = p.PostFormValue(field)
 		}
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), joinTimeout)
+	ctx, cancel := context.WithTimeout(p.Context(), joinTimeout)
 	defer cancel()
-	q, err := s.joinByForm(ctx, w, r, &in)
+	q, err := s.joinByForm(ctx, r, &in)
 	if err != nil {
-		p.redirectError(err, "/queue")
-		return
+		return p.redirectError(err, "/queue")
 	}
 	status, changed, err := s.advance(ctx, &q)
 	if err != nil {
-		p.redirectError(err, "/queue")
-		return
+		return p.redirectError(err, "/queue")
 	}
 	if changed {
-		s.issueToken(w, r, &q)
+		s.issueToken(r, &q)
 	}
 	if status.State == holdfast.EntryAdmitted {
-		p.redirect("/seats")
-		return
+		return p.redirect("/seats")
 	}
-	p.redirect("/queue")
+	return p.redirect("/queue")
 }
 
 // joinByForm joins the queue and gives the browser its token.
-func (s *Server) joinByForm(ctx context.Context, w http.ResponseWriter, r *http.Request, in *joinQueueRequest) (queueEntry, error) {
-	q, known, err := s.identifyJoiner(w, r, in)
+func (s *Server) joinByForm(ctx context.Context, r *request, in *joinQueueRequest) (queueEntry, error) {
+	q, known, err := s.identifyJoiner(r, in)
 	if err != nil {
 		return q, err
 	}
 	if err := s.join(ctx, r, &q, known, in); err != nil {
 		return q, err
 	}
-	s.setCodeCookie(w, q.event, in.Code)
+	s.setCodeCookie(r, in.Code)
 	if q.text == "" || !known {
-		q.text = s.issueToken(w, r, &q)
+		q.text = s.issueToken(r, &q)
 	}
 	if q.joined {
 		s.mailRecoveryLink(r, &q, q.text)
@@ -313,60 +285,46 @@ func (s *Server) joinByForm(ctx context.Context, w http.ResponseWriter, r *http.
 	return q, nil
 }
 
-func (s *Server) leaveForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) leaveForm(p *pageRequest) error {
 	if q, ok := p.currentEntry(); ok {
-		if err := s.leave(r.Context(), &q); err != nil {
-			p.redirectError(err, "/queue")
-			return
+		if err := s.leave(p.Context(), &q); err != nil {
+			return p.redirectError(err, "/queue")
 		}
-		s.dropToken(w, &p.visitor, p.event.Ref.ID)
-		s.setNotice(w, page.NoticeInfo, p.locale.Text("You left the queue."))
+		s.dropToken(p.request)
+		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You left the queue."))
 	}
-	p.redirect("")
+	return p.redirect("")
 }
 
 // delayPage lets browsers without JavaScript join by waiting instead of solving the proof of work. The first visit
 // starts the delay. When it is over, the page reloads itself and joins.
-func (s *Server) delayPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
-	in := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: r.FormValue("t")}}
-	q, _, err := s.identifyJoiner(w, r, &in)
+func (s *Server) delayPage(p *pageRequest) error {
+	in := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: p.FormValue("t")}}
+	q, _, err := s.identifyJoiner(p.request, &in)
 	if err != nil {
-		p.redirectError(err, "/queue")
-		return
+		return p.redirectError(err, "/queue")
 	}
 	left, valid := p.event.Challenger.CheckDelay(q.token.Key, in.Delay, s.now())
 	if !valid {
 		c := p.event.Challenger.New(&p.event.Spec().Queue, q.token.Key, s.now())
 		if c.Delay == "" {
-			p.redirect("/queue")
-			return
+			return p.redirect("/queue")
 		}
-		p.redirect("/delay?" + url.Values{"t": {c.Delay}}.Encode())
-		return
+		return p.redirect("/delay?" + url.Values{"t": {c.Delay}}.Encode())
 	}
-	if wait, ok := s.delayedJoins.Check(s.address(r)); !ok {
+	if wait, ok := s.delayedJoins.Check(p.address); !ok {
 		left = max(left, wait)
 	}
 	if left > 0 {
 		v := page.ErrorView{Frame: p.frame, Status: http.StatusOK, Title: p.locale.Text("One moment, please"),
 			Message: p.locale.Text("You join the queue when this delay is over. Leave this page open; it continues by itself."), Code: "challenge_wait", RetryAfterMs: ceilMs(left)}
 		v.Refresh = int((left + time.Second - 1) / time.Second)
-		p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Error(w, v) })
-		return
+		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Error(w, v) })
 	}
-	if _, err := s.joinByForm(r.Context(), w, r, &in); err != nil {
-		p.redirectError(err, "/queue")
-		return
+	if _, err := s.joinByForm(p.Context(), p.request, &in); err != nil {
+		return p.redirectError(err, "/queue")
 	}
-	p.redirect("/queue")
+	return p.redirect("/queue")
 }
 
 // drawCaveats lists the caveats shown with a draw: the things that its record does not prove.
@@ -376,15 +334,10 @@ var drawCaveats = []string{
 	locale.Message("People who joined after the draw are in order of arrival, as in the shard's log; the record does not show how fast requests reached it."),
 }
 
-func (s *Server) drawPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) drawPage(p *pageRequest) error {
 	d := p.drawFacts()
 	if d == nil {
-		s.fail(w, r, apierror.NotFound("draw: this event has not published a commitment"))
-		return
+		return apierror.NotFound("draw: this event has not published a commitment")
 	}
 	v := page.DrawView{Frame: p.frame, Event: p.head(), Draw: *d, RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw"}
 	for _, limit := range drawCaveats {
@@ -393,5 +346,5 @@ func (s *Server) drawPage(w http.ResponseWriter, r *http.Request) {
 	if q, ok := p.entry(); ok {
 		v.Own = &page.OwnEntry{Number: uint32(q.token.Number), Key: hex.EncodeToString(q.token.Key[:]), Path: hexHashes(q.token.Proof)}
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })
 }

@@ -6,10 +6,8 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"mime"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -21,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -144,12 +142,11 @@ func retryAfter(h http.Header, ms int64) {
 }
 
 // fail writes an error response: JSON for API requests, an HTML page otherwise.
-func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
-	s.failEvent(w, r, err, 0)
-}
-
-// failEvent is like fail, but for a request about an event.
-func (s *Server) failEvent(w http.ResponseWriter, r *http.Request, err error, event holdfast.EventID) {
+func (s *Server) fail(r *request, err error) {
+	var event holdfast.EventID
+	if r.event != nil {
+		event = r.event.Ref.ID
+	}
 	status, body := httpError(err, event)
 	if status >= http.StatusInternalServerError {
 		level := slog.LevelDebug
@@ -160,17 +157,21 @@ func (s *Server) failEvent(w http.ResponseWriter, r *http.Request, err error, ev
 			"event", event.String(), "hold", loggedHold(r), "trace_id", tracing.ID(r.Context()))
 	}
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
-	retryAfter(w.Header(), body.RetryAfterMs)
-	if isPage(r) {
-		s.errorPage(w, r, status, body)
-		return
+	retryAfter(r.w.Header(), body.RetryAfterMs)
+	if isPage(r.Request) {
+		err = s.errorPage(r, status, body)
+	} else {
+		body.Message = s.locale(r).Text(body.Message)
+		err = r.json(status, errorResponse{body})
 	}
-	body.Message = s.locale(r).Text(body.Message)
-	s.json(w, status, errorResponse{body})
+	if err != nil {
+		s.log.Error("an error cannot be shown", "route", r.Pattern, "err", err)
+		http.Error(r.w, internalMessage, http.StatusInternalServerError)
+	}
 }
 
 // loggedHold returns the id of the hold in a request's path; empty if there is no valid one.
-func loggedHold(r *http.Request) string {
+func loggedHold(r *request) string {
 	id, _, _ := strings.Cut(r.PathValue("hold"), ".")
 	if _, err := holdfast.ParseHoldID(id); err != nil {
 		return ""
@@ -178,67 +179,46 @@ func loggedHold(r *http.Request) string {
 	return id
 }
 
-// json writes v as a JSON response. Caches may not keep it unless the handler set Cache-Control.
-func (s *Server) json(w http.ResponseWriter, status int, v any) {
+// A handler ends with one of the following methods, and returns its error.
+
+// json writes v as a JSON response.
+func (r *request) json(status int, v any) error {
 	body, err := json.Marshal(v)
 	if err != nil {
-		s.log.Error("a response cannot be encoded", "err", err)
-		http.Error(w, `{"error":{"code":"internal","message":"an internal error occurred and was logged"}}`, http.StatusInternalServerError)
-		return
+		return err
 	}
-	s.bytes(w, status, "application/json", append(body, '\n'))
+	return r.bytes(status, "application/json", append(body, '\n'))
 }
 
-func (s *Server) bytes(w http.ResponseWriter, status int, kind string, body []byte) {
-	h := w.Header()
+// bytes writes a response. Caches may not keep it unless the handler set Cache-Control.
+func (r *request) bytes(status int, kind string, body []byte) error {
+	h := r.w.Header()
 	h.Set("Content-Type", kind)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	if h.Get("Cache-Control") == "" {
 		h.Set("Cache-Control", "no-store")
 	}
-	w.WriteHeader(status)
-	_, _ = w.Write(body) // fails only if the visitor has disconnected
-}
-
-// readJSON decodes a request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An empty
-// body is an empty object.
-func readJSON(r *http.Request, v any) error {
-	if kind := r.Header.Get("Content-Type"); kind != "" {
-		if media, _, err := mime.ParseMediaType(kind); err != nil || media != "application/json" {
-			return &apierror.Error{Status: http.StatusUnsupportedMediaType, Code: "invalid", Message: "the body must be application/json", Field: "content-type"}
-		}
-	}
-	d := json.NewDecoder(r.Body)
-	d.DisallowUnknownFields()
-	err := d.Decode(v)
-	switch {
-	case errors.Is(err, io.EOF):
-		return nil
-	case err != nil:
-		var large *http.MaxBytesError
-		if errors.As(err, &large) {
-			return &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: "invalid", Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit), Field: "body"}
-		}
-		return apierror.Invalid("body", "the body cannot be read: %v", err)
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return apierror.Invalid("body", "there is text after the JSON document")
-	}
+	r.w.WriteHeader(status)
+	_, _ = r.w.Write(body) // fails only if the visitor has disconnected
 	return nil
 }
 
-// isPage reports whether the request expects an HTML page rather than an API response.
-func isPage(r *http.Request) bool {
-	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz", clusterPath} {
-		if strings.HasPrefix(r.URL.Path, prefix) {
-			return false
-		}
-	}
-	return true
+// html writes a page with its Content-Security-Policy.
+func (r *request) html(status int, page httpcache.Response) error {
+	r.w.Header().Set("Content-Security-Policy", page.Policy)
+	return r.bytes(status, "text/html; charset=utf-8", page.Body)
 }
 
-// clusterPath is the prefix of the paths of the cluster's gRPC services.
-const clusterPath = "/holdfast.v1."
+func (r *request) noContent() error {
+	r.w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// seeOther redirects the browser.
+func (r *request) seeOther(to string) error {
+	http.Redirect(r.w, r.Request, to, http.StatusSeeOther)
+	return nil
+}
 
 // holdName returns the id under which the HTTP API exposes a hold. It includes the event id, so that any frontend can
 // find the hold's shard.
@@ -246,69 +226,43 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// The rest of this file handles HTML responses: their language, notices and error pages.
+// The rest of this file handles HTML responses: their frame, notices and error pages.
 
-// pageRequest holds the state needed to render one HTML page: the visitor, the event and the shared layout data.
+// pageRequest is a request for an HTML page, with the state needed to render it.
 type pageRequest struct {
-	s       *Server
-	w       http.ResponseWriter
-	r       *http.Request
-	visitor visitor
-	locale  *locale.Locale
-	event   *eventcache.Event // nil if the page does not belong to an event
-	view    eventcache.View
-	frame   page.Frame
-	policy  page.PolicyOptions
-	isNew   bool // first visit: the browser sent no identifying cookie, so it has no hold
+	*request
+	s      *Server
+	locale *locale.Locale
+	view   eventcache.View // zero if the page does not belong to an event
+	frame  page.Frame
+	policy page.PolicyOptions
+	isNew  bool // first visit: the browser sent no identifying cookie, so it has no hold
 }
 
 // pageRequest collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
 // which the CSRF tokens of its forms are derived.
-func (s *Server) pageRequest(w http.ResponseWriter, r *http.Request, event *eventcache.Event) *pageRequest {
-	p := &pageRequest{s: s, w: w, r: r, visitor: s.visitor(r), locale: s.locale(r), event: event}
-	p.visitor.token = "" // pages ignore tokens in the Authorization header
-	if event != nil {
-		p.view = event.View(s.now())
+func (s *Server) pageRequest(r *request) *pageRequest {
+	p := &pageRequest{request: r, s: s, locale: s.locale(r)}
+	if r.event != nil {
+		p.view = r.event.View(s.now())
 	}
-	p.isNew = !p.visitor.hasSecret && p.visitor.account.kind == command.Anonymous
-	s.ensureSecret(w, &p.visitor)
-	n := nonce()
-	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: n, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(w, r)}
+	p.isNew = !r.visitor.hasSecret && r.visitor.account.kind == command.Anonymous
+	s.ensureSecret(r)
+	nonce := rand.Text()
+	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: nonce, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(r)}
 	if r.URL.Query().Has(languageField) {
-		s.setCookie(w, cookieLanguage, p.locale.Tag, visitorLife)
+		s.setCookie(r.w, cookieLanguage, p.locale.Tag, visitorLife)
 	}
 	if back, err := s.returnAddress(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
 		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
 	}
-	p.policy = page.PolicyOptions{Nonce: n, Ancestors: s.cfg.Origins}
+	p.policy = page.PolicyOptions{Nonce: nonce, Ancestors: s.cfg.Origins}
 	return p
-}
-
-// The language links in the page header set a query parameter, and a cookie remembers the choice.
-const (
-	languageField  = "lang"
-	cookieLanguage = "hf_lang"
-)
-
-// locale chooses the language of a response. It prefers the visitor's explicit choice, then the best match for
-// Accept-Language, then the site's default. API clients that request no language get English.
-func (s *Server) locale(r *http.Request) *locale.Locale {
-	if l := locale.Find(r.URL.Query().Get(languageField)); l != nil {
-		return l
-	}
-	if c, err := r.Cookie(cookieLanguage); err == nil && locale.Find(c.Value) != nil {
-		return locale.Find(c.Value)
-	}
-	other := locale.English
-	if isPage(r) {
-		other = s.cfg.Locale
-	}
-	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
 }
 
 // languages returns links to this page in each language. It returns nil unless the request is a GET, because a link
 // cannot repeat a form submission.
-func (s *Server) languages(r *http.Request) []page.LanguageLink {
+func (s *Server) languages(r *request) []page.LanguageLink {
 	if r.Method != http.MethodGet {
 		return nil
 	}
@@ -321,39 +275,34 @@ func (s *Server) languages(r *http.Request) []page.LanguageLink {
 	return links
 }
 
-// nonce returns a fresh Content-Security-Policy nonce.
-func nonce() string { return rand.Text() }
-
-func (p *pageRequest) write(status int, write func(io.Writer) error) {
+// write renders a page and sends it.
+func (p *pageRequest) write(status int, render func(io.Writer) error) error {
 	var b bytes.Buffer
-	if err := write(&b); err != nil {
-		p.s.log.Error("a page cannot be written", "route", p.r.Pattern, "err", err)
-		http.Error(p.w, "This page cannot be shown. Nothing was changed.", http.StatusInternalServerError)
-		return
+	if err := render(&b); err != nil {
+		return err
 	}
-	p.w.Header().Set("Content-Security-Policy", p.s.pages.Policy(p.policy))
-	p.s.bytes(p.w, status, "text/html; charset=utf-8", b.Bytes())
+	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.s.pages.Policy(p.policy)})
 }
 
 // redirect sends the browser to another page of the event.
-func (p *pageRequest) redirect(path string) {
-	http.Redirect(p.w, p.r, "/e/"+url.PathEscape(p.event.Ref.Name)+path, http.StatusSeeOther)
+func (p *pageRequest) redirect(path string) error {
+	return p.seeOther("/e/" + url.PathEscape(p.event.Ref.Name) + path)
 }
 
 // redirectError sends the browser to another page of the event, which shows the error.
-func (p *pageRequest) redirectError(err error, path string) {
-	p.s.setErrorNotice(p.w, p.r, err, p.event.Ref.ID)
-	p.redirect(path)
+func (p *pageRequest) redirectError(err error, path string) error {
+	p.s.setErrorNotice(p.request, err)
+	return p.redirect(path)
 }
 
-func (s *Server) setErrorNotice(w http.ResponseWriter, r *http.Request, err error, event holdfast.EventID) {
-	status, body := httpError(err, event)
+func (s *Server) setErrorNotice(r *request, err error) {
+	status, body := httpError(err, 0)
 	s.metrics.refusals.WithLabelValues(body.Code).Inc()
 	kind := page.NoticeRefusal
 	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
 		kind = page.NoticeFailure
 	}
-	s.setNotice(w, kind, errorText(s.locale(r), err))
+	s.setNotice(r.w, kind, errorText(s.locale(r), err))
 }
 
 // errorText returns err's message in the visitor's language. Only fixed messages have translations; those that contain
@@ -390,12 +339,12 @@ func (s *Server) setNotice(w http.ResponseWriter, kind page.NoticeKind, text str
 	s.setCookie(w, cookieNotice, b64.EncodeToString(s.cookieKeys().Append(b, []byte("notice"), b)), noticeLife)
 }
 
-func (s *Server) takeNotice(w http.ResponseWriter, r *http.Request) *page.Notice {
+func (s *Server) takeNotice(r *request) *page.Notice {
 	c, err := r.Cookie(cookieNotice)
 	if err != nil || r.Method != http.MethodGet {
 		return nil
 	}
-	s.dropCookie(w, cookieNotice)
+	s.dropCookie(r.w, cookieNotice)
 	raw, err := b64.DecodeString(c.Value)
 	if err != nil {
 		return nil
@@ -417,8 +366,8 @@ var errorTitles = map[int]string{http.StatusNotFound: locale.Message("This page 
 	http.StatusUnauthorized: locale.Message("Please sign in")}
 
 // errorPage shows an error.
-func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, status int, body errorBody) {
-	p := s.pageRequest(w, r, nil)
+func (s *Server) errorPage(r *request, status int, body errorBody) error {
+	p := s.pageRequest(r)
 	p.frame.Languages = nil // error pages have no language switcher
 	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
 	v := page.ErrorView{Frame: p.frame, Status: status, Title: p.locale.Text(title), Message: errorSentence(p.locale, status, body.Message), Code: body.Code, RetryAfterMs: body.RetryAfterMs}
@@ -430,7 +379,7 @@ func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, status int, b
 	if r.Method == http.MethodGet && body.RetryAfterMs > 0 {
 		v.Refresh = int((body.RetryAfterMs + 999) / 1000)
 	}
-	p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
+	return p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
 }
 
 // returnAddress validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL of

@@ -16,7 +16,7 @@ import (
 type route struct {
 	pattern string
 	class   overload.Class
-	handler http.HandlerFunc
+	handler handler
 }
 
 // routes lists everything that is served. openapi.yaml describes the part below /api, and a test compares the two.
@@ -49,16 +49,16 @@ func (s *Server) apiRoutes() []route {
 		{"POST /api/v1/events/{event}/waitlist", overload.Waiter, s.joinWaitlist},
 		{"DELETE /api/v1/events/{event}/waitlist", overload.Waiter, s.leaveWaitlist},
 		{"POST /api/v1/events/{event}/holds", overload.Buyer, s.createHold},
-		{"GET /api/v1/holds/{hold}", overload.Buyer, s.getHold},
-		{"PATCH /api/v1/holds/{hold}", overload.Buyer, s.changeHold},
-		{"DELETE /api/v1/holds/{hold}", overload.Buyer, s.releaseHold},
-		{"POST /api/v1/holds/{hold}/price-types", overload.Buyer, s.setPriceTypes},
-		{"POST /api/v1/holds/{hold}/checkout", overload.Buyer, s.beginCheckout},
-		{"POST /api/v1/holds/{hold}/confirm", overload.Buyer, s.getPaymentStatus},
-		{"GET /api/v1/orders/{order}", overload.Buyer, s.getOrder},
-		{"GET /api/v1/orders/{order}/tickets", overload.Buyer, s.getTickets},
-		{"POST /api/v1/orders/{order}/pay", overload.Buyer, s.payAgain},
-		{"POST /api/v1/orders/{order}/confirm", overload.Buyer, s.getRepaymentStatus},
+		{"GET /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.getHold)},
+		{"PATCH /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.changeHold)},
+		{"DELETE /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.releaseHold)},
+		{"POST /api/v1/holds/{hold}/price-types", overload.Buyer, s.withHold(s.setPriceTypes)},
+		{"POST /api/v1/holds/{hold}/checkout", overload.Buyer, s.withHold(s.beginCheckout)},
+		{"POST /api/v1/holds/{hold}/confirm", overload.Buyer, s.withHold(s.getPaymentStatus)},
+		{"GET /api/v1/orders/{order}", overload.Buyer, s.withOrder(s.getOrder)},
+		{"GET /api/v1/orders/{order}/tickets", overload.Buyer, s.withOrder(s.getTickets)},
+		{"POST /api/v1/orders/{order}/pay", overload.Buyer, s.withOrder(s.payAgain)},
+		{"POST /api/v1/orders/{order}/confirm", overload.Buyer, s.withOrder(s.getRepaymentStatus)},
 		{"POST /api/v1/login/device", overload.Staff, login(s, (*staff.Service).BeginDevice)},
 		{"POST /api/v1/login/device/session", overload.Staff, login(s, (*staff.Service).FinishDevice)},
 		{"POST /api/v1/login/mail", overload.Staff, login(s, (*staff.Service).BeginMail)},
@@ -77,34 +77,34 @@ func (s *Server) clusterRoutes() (routes []route) {
 
 func (s *Server) pageRoutes() []route {
 	return []route{
-		{"GET /{$}", overload.Arrival, s.listPage},
+		{"GET /{$}", overload.Arrival, s.page(s.listPage)},
 		{"GET /e/{event}", overload.Arrival, s.eventPage},
 		{"GET /e/{event}/calendar.ics", overload.Arrival, s.calendarFile},
 		{"GET /e/{event}/picture", overload.Arrival, s.pictureFile},
-		{"GET /e/{event}/queue", overload.Waiter, s.queuePage},
+		{"GET /e/{event}/queue", overload.Waiter, s.page(s.queuePage)},
 		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
-		{"GET /e/{event}/line", overload.Waiter, s.legacyQueuePage},
+		{"GET /e/{event}/line", overload.Waiter, s.page(s.legacyQueuePage)},
 		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
-		{"POST /e/{event}/queue/leave", overload.Waiter, s.leaveForm},
-		{"POST /e/{event}/code", overload.Arrival, s.codeForm},
-		{"GET /e/{event}/seats", overload.Viewer, s.seatsPage},
-		{"POST /e/{event}/hold", overload.Buyer, s.holdForm},
-		{"POST /e/{event}/release", overload.Buyer, s.releaseForm},
-		{"GET /e/{event}/checkout", overload.Buyer, s.checkoutPage},
-		{"POST /e/{event}/checkout", overload.Buyer, s.checkoutForm},
-		{"GET /e/{event}/waitlist", overload.Waiter, s.waitlistPage},
-		{"POST /e/{event}/waitlist", overload.Waiter, s.waitlistForm},
-		{"GET /e/{event}/offer", overload.Waiter, s.offerPage},
-		{"POST /e/{event}/offer", overload.Buyer, s.offerForm},
-		{"GET /e/{event}/draw", overload.Arrival, s.drawPage},
-		{"GET /e/{event}/delay", overload.Arrival, s.delayPage},
-		{"GET /o/{order}", overload.Buyer, s.orderPage},
-		{"GET /o/{order}/pay", overload.Buyer, s.payAgainPage},
-		{"POST /o/{order}/pay", overload.Buyer, s.payAgainForm},
-		{"POST /o/{order}/mail", overload.Buyer, s.mailOrderForm},
-		{"POST /o/{order}/return", overload.Buyer, s.returnOrderForm},
-		{"GET /find", overload.Viewer, s.findPage},
-		{"POST /find", overload.Viewer, s.findForm},
+		{"POST /e/{event}/queue/leave", overload.Waiter, s.form(s.leaveForm)},
+		{"POST /e/{event}/code", overload.Arrival, s.form(s.codeForm)},
+		{"GET /e/{event}/seats", overload.Viewer, s.page(s.seatsPage)},
+		{"POST /e/{event}/hold", overload.Buyer, s.form(s.holdForm)},
+		{"POST /e/{event}/release", overload.Buyer, s.form(s.releaseForm)},
+		{"GET /e/{event}/checkout", overload.Buyer, s.page(s.checkoutPage)},
+		{"POST /e/{event}/checkout", overload.Buyer, s.form(s.checkoutForm)},
+		{"GET /e/{event}/waitlist", overload.Waiter, s.page(s.waitlistPage)},
+		{"POST /e/{event}/waitlist", overload.Waiter, s.form(s.waitlistForm)},
+		{"GET /e/{event}/offer", overload.Waiter, s.page(s.offerPage)},
+		{"POST /e/{event}/offer", overload.Buyer, s.form(s.offerForm)},
+		{"GET /e/{event}/draw", overload.Arrival, s.page(s.drawPage)},
+		{"GET /e/{event}/delay", overload.Arrival, s.page(s.delayPage)},
+		{"GET /o/{order}", overload.Buyer, s.withOrder(s.orderPage)},
+		{"GET /o/{order}/pay", overload.Buyer, s.withOrder(s.payAgainPage)},
+		{"POST /o/{order}/pay", overload.Buyer, s.withOrder(s.payAgainForm)},
+		{"POST /o/{order}/mail", overload.Buyer, s.withOrder(s.mailOrderForm)},
+		{"POST /o/{order}/return", overload.Buyer, s.withOrder(s.returnOrderForm)},
+		{"GET /find", overload.Viewer, s.page(s.findPage)},
+		{"POST /find", overload.Viewer, s.form(s.findForm)},
 		{"GET /signin/oidc", overload.Arrival, s.signIn.begin},
 		{"GET /signin/oidc/callback", overload.Arrival, s.signIn.callback},
 		{"GET /signin/assertion", overload.Arrival, s.signIn.byAssertion},
@@ -118,19 +118,18 @@ func (s *Server) pageRoutes() []route {
 func (s *Server) handler() http.Handler {
 	mux, known := http.NewServeMux(), http.NewServeMux()
 	for _, r := range s.routes() {
-		handler := s.withMetrics(r.pattern, s.guard(r.class, s.forbidCrossOrigin(r.handler)))
+		handler := s.serve(r)
 		mux.HandleFunc(r.pattern, handler)
 		known.HandleFunc(r.pattern, handler)
 	}
 	mux.Handle("GET /static/", s.pages.Static())
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
-	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(w http.ResponseWriter, r *http.Request) {
-		if allowed := allowedMethods(known, r); allowed != "" {
-			w.Header().Set("Allow", allowed)
-			s.fail(w, r, errMethod)
-			return
+	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(r *request) error {
+		if allowed := allowedMethods(known, r.Request); allowed != "" {
+			r.w.Header().Set("Allow", allowed)
+			return errMethod
 		}
-		s.fail(w, r, apierror.NotFound("page: "+r.Method+" "+r.URL.Path))
+		return apierror.NotFound("page: " + r.Method + " " + r.URL.Path)
 	})))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.handlers.enter() {
@@ -151,6 +150,25 @@ func (s *Server) handler() http.Handler {
 		s.setHeaders(w, r)
 		mux.ServeHTTP(w, r)
 	})
+}
+
+// serve returns the HTTP handler of a route. It does what all routes have in common, in this order: it parses the
+// request, applies the limits, checks the headers, and looks up the event in the path.
+func (s *Server) serve(route route) http.HandlerFunc {
+	return s.withMetrics(route.pattern, s.guard(route.class, func(r *request) (err error) {
+		if err := s.checkOrigin(r); err != nil {
+			return err
+		}
+		if len(r.idempotencyKey) > idempotencyKeyMax {
+			return apierror.Invalid("idempotency-key", "%d bytes, at most %d", len(r.idempotencyKey), idempotencyKeyMax)
+		}
+		if name := r.PathValue("event"); name != "" {
+			if r.event, err = s.events.Get(r.Context(), name); err != nil {
+				return err
+			}
+		}
+		return route.handler(r)
+	}))
 }
 
 var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed", "this address does not take that method; the header Allow lists those that it takes")
@@ -211,19 +229,15 @@ func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// forbidCrossOrigin refuses requests that another site triggers in the visitor's browser (CSRF). It relies on the
-// origin headers that browsers send; other clients omit them, but are not vulnerable to CSRF. Requests from
-// Config.Origins are accepted if they have no cookies.
-func (s *Server) forbidCrossOrigin(next http.HandlerFunc) http.HandlerFunc {
-	protection := http.NewCrossOriginProtection()
-	return func(w http.ResponseWriter, r *http.Request) {
-		configured := slices.Contains(s.cfg.Origins, r.Header.Get("Origin")) && len(r.Cookies()) == 0
-		if r.Pattern != "POST /webhooks/stripe" && !configured {
-			if err := protection.Check(r); err != nil {
-				s.fail(w, r, errOrigin)
-				return
-			}
-		}
-		next(w, r)
+var crossOrigin = http.NewCrossOriginProtection()
+
+// checkOrigin refuses requests that another site triggers in the visitor's browser (CSRF). It relies on the origin
+// headers that browsers send; other clients omit them, but are not vulnerable to CSRF. Requests from Config.Origins are
+// accepted if they have no cookies.
+func (s *Server) checkOrigin(r *request) error {
+	configured := slices.Contains(s.cfg.Origins, r.Header.Get("Origin")) && len(r.Cookies()) == 0
+	if r.Pattern != "POST /webhooks/stripe" && !configured && crossOrigin.Check(r.Request) != nil {
+		return errOrigin
 	}
+	return nil
 }

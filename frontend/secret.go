@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/frontend/staff"
+	"github.com/holdfast-db/holdfast/identity"
 )
 
 // Secrets are the cluster secrets, which all frontends of a cluster share. The frontends derive their common keys from
@@ -132,3 +135,16 @@ func (s *Secrets) contactHash(address string) (hash [16]byte) {
 
 // SettlementKeys returns the keys with which frontends sign their payment requests to each other.
 func (s *Secrets) SettlementKeys() mac.Keys { return s.keys(forSettlement, 0) }
+
+func (s *Secrets) addMAC(purpose string, body []byte) []byte {
+	return s.keys(forCookies, 0).Append(body, []byte(purpose), body)
+}
+
+// DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. site is the
+// frontend's base URL, and life is how long the link is valid. own is an operator's TLS identity, or nil if the cluster
+// runs without certificates.
+func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
+	signer := staff.Service{Config: staff.Config{Identity: own, AddMAC: s.addMAC, Now: time.Now}}
+	link, err := signer.Link(mail, life)
+	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
+}

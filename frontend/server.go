@@ -17,9 +17,9 @@
 // # Handling a request
 //
 // routes.go lists all routes with their priorities. Under load, package overload refuses new visitors first, then
-// polls, and buyers last. limits.go has the rate limits per IP address. A handler finds the event in the cache,
-// identifies the visitor (identity.go), reads the body, and calls the cluster. response.go translates errors. Every
-// refusal says what it means for the visitor's seats and when to retry.
+// polls, and buyers last. limits.go has the rate limits per IP address. Server.serve parses the visitor and finds the
+// event in the cache, once for each request (request.go). The handler reads the body, calls the cluster, and returns
+// any error. response.go translates it. Every refusal says what it means for the visitor's seats and when to retry.
 //
 // openapi.yaml describes the API, and a test compares it with the handlers.
 package frontend

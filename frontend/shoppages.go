@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
@@ -23,19 +24,17 @@ import (
 // listedEventsMax limits the events on the list page, because the frontend must subscribe to changes of each one.
 const listedEventsMax = 50
 
-func (s *Server) listPage(w http.ResponseWriter, r *http.Request) {
-	p := s.pageRequest(w, r, nil)
+func (s *Server) listPage(p *pageRequest) error {
 	shows, err := p.shows()
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
 }
 
 // shows returns all published events that are not over, with the dates of the same show grouped together.
 func (p *pageRequest) shows() ([]page.ListedShow, error) {
-	list, err := p.s.events.List(p.r.Context())
+	list, err := p.s.events.List(p.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +43,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		if !e.Published || len(events) == listedEventsMax {
 			continue
 		}
-		event, err := p.s.events.Get(p.r.Context(), e.Name)
+		event, err := p.s.events.Get(p.Context(), e.Name)
 		if err != nil {
 			continue // skip events that are being created or do not fit in the cache
 		}
@@ -87,26 +86,21 @@ func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 	return nil
 }
 
-func (s *Server) eventPage(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	switch {
-	case err != nil:
-		s.fail(w, r, err)
-	case isNewcomer(r, event) && event.Arrivals.Count(s.now()):
-		w.Header().Set("Vary", "Cookie, Accept-Language")
-		s.sharedPage(w, r, event, "", s.locale(r), (*pageRequest).writeEvent)
-	default:
-		p := s.pageRequest(w, r, event)
-		p.write(http.StatusOK, p.writeEvent)
+func (s *Server) eventPage(r *request) error {
+	if isNewcomer(r) && r.event.Arrivals.Count(s.now()) {
+		r.w.Header().Set("Vary", "Cookie, Accept-Language")
+		return s.sharedPage(r, "", s.locale(r), (*pageRequest).writeEvent)
 	}
+	p := s.pageRequest(r)
+	return p.write(http.StatusOK, p.writeEvent)
 }
 
 // isNewcomer reports whether the request can be answered with the event page that is cached for all visitors. The
 // visitor must have none of this site's cookies, and the event must have a queue that asks for no email address or
 // code.
-func isNewcomer(r *http.Request, event *eventcache.Event) bool {
-	rules, query := &event.Spec().Queue, r.URL.Query()
-	return rules.Enabled && rules.Who != command.ByLink && audience(event) != command.ForCodes &&
+func isNewcomer(r *request) bool {
+	rules, query := &r.event.Spec().Queue, r.URL.Query()
+	return rules.Enabled && rules.Who != command.ByLink && audience(r.event) != command.ForCodes &&
 		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(languageField) && !query.Has("back")
 }
 
@@ -127,7 +121,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 		v.Join = p.join()
 	}
 	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
-	if h, ok := p.openHold(p.r.Context()); ok {
+	if h, ok := p.openHold(p.Context()); ok {
 		v.Hold = p.hold(h)
 	}
 	v.Frame = p.frame
@@ -152,91 +146,69 @@ func calendarPath(spec *command.EventSpec) string {
 }
 
 // calendarFile serves the event as an iCalendar file.
-func (s *Server) calendarFile(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	view := event.Summary(s.now())
-	address := s.cfg.PublicURL + "/e/" + url.PathEscape(event.Ref.Name)
+func (s *Server) calendarFile(r *request) error {
+	view := r.event.Summary(s.now())
+	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name)
 	file := eventinfo.Calendar(&view.Event.Spec, address, view.Event.Version, s.now(), s.locale(r))
 	if file == nil {
-		s.fail(w, r, apierror.NotFound("calendar entry"))
-		return
+		return apierror.NotFound("calendar entry")
 	}
-	s.bytes(w, http.StatusOK, eventinfo.CalendarType, file)
+	return r.bytes(http.StatusOK, eventinfo.CalendarType, file)
 }
 
-func (s *Server) pictureFile(w http.ResponseWriter, r *http.Request) {
-	event, err := s.events.Get(r.Context(), r.PathValue("event"))
-	var picture []byte
-	if err == nil {
-		picture, err = event.Picture(r.Context(), s.cfg.Client)
-	}
+func (s *Server) pictureFile(r *request) error {
+	picture, err := r.event.Picture(r.Context(), s.cfg.Client)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	kind := http.DetectContentType(picture)
 	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
 	if !strings.HasPrefix(kind, "image/") {
-		s.fail(w, r, apierror.NotFound("picture"))
-		return
+		return apierror.NotFound("picture")
 	}
-	if r.RequestURI == eventinfo.PicturePath(event.Spec()) {
-		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
+	if r.RequestURI == eventinfo.PicturePath(r.event.Spec()) {
+		r.w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
-	s.bytes(w, http.StatusOK, kind, picture)
+	return r.bytes(http.StatusOK, kind, picture)
 }
 
 // codeForm checks the access code that a visitor entered on the event page.
-func (s *Server) codeForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
+func (s *Server) codeForm(p *pageRequest) error {
+	code := p.PostFormValue("code")
+	if err := s.checkAudience(p.Context(), p.request, code); err != nil {
+		return p.redirectError(err, "")
 	}
-	code := r.PostFormValue("code")
-	if err := s.checkAudience(r.Context(), r, &p.visitor, p.event, code); err != nil {
-		p.redirectError(err, "")
-		return
-	}
-	s.setCodeCookie(w, p.event, code)
+	s.setCodeCookie(p.request, code)
 	if p.event.Spec().Queue.Enabled {
-		p.redirect("/queue")
-		return
+		return p.redirect("/queue")
 	}
-	p.redirect("/seats")
+	return p.redirect("/seats")
 }
 
-func (s *Server) seatsPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) seatsPage(p *pageRequest) error {
 	spec := &p.view.Event.Spec
 	v := page.SeatsView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
-		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(r)}
+		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(p.request)}
 	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool {
 		return t.NeedsCode && !t.Removed
 	})
 	if spec.Queue.Enabled {
 		v.ReadOnly = true
 		if q, ok := p.currentEntry(); ok {
-			status, err := p.status(r.Context(), &q)
+			status, err := p.status(p.Context(), &q)
 			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
 				v.ReadOnly, v.SessionRemainingMs = false, status.Remaining.Milliseconds()
 			}
 		}
 	}
-	if h, ok := p.openHold(r.Context()); ok {
+	if h, ok := p.openHold(p.Context()); ok {
 		v.Hold = p.hold(h)
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
 }
 
 // seatRequest reads the initial values of the best-available form from the query string.
-func seatRequest(r *http.Request) page.SeatRequest {
+func seatRequest(r *request) page.SeatRequest {
 	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
 	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
 		v.Section = holdfast.SectionIndex(n)
@@ -248,7 +220,7 @@ func seatRequest(r *http.Request) page.SeatRequest {
 }
 
 // bestForm reads the submitted form for the best available seats.
-func bestForm(r *http.Request) bestRequest {
+func bestForm(r *request) bestRequest {
 	number := func(field string) *int {
 		if n, err := strconv.Atoi(r.PostFormValue(field)); err == nil {
 			return &n
@@ -265,7 +237,7 @@ func bestForm(r *http.Request) bestRequest {
 // holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,
 // or the whole event, has no numbered seats. Otherwise it asks for the best available seats.
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
-	best, code := bestForm(p.r), p.r.PostFormValue("code")
+	best, code := bestForm(p.request), p.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections
 	general := best.Section != nil && *best.Section >= 0 && *best.Section < len(sections) && sections[*best.Section].General()
 	section := 0
@@ -280,73 +252,56 @@ func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	if general {
 		return &createHoldRequest{General: &generalRequest{Section: section, Count: best.Count}, Code: code}
 	}
-	return &createHoldRequest{Best: &best, Code: code, Accessible: p.r.PostFormValue("accessible") != ""}
+	return &createHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
 }
 
 // holdForm holds the best available seats. If the visitor already has an open hold, its seats are exchanged for the new
 // ones.
-func (s *Server) holdForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	b, err := s.identify(r, &p.visitor, p.event)
+func (s *Server) holdForm(p *pageRequest) error {
+	ref, err := s.holdRef(p.request, holdfast.HoldID{})
 	if err != nil {
-		p.redirectError(err, "/seats")
-		return
+		return p.redirectError(err, "/seats")
 	}
-	var exchanged holdfast.HoldID
-	if open, ok := p.openHold(r.Context()); ok {
-		exchanged = open.ID
+	if open, ok := p.openHold(p.Context()); ok {
+		ref.Hold = open.ID
 	}
-	h, err := s.holdWithinLimits(r, &b, exchanged, p.holdFormRequest())
+	h, err := s.holdWithinLimits(p.request, ref, p.holdFormRequest())
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
-		p.redirectError(err, "/queue")
+		return p.redirectError(err, "/queue")
 	case errors.Is(err, holdfast.SoldOut):
-		p.redirectError(err, "/waitlist")
+		return p.redirectError(err, "/waitlist")
 	case err != nil:
-		p.redirectError(err, "/seats")
+		return p.redirectError(err, "/seats")
 	default:
-		s.setCookie(w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
-		p.redirect("/checkout")
+		s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
+		return p.redirect("/checkout")
 	}
 }
 
-func (s *Server) releaseForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	b, err := s.identify(r, &p.visitor, p.event)
+func (s *Server) releaseForm(p *pageRequest) error {
+	ref, err := s.holdRef(p.request, holdfast.HoldID{})
 	if err != nil {
-		p.redirectError(err, "/checkout")
-		return
+		return p.redirectError(err, "/checkout")
 	}
-	h, held := p.openHold(r.Context())
+	h, held := p.openHold(p.Context())
 	if !held {
-		s.setNotice(w, page.NoticeInfo, p.locale.Text("You have no reserved seats. Your reservation may have run out."))
-		p.redirect("/seats")
-		return
+		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You have no reserved seats. Your reservation may have run out."))
+		return p.redirect("/seats")
 	}
-	if err := s.release(r.Context(), &b, h.ID); err != nil {
-		p.redirectError(err, "/checkout")
-		return
+	ref.Hold = h.ID
+	if err := s.release(p.Context(), ref); err != nil {
+		return p.redirectError(err, "/checkout")
 	}
-	s.setNotice(w, page.NoticeSuccess, p.locale.Text("Your seats were released. Nothing was charged."))
-	p.redirect("/seats")
+	s.setNotice(p.w, page.NoticeSuccess, p.locale.Text("Your seats were released. Nothing was charged."))
+	return p.redirect("/seats")
 }
 
 var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapturing: page.OrderCapturing, holdfast.OrderPaid: page.OrderPaid,
 	holdfast.OrderUnpaid: page.OrderUnpaid, holdfast.OrderRefunded: page.OrderRefunded, holdfast.OrderCancelled: page.OrderCancelled}
 
-func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
-	event, order, err := s.orderRequest(r)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	p := s.pageRequest(w, r, event)
+func (s *Server) orderPage(r *request, order client.Order) error {
+	p := s.pageRequest(r)
 	v := page.OrderView{Frame: p.frame, Event: p.head(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
 		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
 		LineItems: p.lineItems(checkout.LineItems(p.view.Event, order.LineItems, order.Seats, order.Prices, order.Amount))}
@@ -356,17 +311,16 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 	if v.State == page.OrderCapturing {
 		v.Refresh = 3
 	}
-	if h, err := s.checkout.UnpaidHold(r.Context(), event, order); err == nil {
-		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
+	if h, err := s.checkout.UnpaidHold(r.Context(), r.event, order); err == nil {
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnOffer(order)
-	if s.mailsOrders(event) {
-		v.MailAgain = mailOrderPath(event.Ref.ID, order.ID, s.linkToken(r, order))
+	if s.mailsOrders(r.event) {
+		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
 	}
 	tickets, err := s.ticketsOf(&p.view, order)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	seats, answers := p.seats(order.Seats, order.Prices), p.ticketAnswers(&order)
 	for i, t := range tickets {
@@ -377,32 +331,25 @@ func (s *Server) orderPage(w http.ResponseWriter, r *http.Request) {
 		}
 		v.Tickets = append(v.Tickets, ticket)
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Order(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Order(w, v) })
 }
 
-func (s *Server) findPage(w http.ResponseWriter, r *http.Request) {
-	p := s.pageRequest(w, r, nil)
-	p.write(http.StatusOK, func(w io.Writer) error {
+func (s *Server) findPage(p *pageRequest) error {
+	return p.write(http.StatusOK, func(w io.Writer) error {
 		return s.pages.Find(w, page.FindView{Frame: p.frame, NoMail: !s.finder.enabled()})
 	})
 }
 
 // findForm mails order links to the given address. The response does not reveal whether any orders exist.
-func (s *Server) findForm(w http.ResponseWriter, r *http.Request) {
-	p := s.pageRequest(w, r, nil)
-	if err := s.checkCSRF(&p.visitor, r.PostFormValue("csrf")); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	v := page.FindView{Frame: p.frame, Mail: strings.TrimSpace(r.PostFormValue("mail"))}
+func (s *Server) findForm(p *pageRequest) error {
+	v := page.FindView{Frame: p.frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
 	address, err := parseAddress(v.Mail)
 	if err != nil {
 		v.Errors = map[string]string{"mail": p.locale.Text("This is not a mail address.")}
 	} else if err = s.finder.request(address, p.locale); err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	} else {
 		v.Sent = true
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Find(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Find(w, v) })
 }

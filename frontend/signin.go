@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/frontend/mac"
 	"github.com/holdfast-db/holdfast/frontend/page"
+	"github.com/holdfast-db/holdfast/frontend/staff"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -76,62 +77,59 @@ const (
 
 // begin redirects the browser to the OIDC provider. It stores the state, nonce and PKCE verifier in a MAC-protected
 // cookie, because a different frontend may receive the callback.
-func (i *signIn) begin(w http.ResponseWriter, r *http.Request) {
+func (i *signIn) begin(r *request) error {
 	var p *oidcProvider
 	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
 		p, err = i.provider(ctx)
 		return err
 	})
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	to, err := i.s.returnAddress(r.FormValue("to"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
 	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(i.s.now().Add(signInLife).Unix()), to}, "\n")
 	cookie := b64.EncodeToString(i.s.cookieKeys().Append([]byte(body), []byte("sign in"), []byte(body)))
-	i.s.setCookie(w, cookieSignIn, cookie, signInLife)
+	i.s.setCookie(r.w, cookieSignIn, cookie, signInLife)
 	oauth := p.oauth
 	if i.s.isStaffSignIn(to) {
 		oauth.Scopes = []string{oidc.ScopeOpenID, "email"}
 	}
-	http.Redirect(w, r, oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)), http.StatusSeeOther)
+	return r.seeOther(oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)))
 }
 
 // callback handles the redirect back from the OIDC provider.
-func (i *signIn) callback(w http.ResponseWriter, r *http.Request) {
+func (i *signIn) callback(r *request) error {
 	var a account
 	var address, to string
 	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
-		a, address, to, err = i.finish(r.WithContext(ctx))
+		a, address, to, err = i.finish(ctx, r)
 		return err
 	})
 	// Keep the cookie only if the provider is down, so that the visitor can retry by reloading the page.
 	if !errors.Is(err, errSignInUnavailable) {
-		i.s.dropCookie(w, cookieSignIn)
+		i.s.dropCookie(r.w, cookieSignIn)
 	}
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	if i.s.isStaffSignIn(to) {
-		i.s.dashboard.SignIn(w, r, address)
-		return
+		i.s.dashboard.SignIn(r.w, r.Request, address)
+		return nil
 	}
 	if address != "" {
-		i.s.setCookie(w, cookieMail, i.s.encryptAddress(a, address), accountLife)
+		i.s.setCookie(r.w, cookieMail, i.s.encryptAddress(a, address), accountLife)
 	}
-	i.s.setAccount(w, a)
-	http.Redirect(w, r, to, http.StatusSeeOther)
+	i.s.setAccount(r.w, a)
+	return r.seeOther(to)
 }
 
 // finish completes a sign-in. It returns the account, its mail address if the provider has verified one, and the URL to
 // redirect the visitor to.
-func (i *signIn) finish(r *http.Request) (a account, address, to string, err error) {
+func (i *signIn) finish(ctx context.Context, r *request) (a account, address, to string, err error) {
 	c, err := r.Cookie(cookieSignIn)
 	if err != nil {
 		return a, "", "", errSignIn
@@ -152,17 +150,17 @@ func (i *signIn) finish(r *http.Request) (a account, address, to string, err err
 	if code := r.FormValue("error"); code != "" {
 		return a, "", "", i.refusal(&oauth2.RetrieveError{ErrorCode: code})
 	}
-	p, err := i.provider(r.Context())
+	p, err := i.provider(ctx)
 	if err != nil {
 		return a, "", "", err
 	}
-	granted, err := p.oauth.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(parts[2]))
+	granted, err := p.oauth.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(parts[2]))
 	if err != nil {
 		return a, "", "", i.refusal(err)
 	}
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
-	id, err := p.verifier.Verify(r.Context(), idToken)
+	id, err := p.verifier.Verify(ctx, idToken)
 	// If a request to the provider failed during Verify, report an outage: the token itself may be valid.
 	if err != nil && p.failures.Load() != failures {
 		return a, "", "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
@@ -229,36 +227,32 @@ var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "asser
 // byAssertion signs in a visitor who follows a link with an assertion: a JWT in which an external shop vouches for the
 // visitor's identity. Unless the browser comes directly from that shop's site, the visitor must first confirm the
 // account. Otherwise an attacker could send their own link to a victim, who would then buy tickets for the attacker.
-func (i *signIn) byAssertion(w http.ResponseWriter, r *http.Request) {
+func (i *signIn) byAssertion(r *request) error {
 	assertion := r.FormValue("assertion")
 	a, err := i.s.checkAssertion(assertion, r.FormValue("event"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	to, err := i.s.returnAddress(r.FormValue("to"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
-	if v := i.s.visitor(r); v.account != a && !i.s.comesFromShop(r) {
+	if r.visitor.account != a && !i.s.comesFromShop(r) {
 		if r.Method == http.MethodGet {
 			l := i.s.locale(r)
-			i.s.confirmPage(w, r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
+			return i.s.confirmPage(r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
 				Message: l.Text("This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.")})
-			return
 		}
-		if err := i.s.checkCSRF(&v, r.PostFormValue("csrf")); err != nil {
-			i.s.fail(w, r, err)
-			return
+		if err := i.s.checkCSRF(r); err != nil {
+			return err
 		}
 	}
-	i.s.setAccount(w, a)
-	http.Redirect(w, r, to, http.StatusSeeOther)
+	i.s.setAccount(r.w, a)
+	return r.seeOther(to)
 }
 
 // comesFromShop reports whether the visitor arrived by a link on a configured shop's site.
-func (s *Server) comesFromShop(r *http.Request) bool {
+func (s *Server) comesFromShop(r *request) bool {
 	u, err := url.Parse(r.Referer())
 	if err != nil || u.Host == "" || r.Method != http.MethodGet {
 		return false
@@ -270,14 +264,14 @@ func (s *Server) comesFromShop(r *http.Request) bool {
 
 // confirmPage shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters
 // to the same path.
-func (s *Server) confirmPage(w http.ResponseWriter, r *http.Request, v page.ConfirmView) {
-	p := s.pageRequest(w, r, nil)
+func (s *Server) confirmPage(r *request, v page.ConfirmView) error {
+	p := s.pageRequest(r)
 	v.Frame, v.Action = p.frame, r.URL.Path
 	query := r.URL.Query()
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		v.Fields = append(v.Fields, page.Field{Name: name, Value: query.Get(name)})
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
 // normalAddress normalizes a mail address for comparison.
@@ -295,7 +289,7 @@ func (s *Server) signInLink(address, to string, secret []byte) string {
 }
 
 // linkSecret returns the secret to which the browser's sign-in links are bound, or nil if the browser has requested none.
-func linkSecret(r *http.Request) []byte {
+func linkSecret(r *request) []byte {
 	c, err := r.Cookie(cookieLink)
 	if err != nil {
 		return nil
@@ -308,34 +302,27 @@ func linkSecret(r *http.Request) []byte {
 }
 
 // mailLink mails a sign-in link. The response is the same for every address, so it does not reveal who is a customer.
-func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
-	v := i.s.visitor(r)
-	if err := i.s.checkCSRF(&v, r.PostFormValue("csrf")); err != nil {
-		i.s.fail(w, r, err)
-		return
+func (i *signIn) mailLink(r *request) error {
+	if err := i.s.checkCSRF(r); err != nil {
+		return err
 	}
 	if r.PostFormValue("t") != "" {
 		// A form with a token is not a request for a link: it comes from the confirmation page that byLink shows.
-		i.byLink(w, r)
-		return
+		return i.byLink(r)
 	}
 	address, err := parseAddress(r.PostFormValue("mail"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	to, err := i.s.returnAddress(r.FormValue("to"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	if i.s.cfg.Mail == nil {
-		i.s.fail(w, r, apierror.NotFound("way to sign in: this shop sends no mail"))
-		return
+		return apierror.NotFound("way to sign in: this shop sends no mail")
 	}
-	if err := i.s.limitMails(r, address); err != nil {
-		i.s.fail(w, r, err)
-		return
+	if err := i.s.limitMails(r.address, address); err != nil {
+		return err
 	}
 	secret := linkSecret(r) // reuse the secret so that earlier links stay valid until one is used
 	if secret == nil {
@@ -347,12 +334,11 @@ func (i *signIn) mailLink(w http.ResponseWriter, r *http.Request) {
 		l.Text("It works once, within 30 minutes. If you did not ask for it, ignore it.") + "\n"
 	if err := i.s.external.mailer.Do(r.Context(), func(ctx context.Context) error { return i.s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
 		i.s.log.Warn("a mail could not be sent", "err", err)
-		i.s.fail(w, r, errMailUnavailable)
-		return
+		return errMailUnavailable
 	}
-	i.s.setCookie(w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
-	i.s.setNotice(w, page.NoticeInfo, i.s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."))
-	http.Redirect(w, r, to, http.StatusSeeOther)
+	i.s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
+	i.s.setNotice(r.w, page.NoticeInfo, i.s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."))
+	return r.seeOther(to)
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
@@ -360,7 +346,7 @@ var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
 
 // readLink reads the account from a mailed sign-in link. bound reports whether this browser requested the link. ok is
 // false if the link is not valid in this browser.
-func (i *signIn) readLink(r *http.Request) (a account, bound, ok bool) {
+func (i *signIn) readLink(r *request) (a account, bound, ok bool) {
 	raw, err := b64.DecodeString(r.FormValue("t"))
 	const body = 8 + 32
 	if err != nil || len(raw) != body+mac.Size {
@@ -375,36 +361,73 @@ func (i *signIn) readLink(r *http.Request) (a account, bound, ok bool) {
 
 // byLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser, so for
 // those it first shows a confirmation page.
-func (i *signIn) byLink(w http.ResponseWriter, r *http.Request) {
+func (i *signIn) byLink(r *request) error {
 	to, err := i.s.returnAddress(r.FormValue("to"))
 	if err != nil {
-		i.s.fail(w, r, err)
-		return
+		return err
 	}
 	a, bound, ok := i.readLink(r)
 	if !ok {
 		// Show the error unless the visitor is already signed in to the link's account, as after a second click.
-		if v := i.s.visitor(r); v.account != a || a.kind == command.Anonymous {
-			i.s.setErrorNotice(w, r, errLink, 0)
+		if r.visitor.account != a || a.kind == command.Anonymous {
+			i.s.setErrorNotice(r, errLink)
 		}
-		http.Redirect(w, r, to, http.StatusSeeOther) // the target page has a form to request a new link
-		return
+		return r.seeOther(to) // the target page has a form to request a new link
 	}
 	address, known := i.s.decryptAddress(a, r.FormValue("m"))
 	if !bound && r.Method == http.MethodGet {
 		l := i.s.locale(r)
-		i.s.confirmPage(w, r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
+		return i.s.confirmPage(r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
 			Message: l.Text("This link signs you in as {address}. If it is not your address, the tickets that you buy will not be yours.", "address", address)})
-		return
 	}
 	if known {
-		i.s.setCookie(w, cookieMail, r.FormValue("m"), accountLife)
+		i.s.setCookie(r.w, cookieMail, r.FormValue("m"), accountLife)
 	}
-	i.s.dropCookie(w, cookieLink)
-	i.s.creditOnce(i.s.unusedLinks, r, [16]byte(a.hash[:]))
-	i.s.setAccount(w, a)
-	http.Redirect(w, r, to, http.StatusSeeOther)
+	i.s.dropCookie(r.w, cookieLink)
+	i.s.creditOnce(i.s.unusedLinks, r.address, [16]byte(a.hash[:]))
+	i.s.setAccount(r.w, a)
+	return r.seeOther(to)
 }
 
 // isStaffSignIn reports whether a sign-in is for the dashboard, judging by its return URL.
 func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }
+
+// The remaining handlers are for an organizer's staff.
+
+// login returns the handler for one step of the staff sign-in.
+func login[In, Out any](s *Server, step func(*staff.Service, context.Context, *In) (Out, error)) handler {
+	return func(r *request) error {
+		var in In
+		err := s.staff.Available()
+		if err == nil {
+			err = r.readJSON(&in)
+		}
+		if q, ok := any(&in).(*staff.MailRequest); ok && err == nil {
+			err = s.limitMails(r.address, q.Mail)
+		}
+		if err != nil {
+			return err
+		}
+		out, err := step(s.staff, r.Context(), &in)
+		if err != nil {
+			return err
+		}
+		return r.json(http.StatusOK, out)
+	}
+}
+
+// forwardToCluster proxies a signed-in staff member's gRPC call to the cluster.
+func (s *Server) forwardToCluster(r *request) error {
+	if err := s.staff.Available(); err != nil {
+		return err
+	}
+	return s.staff.Forward(r.w, r.Request)
+}
+
+func (s *Server) serveDashboard(r *request) error {
+	if s.dashboard == nil {
+		return apierror.NotFound("page on an edge frontend: the dashboard is on the settlement frontends")
+	}
+	s.dashboard.ServeHTTP(r.w, r.Request)
+	return nil
+}

@@ -46,41 +46,39 @@ type resetEvent struct {
 	Revision holdfast.Revision `json:"revision"`
 }
 
-func (s *Server) streamEvent(w http.ResponseWriter, r *http.Request) {
-	event, done, err := s.events.OpenStream(r.Context(), r.PathValue("event"))
+func (s *Server) streamEvent(r *request) error {
+	event, done, err := s.events.OpenStream(r.Context(), r.event.Ref.Name)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	defer done()
 	after, resumes, err := lastRevision(r)
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
 	defer s.streams.Add(-1)
-	from, streamsMax := s.address(r), int64(s.cfg.Limits.StreamsMax)
-	if n := s.streams.Add(1); n > streamsMax || s.draining.Load() || !s.streamUsage.Take(from, 1, streamsMax-n, streamsPerNetworkMin) {
-		s.fail(w, r, s.gate.Refuse(overload.Viewer))
-		return
+	streamsMax := int64(s.cfg.Limits.StreamsMax)
+	if n := s.streams.Add(1); n > streamsMax || s.draining.Load() || !s.streamUsage.Take(r.address, 1, streamsMax-n, streamsPerNetworkMin) {
+		return s.gate.Refuse(overload.Viewer)
 	}
-	defer s.streamUsage.Release(from, 1)
-	h := w.Header()
+	defer s.streamUsage.Release(r.address, 1)
+	h := r.w.Header()
 	h.Set("Content-Type", "text/event-stream")
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Accel-Buffering", "no")
-	w.WriteHeader(http.StatusOK)
+	r.w.WriteHeader(http.StatusOK)
 	// An open stream does not count toward the limit on requests in flight; streams are limited separately.
-	defer s.gate.Suspend(from)()
-	st := &stream{s: s, event: event, control: http.NewResponseController(w), w: w, at: after, seats: r.FormValue("seats") != "no"}
+	defer s.gate.Suspend(r.address)()
+	st := &stream{s: s, event: event, control: http.NewResponseController(r.w), w: r.w, at: after, seats: r.FormValue("seats") != "no"}
 	if !resumes {
 		_, st.at, _, _ = event.ChangesSince(0)
 	}
 	st.run(r)
+	return nil
 }
 
 // lastRevision is the last revision that the browser has seen.
-func lastRevision(r *http.Request) (holdfast.Revision, bool, error) {
+func lastRevision(r *request) (holdfast.Revision, bool, error) {
 	text := r.Header.Get("Last-Event-ID")
 	if text == "" {
 		text = r.FormValue("from")
@@ -107,7 +105,7 @@ type stream struct {
 	buf     []byte
 }
 
-func (st *stream) run(r *http.Request) {
+func (st *stream) run(r *request) {
 	end := time.NewTimer(streamLife)
 	defer end.Stop()
 	tick := time.NewTicker(streamCheck)
@@ -147,7 +145,7 @@ func (st *stream) run(r *http.Request) {
 	}
 }
 
-func sleep(r *http.Request, d time.Duration) bool {
+func sleep(r *request, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

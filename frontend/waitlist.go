@@ -38,33 +38,31 @@ const waitlistJoinsPerMinute = 10
 // waitlistVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who never
 // joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
 // visitor's identity.
-func (s *Server) waitlistVisitor(r *http.Request) (queueEntry, error) {
+func (s *Server) waitlistVisitor(r *request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
 	if errors.Is(err, errTokenMissing) && q.text == "" {
-		q.token.Key, err = s.queueKey(&q.visitor, q.event)
+		q.token.Key, err = s.queueKey(r)
 	}
 	return q, err
 }
 
-func (s *Server) joinWaitlist(w http.ResponseWriter, r *http.Request) {
+func (s *Server) joinWaitlist(r *request) error {
 	q, err := s.waitlistVisitor(r)
 	var in joinWaitlistRequest
 	if err == nil {
-		err = readJSON(r, &in)
+		err = r.readJSON(&in)
 	}
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	out, err := s.addToWaitlist(w, r, &q, in)
+	out, err := s.addToWaitlist(r, &q, in)
 	if err != nil {
-		s.failEvent(w, r, err, q.event.Ref.ID)
-		return
+		return err
 	}
-	s.json(w, http.StatusOK, out)
+	return r.json(http.StatusOK, out)
 }
 
-func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueEntry,
+func (s *Server) addToWaitlist(r *request, q *queueEntry,
 	in joinWaitlistRequest) (out waitlistResponse, err error) {
 	ctx, queued := r.Context(), q.text != ""
 	if queued {
@@ -106,7 +104,7 @@ func (s *Server) addToWaitlist(w http.ResponseWriter, r *http.Request, q *queueE
 		if q.token.State != queue.TokenAdmitted {
 			q.token.State = queue.TokenWaitlisted
 		}
-		out.Token = s.issueToken(w, r, q)
+		out.Token = s.issueToken(r, q)
 	}
 	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
 	// Not an error: this can be a retry of a join whose waitlist entry has since been removed.
@@ -136,7 +134,7 @@ func standingSection(spec *command.EventSpec, tier *int) (section *int) {
 }
 
 // addAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
-func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, address string) error {
+func (s *Server) addAddress(r *request, join *client.JoinWaitlistRequest, address string) error {
 	if s.cfg.Persons == nil {
 		return errTokenMissing
 	}
@@ -144,7 +142,7 @@ func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, a
 	if err != nil {
 		return err
 	}
-	wait, ok := s.waitlistJoins.Take(s.address(r))
+	wait, ok := s.waitlistJoins.Take(r.address)
 	if ok {
 		wait, ok = s.perMail.Take(s.cfg.Secret.contactHash(to.Mail))
 	}
@@ -158,16 +156,15 @@ func (s *Server) addAddress(r *http.Request, join *client.JoinWaitlistRequest, a
 	return err
 }
 
-func (s *Server) leaveWaitlist(w http.ResponseWriter, r *http.Request) {
+func (s *Server) leaveWaitlist(r *request) error {
 	q, err := s.waitlistVisitor(r)
 	if err == nil {
 		err = s.removeFromWaitlist(r.Context(), &q)
 	}
 	if err != nil {
-		s.fail(w, r, err)
-		return
+		return err
 	}
-	w.WriteHeader(http.StatusNoContent)
+	return r.noContent()
 }
 
 // removeFromWaitlist takes the visitor off the waitlist.
@@ -191,60 +188,51 @@ func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 	if q, ok := p.currentEntry(); ok {
 		return q, nil
 	}
-	key, err := p.s.queueKey(&p.visitor, p.event)
-	return queueEntry{event: p.event, visitor: p.visitor, token: queue.Token{Key: key}}, err
+	key, err := p.s.queueKey(p.request)
+	return queueEntry{event: p.event, token: queue.Token{Key: key}}, err
 }
 
-func (s *Server) waitlistPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) waitlistPage(p *pageRequest) error {
 	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(),
 		Sections: p.sections(), PerHold: p.seatsPerHold(),
-		Request: seatRequest(r), NeedsMail: s.cfg.Persons != nil}
+		Request: seatRequest(p.request), NeedsMail: s.cfg.Persons != nil}
 	if p.view.Queue != nil {
 		v.Length = int(p.view.Queue.Waitlisted)
 	}
 	q, err := p.waitlistVisitor()
 	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || q.text != "")
 	if err == nil && !p.isNew {
-		if known, err := s.cfg.Client.Visitor(r.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
+		if known, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = known.Waitlisted, int(known.WaitlistRank), known.Waitlisted
 			if len(known.Holds) > 0 && (known.State == holdfast.EntryOffered || known.Holds[0].IsMailedOffer()) {
-				if h, ok := p.openHold(r.Context()); ok {
+				if h, ok := p.openHold(p.Context()); ok {
 					v.Offer = p.hold(h)
 				}
 			}
 		}
 	}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Waitlist(w, v) })
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Waitlist(w, v) })
 }
 
-func (s *Server) waitlistForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) waitlistForm(p *pageRequest) error {
 	q, err := p.waitlistVisitor()
 	if err != nil {
-		p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
-		return
+		return p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
 	}
-	if r.PostFormValue("action") == "leave" {
-		err = s.removeFromWaitlist(r.Context(), &q)
+	if p.PostFormValue("action") == "leave" {
+		err = s.removeFromWaitlist(p.Context(), &q)
 	} else {
-		best := bestForm(r)
-		_, err = s.addToWaitlist(w, r, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
-			Section: best.Section, Mail: r.PostFormValue("mail")})
+		best := bestForm(p.request)
+		_, err = s.addToWaitlist(p.request, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+			Section: best.Section, Mail: p.PostFormValue("mail")})
 	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
-		p.redirectError(errTokenMissing, "/queue")
+		return p.redirectError(errTokenMissing, "/queue")
 	case err != nil:
-		p.redirectError(err, "/waitlist")
+		return p.redirectError(err, "/waitlist")
 	default:
-		p.redirect("/waitlist")
+		return p.redirect("/waitlist")
 	}
 }
 
@@ -256,39 +244,28 @@ func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string
 }
 
 // offerPage shows a confirmation button instead of accepting the offer, because mail scanners follow links.
-func (s *Server) offerPage(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventPage(w, r)
-	if !ok {
-		return
-	}
+func (s *Server) offerPage(p *pageRequest) error {
 	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.head().Title,
-		Button: p.locale.Text("Show my offer"), Action: r.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
-			Value: r.FormValue("t")}}}
-	p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
+		Button: p.locale.Text("Show my offer"), Action: p.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
+			Value: p.FormValue("t")}}}
+	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
 // offerForm accepts an emailed waitlist offer by transferring the held seats to this browser's visitor. The link
 // deliberately does not act as a sign-in. If it did, someone who forwarded it to a friend could see the friend's order.
-func (s *Server) offerForm(w http.ResponseWriter, r *http.Request) {
-	p, ok := s.beginEventForm(w, r)
-	if !ok {
-		return
-	}
-	raw, err := b64.DecodeString(r.PostFormValue("t"))
+func (s *Server) offerForm(p *pageRequest) error {
+	raw, err := b64.DecodeString(p.PostFormValue("t"))
 	id, valid := s.cfg.Secret.keys(forOrderLinks, p.event.Ref.ID).Cut(raw, "offer link")
 	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
-		s.fail(w, r, apierror.NotFound("offer"))
-		return
+		return apierror.NotFound("offer")
 	}
-	b, err := s.identify(r, &p.visitor, p.event)
+	ref, err := s.holdRef(p.request, holdfast.HoldID(id))
 	if err != nil {
-		p.redirectError(err, "/queue")
-		return
+		return p.redirectError(err, "/queue")
 	}
-	if err := s.cfg.Client.ClaimOffer(r.Context(), p.event.Ref, holdfast.HoldID(id), b.id); err != nil {
-		p.redirectError(err, "/waitlist")
-		return
+	if err := s.cfg.Client.ClaimOffer(p.Context(), ref.Event, ref.Hold, ref.Buyer); err != nil {
+		return p.redirectError(err, "/waitlist")
 	}
-	s.setCookie(w, cookieHold, holdName(p.event.Ref.ID, holdfast.HoldID(id)), visitorLife)
-	p.redirect("/waitlist")
+	s.setCookie(p.w, cookieHold, holdName(ref.Event.ID, ref.Hold), visitorLife)
+	return p.redirect("/waitlist")
 }

@@ -1,0 +1,261 @@
+package frontend
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/checkout"
+	"github.com/holdfast-db/holdfast/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/frontend/locale"
+	"github.com/holdfast-db/holdfast/frontend/mac"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// This file parses requests: who sent one, from where, in which language and with which body.
+
+// handler answers a request. It either writes a response or returns an error, which Server.fail then writes.
+type handler func(*request) error
+
+// request is an HTTP request, with what is parsed from it once for all handlers.
+type request struct {
+	*http.Request
+	w       http.ResponseWriter
+	address netip.Addr // the visitor's, also behind trusted proxies
+	visitor visitor
+	// idempotencyKey lets the shard recognise a retried API request. Empty means none.
+	idempotencyKey string
+	// event is the event that the path names, directly or through a hold or an order. It is nil for other paths.
+	event *eventcache.Event
+}
+
+// idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.
+const idempotencyKeyMax = 128
+
+func (s *Server) newRequest(w http.ResponseWriter, from *http.Request) *request {
+	r := &request{Request: from, w: w, address: s.address(from), visitor: s.visitor(from)}
+	if isPage(from) {
+		r.visitor.token = "" // pages ignore tokens in the Authorization header
+	} else {
+		r.idempotencyKey = from.Header.Get("Idempotency-Key")
+	}
+	return r
+}
+
+// address returns the visitor's IP address. Normally this is the connection's remote address. If that is a trusted
+// proxy, it is the right-most X-Forwarded-For entry that is not a trusted proxy. The header is ignored on all other
+// connections, because visitors could forge it to evade rate limits.
+func (s *Server) address(r *http.Request) netip.Addr {
+	peer, err := netip.ParseAddrPort(r.RemoteAddr)
+	addr := peer.Addr().Unmap()
+	if err != nil || !s.trusted(addr) {
+		if (addr.IsPrivate() || addr.IsLoopback()) && r.Header.Get("X-Forwarded-For") != "" {
+			s.proxyWarning.Do(func() {
+				s.log.Warn("a proxy that is not in --trusted-proxies forwards visitors: all of them count as one address", "proxy", addr)
+			})
+		}
+		return addr
+	}
+	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
+	for i := len(hops) - 1; i >= 0; i-- {
+		hop, err := parseHop(strings.TrimSpace(hops[i]))
+		if err != nil {
+			return addr // stop at a malformed entry, since those to its left cannot be trusted
+		}
+		if addr = hop; !s.trusted(addr) {
+			return addr
+		}
+	}
+	return addr
+}
+
+// parseHop reads one entry of X-Forwarded-For: an address, with or without a port.
+func parseHop(hop string) (netip.Addr, error) {
+	if host, _, err := net.SplitHostPort(hop); err == nil {
+		hop = host
+	}
+	addr, err := netip.ParseAddr(strings.Trim(hop, "[]"))
+	return addr.Unmap().WithZone(""), err
+}
+
+func (s *Server) trusted(addr netip.Addr) bool {
+	for _, p := range s.cfg.TrustedProxies {
+		if p.Contains(addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
+// entries and orders.
+const (
+	cookieVisitor = "hf_visitor" // a random secret that identifies the browser
+	cookieAccount = "hf_account" // the identity of the signed-in visitor
+	cookieLink    = "hf_link"    // ties a sign-in link to the browser that requested it
+	cookieToken   = "hf_place_"  // name prefix of the per-event cookie with the queue token
+	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
+)
+
+const (
+	accountLife = 12 * time.Hour
+	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
+	// of the sale.
+	visitorLife = 30 * 24 * time.Hour
+	// tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
+	// request headers could grow too large.
+	tokenCookiesMax = 6
+)
+
+var b64 = base64.RawURLEncoding
+
+// account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
+// that these do not appear in cookies or logs.
+type account struct {
+	kind command.Identity
+	hash [32]byte
+}
+
+func (s *Server) cookieKeys() mac.Keys { return s.cfg.Secret.keys(forCookies, 0) }
+
+func (s *Server) decodeAccount(text string) (account, bool) {
+	raw, err := b64.DecodeString(text)
+	b, ok := s.cookieKeys().Cut(raw, "account")
+	if err != nil || !ok || len(b) != 1+32+8 {
+		return account{}, false
+	}
+	a := account{kind: command.Identity(b[0])}
+	copy(a.hash[:], b[1:])
+	return a, s.now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
+}
+
+// visitor holds the credentials parsed from a request.
+type visitor struct {
+	secret    [32]byte // identifies the browser
+	hasSecret bool
+	ownSecret bool                       // the secret was chosen by an API client, and is used unchanged for every event
+	rejoins   map[holdfast.EventID]uint8 // how often the browser has left the queue, by event
+	account   account                    // has the kind command.Anonymous if not signed in
+	token     string                     // the queue token from the Authorization header, if any
+}
+
+// visitor parses the request's cookies and Authorization header.
+func (s *Server) visitor(r *http.Request) (v visitor) {
+	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	switch {
+	case strings.EqualFold(scheme, "Queue"):
+		v.token = credential
+	case strings.EqualFold(scheme, "Visitor"):
+		v.secret, v.hasSecret = parseSecret(credential)
+		v.ownSecret = v.hasSecret
+	}
+	if !v.hasSecret {
+		if c, err := r.Cookie(cookieVisitor); err == nil {
+			v.secret, v.hasSecret = parseSecret(c.Value)
+		}
+	}
+	if c, err := r.Cookie(cookieAccount); err == nil {
+		if a, ok := s.decodeAccount(c.Value); ok {
+			v.account = a
+		}
+	}
+	for _, c := range r.Cookies() {
+		if event, ok := strings.CutPrefix(c.Name, cookieRejoins); ok {
+			id, e1 := strconv.ParseUint(event, 10, 32)
+			n, e2 := strconv.ParseUint(c.Value, 10, 8)
+			if e1 == nil && e2 == nil {
+				if v.rejoins == nil {
+					v.rejoins = map[holdfast.EventID]uint8{}
+				}
+				v.rejoins[holdfast.EventID(id)] = uint8(n)
+			}
+		}
+	}
+	return v
+}
+
+// parseSecret reads a browser's secret: 32 bytes in base64url or hex.
+func parseSecret(text string) (secret [32]byte, ok bool) {
+	for _, decode := range []func(string) ([]byte, error){b64.DecodeString, hex.DecodeString} {
+		if raw, err := decode(text); err == nil && len(raw) == len(secret) {
+			return [32]byte(raw), true
+		}
+	}
+	return secret, false
+}
+
+// The language links in the page header set a query parameter, and a cookie remembers the choice.
+const (
+	languageField  = "lang"
+	cookieLanguage = "hf_lang"
+)
+
+// locale chooses the language of a response. It prefers the visitor's explicit choice, then the best match for
+// Accept-Language, then the site's default. API clients that request no language get English.
+func (s *Server) locale(r *request) *locale.Locale {
+	if l := locale.Find(r.URL.Query().Get(languageField)); l != nil {
+		return l
+	}
+	if c, err := r.Cookie(cookieLanguage); err == nil && locale.Find(c.Value) != nil {
+		return locale.Find(c.Value)
+	}
+	other := locale.English
+	if isPage(r.Request) {
+		other = s.cfg.Locale
+	}
+	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
+}
+
+// readJSON decodes the request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An empty
+// body is an empty object.
+func (r *request) readJSON(v any) error {
+	if kind := r.Header.Get("Content-Type"); kind != "" {
+		if media, _, err := mime.ParseMediaType(kind); err != nil || media != "application/json" {
+			return &apierror.Error{Status: http.StatusUnsupportedMediaType, Code: "invalid", Message: "the body must be application/json", Field: "content-type"}
+		}
+	}
+	d := json.NewDecoder(r.Body)
+	d.DisallowUnknownFields()
+	err := d.Decode(v)
+	switch {
+	case errors.Is(err, io.EOF):
+		return nil
+	case err != nil:
+		var large *http.MaxBytesError
+		if errors.As(err, &large) {
+			return &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: "invalid", Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit), Field: "body"}
+		}
+		return apierror.Invalid("body", "the body cannot be read: %v", err)
+	}
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return apierror.Invalid("body", "there is text after the JSON document")
+	}
+	return nil
+}
+
+// isPage reports whether the request expects an HTML page rather than an API response.
+func isPage(r *http.Request) bool {
+	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz", clusterPath} {
+		if strings.HasPrefix(r.URL.Path, prefix) {
+			return false
+		}
+	}
+	return true
+}
+
+// clusterPath is the prefix of the paths of the cluster's gRPC services.
+const clusterPath = "/holdfast.v1."
