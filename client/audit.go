@@ -32,18 +32,8 @@ type AuditRecord struct {
 func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecord, error] {
 	const op = "audit"
 	return func(yield func(AuditRecord, error) bool) {
-		var err error
-		if event != (EventRef{}) { // the zero EventRef needs no lookup: it already refers to shard 0, the directory
-			event, err = c.resolve(ctx, event)
-		}
-		if err != nil {
-			yield(AuditRecord{}, withOp(op, err))
-			return
-		}
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		r := c.newEventRead(ctx, &event, nil)
-		pages, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) ([]*api.AuditRecord, error) {
+		event := event
+		ask := func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) ([]*api.AuditRecord, error) {
 			stream, err := api.NewEventsClient(conn).Audit(ctx, &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)})
 			if err != nil {
 				return nil, err
@@ -58,9 +48,16 @@ func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecor
 				}
 				all = append(all, page.GetRecords()...)
 			}
-		})
+		}
+		var pages []*api.AuditRecord
+		var err error
+		if event == (EventRef{}) {
+			pages, err = read(ctx, c, op, holdfast.Directory, nil, ask)
+		} else {
+			pages, err = readEvent(ctx, c, op, &event, nil, ask)
+		}
 		if err != nil {
-			yield(AuditRecord{}, withOp(op, err))
+			yield(AuditRecord{}, err)
 			return
 		}
 		for _, a := range pages {

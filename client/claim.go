@@ -282,16 +282,11 @@ func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
 func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (Hold, error) {
 	const op = "get hold"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return Hold{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Hold, error) {
-		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: r.consistency()})
+	answer, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Hold, error) {
+		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: how})
 	})
 	if err != nil {
-		return Hold{}, withOp(op, err)
+		return Hold{}, err
 	}
 	if over := holdfast.Outcome(answer.GetOver()); over != 0 {
 		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(answer.GetLogPosition())}
@@ -305,18 +300,6 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 		Deadline: holdfast.Clock(answer.GetDeadlineUs()), Remaining: time.Duration(answer.GetRemainingMs()) * time.Millisecond,
 		Attempt: holdfast.Attempt(answer.GetAttempt()), Extended: answer.GetExtended(), Quote: quote, HasPerson: answer.GetHasPerson(),
 		LogPosition: logPositionOf(answer.GetLogPosition())}, nil
-}
-
-// commandAnswer is the shard's answer to one command.
-type commandAnswer struct {
-	command.Result
-	logPosition holdfast.LogPosition
-	event       EventRef
-}
-
-// header makes the header of a buyer's command.
-func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
-	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
 // holdAnswer converts the shard's answer to a Hold with the given state. If the command was a retry, the hold may have
@@ -353,35 +336,6 @@ func (answer *commandAnswer) hold(buyer holdfast.BuyerID, state holdfast.HoldSta
 	}
 	return Hold{ID: answer.Hold, Event: answer.event, Buyer: buyer, State: state, Seats: answer.Seats, Amount: answer.Amount, Deadline: answer.Deadline,
 		Remaining: answer.logPosition.Clock.Until(answer.Deadline), Attempt: answer.Attempt, RemainingLimit: int(answer.RemainingLimit), Repeated: answer.Repeated, LogPosition: answer.logPosition}
-}
-
-// submit sends one command about an event and returns the shard's answer. A refusal is returned as a *Refusal.
-func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return commandAnswer{}, withOp(op, err)
-	}
-	head := cmd.Head()
-	head.Event = event.ID
-	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
-		answer, err := c.submitToShard(ctx, op, event, cmd)
-		if again, err := move.follow(ctx, c, op, &event, &answer.Result, err); !again {
-			return answer, err
-		}
-	}
-}
-
-// submitToShard sends one command to event.Shard. A refusal is returned as a *Refusal.
-func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
-	var results [1]Result
-	if err := c.send(ctx, event.Shard, []command.Command{cmd}, results[:]); err != nil {
-		return commandAnswer{}, withOp(op, err)
-	}
-	answer := commandAnswer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
-	if answer.Outcome != holdfast.OK {
-		return answer, newRefusal(op, cmd.Head().ID, answer.logPosition, &answer.Result)
-	}
-	return answer, nil
 }
 
 func buyerOf(b []byte) (id holdfast.BuyerID) {

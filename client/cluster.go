@@ -14,14 +14,11 @@ import (
 // Routes returns the cluster's members and each shard's leader. It asks the leader of the directory (shard 0) or, with
 // AllowStale, any member. Leaders can change at any time, so the result may already be out of date.
 func (c *Client) Routes(ctx context.Context, opts ...ReadOption) (*api.RoutesResponse, error) {
-	r := c.newRead(ctx, holdfast.Directory, opts)
-	routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
-		return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
-	})
-	if err != nil {
-		return nil, withOp("routes", err)
-	}
-	return routes, nil
+	return read(ctx, c, "routes", holdfast.Directory, opts, askRoutes)
+}
+
+func askRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.RoutesResponse, error) {
+	return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
 }
 
 // Status returns the state of the member at the given address. It does not retry, so it fails if that member is
@@ -72,15 +69,11 @@ func (c *Client) Digest(ctx context.Context, address string, shard holdfast.Shar
 // Transfer hands the leadership of a shard to the named member, and waits until that member leads. Commands in flight
 // are briefly delayed but not lost.
 func (c *Client) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
-	r := c.newRead(ctx, shard, nil)
-	r.wait = readTimeout // expect a slow answer: the old leader replies only after the handover
-	_, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.TransferResponse, error) {
+	slow := func(r *readState) { r.wait = readTimeout } // the old leader replies only after the handover
+	_, err := read(ctx, c, "transfer", shard, []ReadOption{slow}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
 		return api.NewClusterClient(conn).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
 	})
-	if err != nil {
-		return withOp("transfer", err)
-	}
-	return nil
+	return err
 }
 
 // MemberChange is a change of a member's role in the cluster.
@@ -102,11 +95,11 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 		return withOp(op, err)
 	}
 	for _, shard := range routes.GetShards() {
-		_, err := read(ctx, c.newRead(ctx, holdfast.ShardID(shard.GetShard()), nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.ChangeMemberResponse, error) {
+		_, err := read(ctx, c, op, holdfast.ShardID(shard.GetShard()), nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
 			return api.NewClusterClient(conn).ChangeMember(ctx, &api.ChangeMemberRequest{Shard: shard.GetShard(), Change: uint32(change), Id: id})
 		})
 		if err != nil {
-			return withOp(op, err)
+			return err
 		}
 	}
 	return nil

@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"io"
 	"iter"
 
 	"google.golang.org/grpc"
@@ -51,30 +49,23 @@ func (c *Client) CheckCode(ctx context.Context, event EventRef, code holdfast.Ac
 }
 
 func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []ReadOption) iter.Seq2[Code, error] {
-	const op = "read codes"
 	return func(yield func(Code, error) bool) {
-		event, err := c.resolve(ctx, event)
-		if err != nil {
-			yield(Code{}, withOp(op, err))
-			return
-		}
-		r := c.newEventRead(ctx, &event, opts)
-		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.CodePage], error) {
-			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Code: code}
+		event := event
+		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.CodePage], error) {
+			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Code: code}
 			return api.NewEventsClient(conn).Codes(ctx, request)
-		})
-		defer pages.close()
-		for err == nil {
+		}
+		err := readPages(ctx, c, "read codes", &event, opts, open, func(page *api.CodePage) bool {
 			for _, found := range page.GetCodes() {
 				if !yield(codeOf(found), nil) {
-					return
+					return false
 				}
 			}
-			if page, err = pages.next(); errors.Is(err, io.EOF) {
-				return
-			}
+			return true
+		})
+		if err != nil {
+			yield(Code{}, err)
 		}
-		yield(Code{}, withOp(op, err))
 	}
 }
 

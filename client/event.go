@@ -157,7 +157,7 @@ func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
 	if found, ok := c.events.Load().find(event); ok {
 		return found, nil
 	}
-	if _, err := c.list(ctx, nil); err != nil {
+	if _, err := c.Events(ctx); err != nil {
 		return event, err
 	}
 	if found, ok := c.events.Load().find(event); ok {
@@ -180,20 +180,10 @@ func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
 	return event, nil
 }
 
-// Events returns all events of the cluster, ordered by id.
+// Events returns all events of the cluster, ordered by id. The client remembers their shards.
 func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
-	events, err := c.list(ctx, opts)
-	if err != nil {
-		return nil, withOp("list events", err)
-	}
-	return events, nil
-}
-
-// list fetches all events from the event directory, and adds them to the client's cache.
-func (c *Client) list(ctx context.Context, opts []ReadOption) ([]EventSummary, error) {
-	r := c.newRead(ctx, holdfast.Directory, opts)
-	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.ListEventsResponse, error) {
-		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: r.consistency()})
+	answer, err := read(ctx, c, "list events", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.ListEventsResponse, error) {
+		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: how})
 	})
 	if err != nil {
 		return nil, err
@@ -248,16 +238,11 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 // event is like Event, but also returns deleted events.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return Event{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	e, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Event, error) {
-		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
+	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Event, error) {
+		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
 	if err != nil {
-		return Event{}, withOp(op, err)
+		return Event{}, err
 	}
 	return eventOf(op, event, e)
 }
@@ -330,34 +315,22 @@ func countsOfAll(ns []*api.Counts) []Counts {
 
 // Seats returns a consistent snapshot of the states of all seats of an event.
 func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) (SeatMap, error) {
-	const op = "get seats"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return SeatMap{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SeatMap, error) {
-		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
+	m, err := readEvent(ctx, c, "get seats", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.SeatMap, error) {
+		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
 	if err != nil {
-		return SeatMap{}, withOp(op, err)
+		return SeatMap{}, err
 	}
 	return SeatMap{Event: event, Revision: holdfast.Revision(m.GetRevision()), States: statesOf(m.GetStates()), LogPosition: logPositionOf(m.GetLogPosition())}, nil
 }
 
 // Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
 func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption) ([]byte, error) {
-	const op = "get picture"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return nil, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.PictureContent, error) {
-		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()})
+	p, err := readEvent(ctx, c, "get picture", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.PictureContent, error) {
+		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
 	if err != nil {
-		return nil, withOp(op, err)
+		return nil, err
 	}
 	return p.GetData(), nil
 }

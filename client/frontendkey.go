@@ -20,12 +20,11 @@ func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
 
 // Keys returns the frontends' public keys. Some may have expired already.
 func (c *Client) Keys(ctx context.Context, opts ...ReadOption) ([]holdfast.FrontendKey, error) {
-	r := c.newRead(ctx, holdfast.Directory, opts)
-	a, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.KeysResponse, error) {
-		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: r.consistency()})
+	a, err := read(ctx, c, "get keys", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.KeysResponse, error) {
+		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: how})
 	})
 	if err != nil {
-		return nil, withOp("get keys", err)
+		return nil, err
 	}
 	keys := make([]holdfast.FrontendKey, 0, len(a.GetKeys()))
 	for _, k := range a.GetKeys() {

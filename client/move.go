@@ -35,7 +35,7 @@ const opMove = "move event"
 // continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
 // moving the event to the given shard.
 func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.ShardID) (done bool, err error) {
-	all, err := c.list(ctx, nil)
+	all, err := c.Events(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -113,7 +113,7 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 
 func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32) (*api.MoveState, error) {
 	q := &api.MoveRequest{Shard: uint32(shard), MovedEvent: uint32(event), Offset: offset}
-	return read(ctx, c.newRead(ctx, shard, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.MoveState, error) {
+	return read(ctx, c, "read moves", shard, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.MoveState, error) {
 		return api.NewMovesClient(conn).Get(ctx, q)
 	})
 }
@@ -122,10 +122,7 @@ func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event hol
 // of several shards are mutually consistent if these numbers did not change while the backups were taken.
 func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
 	state, err := c.readMove(ctx, shard, 0, 0)
-	if err != nil {
-		return 0, withOp("read moves", err)
-	}
-	return state.GetProgress(), nil
+	return state.GetProgress(), err
 }
 
 // moveFollower redirects the commands of one call when their event has moved to another shard.

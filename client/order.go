@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"io"
 	"iter"
 	"time"
 
@@ -73,16 +71,11 @@ type ManualRefund struct {
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (Order, error) {
 	const op = "get order"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return Order{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	o, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.Order, error) {
-		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: r.consistency()})
+	o, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Order, error) {
+		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: how})
 	})
 	if err != nil {
-		return Order{}, withOp(op, err)
+		return Order{}, err
 	}
 	if holdfast.EventID(o.GetEvent()) != event.ID { // the order belongs to another event on the same shard
 		return Order{}, &holdfast.Error{Kind: holdfast.NotFound, Op: op, Field: "order", Message: id.String() + " is not an order of this event"}
@@ -107,30 +100,23 @@ func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfa
 }
 
 func (c *Client) orders(ctx context.Context, event EventRef, contact, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
-	const op = "list orders"
 	return func(yield func(Order, error) bool) {
-		event, err := c.resolve(ctx, event)
-		if err != nil {
-			yield(Order{}, withOp(op, err))
-			return
-		}
-		r := c.newEventRead(ctx, &event, opts)
-		pages, page, err := openAnyPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.OrderPage], error) {
-			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency(), Contact: contact, Code: code}
+		event := event
+		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
+			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Contact: contact, Code: code}
 			return api.NewEventsClient(conn).Orders(ctx, request)
-		})
-		defer pages.close()
-		for err == nil {
+		}
+		err := readPages(ctx, c, "list orders", &event, opts, open, func(page *api.OrderPage) bool {
 			for _, o := range page.GetOrders() {
 				if !yield(orderOf(event, o, logPositionOf(page.GetLogPosition())), nil) {
-					return
+					return false
 				}
 			}
-			if page, err = pages.next(); errors.Is(err, io.EOF) {
-				return
-			}
+			return true
+		})
+		if err != nil {
+			yield(Order{}, err)
 		}
-		yield(Order{}, withOp(op, err))
 	}
 }
 

@@ -71,17 +71,11 @@ func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResp
 
 // Person returns the encrypted personal data of a hold or an order, or nil if there is none.
 func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldID) (blob []byte, err error) {
-	const op = "find person"
-	event, err = c.resolve(ctx, event)
-	if err != nil {
-		return nil, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, nil)
-	found, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.FoundPerson, error) {
-		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: r.consistency()})
+	found, err := readEvent(ctx, c, "find person", &event, nil, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.FoundPerson, error) {
+		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: how})
 	})
 	if err != nil {
-		return nil, withOp(op, err)
+		return nil, err
 	}
 	return found.GetBlob(), nil
 }
@@ -220,22 +214,15 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 
 // members returns all members, including those that cannot be reached.
 func (c *Client) members(ctx context.Context) ([]*api.Member, error) {
-	r := c.newRead(ctx, holdfast.Directory, []ReadOption{AllowStale()})
-	for {
-		routes, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.RoutesResponse, error) {
-			return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
+	routes, err := read(ctx, c, "list members", holdfast.Directory, []ReadOption{AllowStale()},
+		func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.RoutesResponse, error) {
+			routes, err := askRoutes(ctx, conn, how)
+			if err == nil && routes.GetCluster() == "" {
+				return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member has not joined a cluster yet"}
+			}
+			return routes, err
 		})
-		if err != nil {
-			return nil, err
-		}
-		if routes.GetCluster() != "" {
-			return routes.GetMembers(), nil
-		}
-		err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member has not joined a cluster yet"}
-		if err = r.awaitRetry(ctx, err); err != nil {
-			return nil, err
-		}
-	}
+	return routes.GetMembers(), err
 }
 
 // memberAnswer is one member's answer.

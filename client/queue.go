@@ -289,8 +289,8 @@ func (c *Client) LeaveWaitlist(ctx context.Context, q BuyerRef) error {
 // Queue reads an event's queue. It returns an error of kind holdfast.NotFound if the event has no queue.
 func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) (Queue, error) {
 	const op = "get queue"
-	l, event, err := readQueue(ctx, c, op, event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueState, error) {
-		return to.Get(ctx, &api.GetQueueRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	l, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueState, error) {
+		return api.NewQueueClient(conn).Get(ctx, &api.GetQueueRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
 	if err != nil {
 		return Queue{}, err
@@ -314,8 +314,9 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 	for i := range q.Path {
 		path[i] = q.Path[i][:]
 	}
-	answer, event, err := readQueue(ctx, c, "get queue entry", q.Event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueEntry, error) {
-		return to.Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Number: uint32(q.Number), Key: q.Key[:], Path: path})
+	event := q.Event
+	answer, err := readEvent(ctx, c, "get queue entry", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueEntry, error) {
+		return api.NewQueueClient(conn).Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Number: uint32(q.Number), Key: q.Key[:], Path: path})
 	})
 	if err != nil {
 		return QueueEntry{}, err
@@ -327,8 +328,8 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
 func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.BuyerID, opts ...ReadOption) (Visitor, error) {
-	answer, event, err := readQueue(ctx, c, "get visitor", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) (*api.QueueVisitor, error) {
-		return to.Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Buyer: buyer[:]})
+	answer, err := readEvent(ctx, c, "get visitor", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueVisitor, error) {
+		return api.NewQueueClient(conn).Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Buyer: buyer[:]})
 	})
 	if err != nil {
 		return Visitor{}, err
@@ -350,8 +351,8 @@ const drawRecordBytesMax = holdfast.JoinBatchesMax*128 + 64<<10
 // DrawRecord downloads the public record of a queue's lottery. Pass it to draw.Verify to check that the lottery was
 // fair.
 func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOption) (*draw.Record, error) {
-	text, _, err := readQueue(ctx, c, "get draw record", event, opts, func(ctx context.Context, to api.QueueClient, how api.Consistency, event EventRef) ([]byte, error) {
-		parts, err := to.DrawRecord(ctx, &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	text, err := readEvent(ctx, c, "get draw record", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) ([]byte, error) {
+		parts, err := api.NewQueueClient(conn).DrawRecord(ctx, &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 		var text bytes.Buffer
 		for err == nil {
 			var part *api.DrawRecordPart
@@ -375,22 +376,6 @@ func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOpt
 		return nil, &holdfast.Error{Kind: holdfast.Internal, Op: "get draw record", Message: "the draw record cannot be decoded", Err: err}
 	}
 	return record, nil
-}
-
-// readQueue calls one of the Queue service's read methods for an event.
-func readQueue[T any](ctx context.Context, c *Client, op string, event EventRef, opts []ReadOption,
-	ask func(context.Context, api.QueueClient, api.Consistency, EventRef) (T, error)) (answer T, resolved EventRef, err error) {
-	event, err = c.resolve(ctx, event)
-	if err == nil {
-		r := c.newEventRead(ctx, &event, opts)
-		answer, err = read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (T, error) {
-			return ask(ctx, api.NewQueueClient(conn), r.consistency(), event)
-		})
-	}
-	if err != nil {
-		return answer, event, withOp(op, err)
-	}
-	return answer, event, nil
 }
 
 // summaryOf converts a queue summary from its gRPC form. It returns nil for an event without a queue.
@@ -430,8 +415,9 @@ type LatencyReport struct {
 // three seconds, and is not written to the log.
 func (c *Client) ReportLatency(ctx context.Context, r LatencyReport) error {
 	ms := func(d time.Duration) uint32 { return uint32((max(d, 0) + time.Millisecond - 1) / time.Millisecond) }
-	_, _, err := readQueue(ctx, c, "report latency", r.Event, nil, func(ctx context.Context, to api.QueueClient, _ api.Consistency, event EventRef) (*api.LatencyReported, error) {
-		return to.ReportLatency(ctx, &api.LatencyReport{Shard: uint32(event.Shard), Event: uint32(event.ID), Frontend: r.Frontend, Holds: r.Holds,
+	event := r.Event
+	_, err := readEvent(ctx, c, "report latency", &event, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LatencyReported, error) {
+		return api.NewQueueClient(conn).ReportLatency(ctx, &api.LatencyReport{Shard: uint32(event.Shard), Event: uint32(event.ID), Frontend: r.Frontend, Holds: r.Holds,
 			HoldMs: ms(r.Hold), Checkouts: r.Checkouts, CheckoutMs: ms(r.Checkout), OrdersPerMinute: r.OrdersPerMinute,
 			FastestHoldMs: ms(r.FastestHold)})
 	})

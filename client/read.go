@@ -18,7 +18,9 @@ type ReadOption func(*readState)
 
 // AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
 // LogPosition.Stale says how old the data may be.
-func AllowStale() ReadOption { return func(r *readState) { r.stale = true } }
+func AllowStale() ReadOption {
+	return func(r *readState) { r.stale, r.timeout = true, staleReadTimeout }
+}
 
 func logPositionOf(logPosition *api.LogPosition) holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: holdfast.ShardID(logPosition.GetShard()), Term: logPosition.GetTerm(), Index: logPosition.GetIndex(), Clock: holdfast.Clock(logPosition.GetClockUs()),
@@ -51,18 +53,18 @@ func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	for _, opt := range opts {
 		opt(r)
 	}
-	if r.stale {
-		r.timeout = staleReadTimeout
-	}
 	return r
 }
 
-// newEventRead is like newRead, for the shard that stores the event. If a try finds that the event has moved,
-// event.Shard is updated before the next try.
-func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) *readState {
-	r := c.newRead(ctx, event.Shard, opts)
+// newEventRead is like newRead, for the shard that stores the event. It fills in the event's ID and Shard. If a try
+// finds that the event has moved, event.Shard is updated before the next try.
+func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) (r *readState, err error) {
+	if *event, err = c.resolve(ctx, *event); err != nil {
+		return nil, err
+	}
+	r = c.newRead(ctx, event.Shard, opts)
 	r.event = event
-	return r
+	return r, nil
 }
 
 func (r *readState) consistency() api.Consistency {
@@ -72,27 +74,21 @@ func (r *readState) consistency() api.Consistency {
 	return api.Consistency_LINEARIZABLE
 }
 
-// member returns the address of the member to ask next.
-func (r *readState) member(ctx context.Context) (address string, err error) {
+// member returns the member to ask next.
+func (r *readState) member(ctx context.Context) (address string, conn *grpc.ClientConn, err error) {
 	if r.stale {
-		return r.c.routes.nextMember(), nil
+		address = r.c.routes.nextMember()
+	} else if address, err = r.c.routes.awaitLeader(ctx, r.shard, r.deadline); err != nil {
+		return "", nil, err
 	}
-	address, ok := r.c.routes.leader(r.shard)
-	if !ok {
-		if err := r.c.routes.awaitRefresh(ctx, r.deadline); err != nil {
-			return "", err
-		}
-		if address, ok = r.c.routes.leader(r.shard); !ok {
-			return "", &holdfast.Error{Kind: holdfast.Unavailable, Shard: r.shard, Message: "the shard has no known leader"}
-		}
-	}
-	return address, nil
+	conn, err = r.c.conn(address)
+	return address, conn, err
 }
 
 // tryContext returns the context for a call to one member. The context ends on timeout, or as soon as another member is
 // found to be the leader, so that the read does not keep waiting for a dead one.
 func (r *readState) tryContext(ctx context.Context, address string) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithDeadline(ctx, earlier(r.deadline, time.Now().Add(r.timeout)))
+	ctx, cancel := context.WithTimeout(ctx, min(r.timeout, time.Until(r.deadline)))
 	if r.stale {
 		return ctx, cancel
 	}
@@ -141,33 +137,44 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 // isFinal reports whether err is not retryable.
 func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
-// read runs the `ask` callback against a member, and retries it, possibly with other members, until it succeeds, fails
-// with an error that cannot be retried, or the deadline passes.
-func read[T any](ctx context.Context, r *readState, ask func(context.Context, *grpc.ClientConn) (T, error)) (T, error) {
+// query sends one read to a member, with the given consistency. It may be called several times.
+type query[T any] func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (T, error)
+
+// read asks a shard. It retries, possibly with other members, until it succeeds, fails with an error that cannot be
+// retried, or the deadline passes. op names the operation in errors.
+func read[T any](ctx context.Context, c *Client, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
+	return askUntilFinal(ctx, c.newRead(ctx, shard, opts), op, ask)
+}
+
+// readEvent is like read, for the shard that stores the event. It keeps *event up to date: see newEventRead.
+func readEvent[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption, ask query[T]) (none T, err error) {
+	r, err := c.newEventRead(ctx, event, opts)
+	if err != nil {
+		return none, withOp(op, err)
+	}
+	return askUntilFinal(ctx, r, op, ask)
+}
+
+func askUntilFinal[T any](ctx context.Context, r *readState, op string, ask query[T]) (none T, _ error) {
 	for {
-		var answer T
-		address, err := r.member(ctx)
-		if err == nil {
-			answer, err = askMember(ctx, r, address, ask)
-		}
+		answer, err := askMember(ctx, r, ask)
 		if err == nil {
 			return answer, nil
 		}
 		if err = r.awaitRetry(ctx, err); err != nil {
-			var none T
-			return none, err
+			return none, withOp(op, err)
 		}
 	}
 }
 
-func askMember[T any](ctx context.Context, r *readState, address string, ask func(context.Context, *grpc.ClientConn) (T, error)) (answer T, err error) {
-	conn, err := r.c.conn(address)
+func askMember[T any](ctx context.Context, r *readState, ask query[T]) (answer T, err error) {
+	address, conn, err := r.member(ctx)
 	if err != nil {
 		return answer, err
 	}
 	tryCtx, cancel := r.tryContext(ctx, address)
 	defer cancel()
-	answer, err = ask(tryCtx, conn)
+	answer, err = ask(tryCtx, conn, r.consistency())
 	if err != nil && r.stale && tryCtx.Err() != nil && ctx.Err() == nil {
 		r.c.routes.markUnresponsive(address)
 		r.timeout = min(2*r.timeout, readTimeout)
@@ -199,12 +206,8 @@ func (s *pageStream[T]) close() {
 }
 
 // openPages asks one member for a list and returns its first page. The caller must close the stream.
-func openPages[T any](ctx context.Context, r *readState, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (s pageStream[T], first *T, err error) {
-	address, err := r.member(ctx)
-	if err != nil {
-		return s, nil, err
-	}
-	conn, err := r.c.conn(address)
+func openPages[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]]) (s pageStream[T], first *T, err error) {
+	address, conn, err := r.member(ctx)
 	if err != nil {
 		return s, nil, err
 	}
@@ -214,7 +217,7 @@ func openPages[T any](ctx context.Context, r *readState, open func(context.Conte
 	if !r.stale {
 		r.c.lookUpLeader(waiting, s.cancel, r.shard, address, retry.AnswerTimeout)
 	}
-	pages, err := open(ctx, conn)
+	pages, err := open(ctx, conn, r.consistency())
 	if err != nil {
 		return s, nil, err
 	}
@@ -223,23 +226,28 @@ func openPages[T any](ctx context.Context, r *readState, open func(context.Conte
 	return s, first, err
 }
 
-// openAnyPages is like openPages, but retries with other members. The first page is nil if the list is empty.
-func openAnyPages[T any](ctx context.Context, r *readState, open func(context.Context, *grpc.ClientConn) (grpc.ServerStreamingClient[T], error)) (pages pageStream[T], first *T, err error) {
-	for {
-		pages, first, err = openPages(ctx, r, open)
-		if err == nil || errors.Is(err, io.EOF) {
-			return pages, first, nil
-		}
+// readPages is like readEvent, for a list that comes in pages. It passes each page to use, until that returns false.
+// It retries only until the first page has arrived.
+func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption,
+	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
+	r, err := c.newEventRead(ctx, event, opts)
+	if err != nil {
+		return withOp(op, err)
+	}
+	pages, page, err := openPages(ctx, r, open)
+	for err != nil && !errors.Is(err, io.EOF) {
 		pages.close()
 		if err = r.awaitRetry(ctx, err); err != nil {
-			return pages, nil, err
+			return withOp(op, err)
 		}
+		pages, page, err = openPages(ctx, r, open)
 	}
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
+	defer pages.close()
+	for err == nil && use(page) {
+		page, err = pages.next()
 	}
-	return b
+	if err != nil && !errors.Is(err, io.EOF) {
+		return withOp(op, err)
+	}
+	return nil
 }

@@ -3,9 +3,8 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
 	"iter"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -27,17 +26,13 @@ type Sales struct {
 // holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
-	if event, err = c.resolve(ctx, event); err != nil {
-		return s, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	r.timeout = TimeoutDefault
-	m, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.SalesFigures, error) {
-		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
+	opts = append(slices.Clip(opts), func(r *readState) { r.timeout = TimeoutDefault })
+	m, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.SalesFigures, error) {
+		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
 		return api.NewReportsClient(conn).Sales(ctx, q)
 	})
 	if err != nil {
-		return s, withOp(op, err)
+		return s, err
 	}
 	if err := json.Unmarshal(m.GetFigures(), &s.Figures); err != nil {
 		return s, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the figures cannot be decoded", Err: err}
@@ -62,34 +57,22 @@ type OrderPage struct {
 func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
-		if err := c.orderPages(ctx, event, persons, opts, yield); err != nil && !errors.Is(err, io.EOF) {
-			yield(OrderPage{}, withOp("list orders", err))
+		event := event
+		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.ReportPage], error) {
+			return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
+				Event: uint32(event.ID), Consistency: how, Persons: persons})
+		}
+		err := readPages(ctx, c, "list orders", &event, opts, open, func(m *api.ReportPage) bool {
+			page := OrderPage{Orders: make([]Order, len(m.GetPage().GetOrders())), Persons: m.GetPersons()}
+			for i, o := range m.GetPage().GetOrders() {
+				page.Orders[i] = orderOf(event, o, logPositionOf(m.GetPage().GetLogPosition()))
+			}
+			return yield(page, nil)
+		})
+		if err != nil {
+			yield(OrderPage{}, err)
 		}
 	}
-}
-
-func (c *Client) orderPages(ctx context.Context, event EventRef, persons bool, opts []ReadOption,
-	yield func(OrderPage, error) bool) (err error) {
-	if event, err = c.resolve(ctx, event); err != nil {
-		return err
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	open := func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.ReportPage], error) {
-		return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
-			Event: uint32(event.ID), Consistency: r.consistency(), Persons: persons})
-	}
-	pages, m, err := openAnyPages(ctx, r, open)
-	defer pages.close()
-	for ; err == nil && m != nil; m, err = pages.next() {
-		page := OrderPage{Orders: make([]Order, len(m.GetPage().GetOrders())), Persons: m.GetPersons()}
-		for i, o := range m.GetPage().GetOrders() {
-			page.Orders[i] = orderOf(event, o, logPositionOf(m.GetPage().GetLogPosition()))
-		}
-		if !yield(page, nil) {
-			break
-		}
-	}
-	return err
 }
 
 // FillPersonKeys is like PersonKey, but reads up to 1,000 keys at once. The caller sets Hold and Salt in each element,

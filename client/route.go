@@ -64,6 +64,20 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 	return address, address != ""
 }
 
+// awaitLeader is like leader, but first asks the members if the leader is not known.
+func (r *routes) awaitLeader(ctx context.Context, shard holdfast.ShardID, deadline time.Time) (address string, err error) {
+	if address, ok := r.leader(shard); ok {
+		return address, nil
+	}
+	if err := r.awaitRefresh(ctx, deadline); err != nil {
+		return "", err
+	}
+	if address, ok := r.leader(shard); ok {
+		return address, nil
+	}
+	return "", &holdfast.Error{Kind: holdfast.Unavailable, Shard: shard, Message: "the shard has no known leader"}
+}
+
 // shards returns the sorted ids of all shards whose leader is known, except the directory (shard 0).
 func (r *routes) shards() (all []holdfast.ShardID) {
 	r.mu.Lock()

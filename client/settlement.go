@@ -89,13 +89,12 @@ func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error
 	for _, id := range q.InProgress {
 		ask.Have = append(ask.Have, uint64(id))
 	}
-	r := c.newRead(ctx, q.Shard, nil)
-	r.timeout, r.wait = readTimeout+q.Wait, q.Wait
-	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.LeaseResponse, error) {
+	blocks := func(r *readState) { r.timeout, r.wait = readTimeout+q.Wait, q.Wait }
+	answer, err := read(ctx, c, op, q.Shard, []ReadOption{blocks}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
 		return api.NewSettlementClient(conn).Lease(ctx, ask)
 	})
 	if err != nil {
-		return Lease{}, withOp(op, err)
+		return Lease{}, err
 	}
 	given := Lease{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
 		ValidFor: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: logPositionOf(answer.GetLogPosition())}
@@ -146,13 +145,12 @@ type Grant struct {
 // RequestPermits asks for permission to make calls to a payment provider. All frontends ask the same node, so that
 // together they stay within the rate limit of the provider account.
 func (c *Client) RequestPermits(ctx context.Context, q GrantRequest) (Grant, error) {
-	r := c.newRead(ctx, holdfast.Directory, nil)
-	answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.GrantResponse, error) {
+	answer, err := read(ctx, c, "grant permits", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.GrantResponse, error) {
 		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: q.Account, ReadsPerSecond: q.ReadsPerSecond,
 			WritesPerSecond: q.WritesPerSecond, BurstMs: uint32(q.Burst.Milliseconds()), Want: q.Want, Back: q.Unused, Limited: q.Limited})
 	})
 	if err != nil {
-		return Grant{}, withOp("grant permits", err)
+		return Grant{}, err
 	}
 	return Grant{Permits: answer.GetGranted(), ValidFor: time.Duration(answer.GetValidMs()) * time.Millisecond,
 		RetryAfter: time.Duration(answer.GetAgainMs()) * time.Millisecond}, nil
@@ -166,12 +164,11 @@ const effectsPageSize = 1000
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
 		for from := uint64(1); from != 0; {
-			r := c.newRead(ctx, shard, opts)
-			answer, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EffectsResponse, error) {
-				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: r.consistency()})
+			answer, err := read(ctx, c, "list effects", shard, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.EffectsResponse, error) {
+				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: how})
 			})
 			if err != nil {
-				yield(Effect{}, withOp("list effects", err))
+				yield(Effect{}, err)
 				return
 			}
 			for _, e := range answer.GetEffects() {
@@ -243,27 +240,21 @@ const paymentsMax = 2 * holdfast.UnitsPerEventMax
 // Payments reads all payments of an event, from one consistent state.
 func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOption) (EventPayments, error) {
 	const op = "list payments"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return EventPayments{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	for {
-		all, err := r.readPayments(ctx, event)
-		if err == nil {
+	r, err := c.newEventRead(ctx, &event, opts)
+	for err == nil {
+		var all EventPayments
+		if all, err = r.readPayments(ctx, event); err == nil {
 			return all, nil
 		}
-		if err = r.awaitRetry(ctx, err); err != nil {
-			return EventPayments{}, withOp(op, err)
-		}
+		err = r.awaitRetry(ctx, err)
 	}
+	return EventPayments{}, withOp(op, err)
 }
 
 // readPayments reads all pages from one member.
 func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
-	request := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
-	pages, page, err := openPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.PaymentPage], error) {
-		return api.NewSettlementClient(conn).Payments(ctx, request)
+	pages, page, err := openPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
+		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
 	defer pages.close()
 	all := EventPayments{Event: event}
@@ -318,18 +309,12 @@ type Quote struct {
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code.
 func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (Quote, error) {
-	const op = "quote"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return Quote{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	q, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.QuoteResponse, error) {
+	q, err := readEvent(ctx, c, "quote", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QuoteResponse, error) {
 		return api.NewSettlementClient(conn).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
-			Consistency: r.consistency()})
+			Consistency: how})
 	})
 	if err != nil {
-		return Quote{}, withOp(op, err)
+		return Quote{}, err
 	}
 	return quoteOf(q, q.GetLogPosition()), nil
 }
@@ -354,18 +339,12 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
 func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.Progress, error) {
-	const op = "get progress"
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return holdfast.Progress{}, withOp(op, err)
-	}
-	r := c.newEventRead(ctx, &event, opts)
-	p, err := read(ctx, r, func(ctx context.Context, conn *grpc.ClientConn) (*api.EventProgress, error) {
-		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: r.consistency()}
+	p, err := readEvent(ctx, c, "get progress", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.EventProgress, error) {
+		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
 		return api.NewSettlementClient(conn).Progress(ctx, q)
 	})
 	if err != nil {
-		return holdfast.Progress{}, withOp(op, err)
+		return holdfast.Progress{}, err
 	}
 	return holdfast.Progress{Orders: p.GetOrders(), Waiting: p.GetWaiting(), Refunded: p.GetRefunded(),
 		RefundsPending: p.GetRefundsPending(), RefundsAtBank: p.GetRefundsAtBank(), RefundsFailed: p.GetRefundsFailed(),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -410,4 +411,27 @@ func (q *callQueue) pop() *call {
 		q.calls, q.head = q.calls[:0], 0
 	}
 	return call
+}
+
+// batch is one message to the leader, containing the commands of several calls in order. It is reference-counted,
+// because gRPC may still be reading the message when the answer arrives. It returns to the pool once both the sending
+// and the receiving goroutine have released it.
+type batch struct {
+	msg      api.Batch
+	buf      []byte
+	calls    []*call
+	count    int
+	refCount atomic.Int32
+}
+
+var batches = sync.Pool{New: func() any { return new(batch) }}
+
+func (b *batch) release() {
+	if b.refCount.Add(-1) == 0 {
+		b.msg.Commands, b.msg.Traces = nil, nil
+		b.buf, b.count = b.buf[:0], 0
+		clear(b.calls)
+		b.calls = b.calls[:0]
+		batches.Put(b)
+	}
 }

@@ -29,11 +29,11 @@ func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User,
 }
 
 func (c *Client) users(ctx context.Context, q *api.UsersRequest) ([]holdfast.User, error) {
-	answer, err := read(ctx, c.newRead(ctx, holdfast.Directory, nil), func(ctx context.Context, conn *grpc.ClientConn) (*api.UsersResponse, error) {
+	answer, err := read(ctx, c, "list users", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.UsersResponse, error) {
 		return api.NewClusterClient(conn).Users(ctx, q)
 	})
 	if err != nil {
-		return nil, withOp("list users", err)
+		return nil, err
 	}
 	users := make([]holdfast.User, 0, len(answer.GetUsers()))
 	for _, u := range answer.GetUsers() {

@@ -82,11 +82,7 @@ type watchState struct {
 func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	address, err := w.member(ctx)
-	if err != nil {
-		return false, err
-	}
-	conn, err := w.c.conn(address)
+	address, conn, err := w.member(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -1,0 +1,168 @@
+package client
+
+import (
+	"context"
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client/retry"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// This file sends commands: it finds the event's shard and gives each command an id. call.go encodes the commands and
+// retries them, and shardconn.go packs the calls of all callers into batches for the leader.
+
+// Result is the shard's answer to one command of a batch that Client.Do sent. Its Outcome is holdfast.OK, or the reason
+// why the shard refused the command.
+type Result struct {
+	command.Result
+	LogPosition holdfast.LogPosition
+}
+
+// Do sends several commands about one event in one batch. The shard executes them in order and in one log entry. Do
+// returns one Result for each command; a refusal is reported in the Result, not as an error.
+//
+// An error applies to the whole batch. If its kind is holdfast.Unknown, the commands may have been executed: call Do
+// again with the same cmds to get their results. After any other kind of error, no command was executed.
+//
+// Do writes the event's id into each command's header. If the first command has no command id, Do also gives every
+// command a new one; otherwise each must already have its own. A batch has 1 to holdfast.BatchCommandsMax commands and
+// at most holdfast.BatchBytesMax bytes. The results argument is an optional buffer to reuse.
+func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command, results []Result) ([]Result, error) {
+	const op = "do"
+	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
+		return nil, withOp(op, invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax))
+	}
+	event, err := c.resolve(ctx, event)
+	if err != nil {
+		return nil, withOp(op, err)
+	}
+	for _, cmd := range cmds {
+		cmd.Head().Event = event.ID
+	}
+	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
+	head := cmds[0].Head()
+	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
+		if err := c.send(ctx, event.Shard, cmds, results); err != nil {
+			return nil, withOp(op, err)
+		}
+		if again, err := move.follow(ctx, c, op, &event, &results[0].Result, nil); !again {
+			return results, err
+		}
+	}
+}
+
+// commandAnswer is the shard's answer to one command.
+type commandAnswer struct {
+	command.Result
+	logPosition holdfast.LogPosition
+	event       EventRef
+}
+
+// header makes the header of a buyer's command.
+func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
+	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
+}
+
+// submit sends one command about an event and returns the shard's answer. A refusal is returned as a *Refusal.
+func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
+	event, err := c.resolve(ctx, event)
+	if err != nil {
+		return commandAnswer{}, withOp(op, err)
+	}
+	head := cmd.Head()
+	head.Event = event.ID
+	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
+		answer, err := c.submitToShard(ctx, op, event, cmd)
+		if again, err := move.follow(ctx, c, op, &event, &answer.Result, err); !again {
+			return answer, err
+		}
+	}
+}
+
+// submitToShard sends one command to event.Shard. A refusal is returned as a *Refusal.
+func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
+	var results [1]Result
+	if err := c.send(ctx, event.Shard, []command.Command{cmd}, results[:]); err != nil {
+		return commandAnswer{}, withOp(op, err)
+	}
+	answer := commandAnswer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
+	if answer.Outcome != holdfast.OK {
+		return answer, newRefusal(op, cmd.Head().ID, answer.logPosition, &answer.Result)
+	}
+	return answer, nil
+}
+
+// send sends commands to a shard and fills in one result for each. If the commands have no ids, it generates them. An
+// id contains an expiry time. If the shard refuses the generated ids because that time has passed or is too far ahead,
+// send retries once with fresh ids.
+func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []command.Command, results []Result) error {
+	conn, err := c.shardConn(shard)
+	if err != nil {
+		return err
+	}
+	deadline := c.deadline(ctx)
+	if cmds[0].Head().ID != (holdfast.CommandID{}) {
+		return conn.execute(ctx, deadline, cmds, results)
+	}
+	for range 2 {
+		validUntil, err := conn.validUntil(ctx, deadline)
+		if err != nil {
+			return err
+		}
+		for _, cmd := range cmds {
+			cmd.Head().ID = newID(validUntil).ForShard(shard)
+		}
+		if err := conn.execute(ctx, deadline, cmds, results); err != nil || !retry.OutsideValidity(results[0].Outcome) {
+			return err
+		}
+		conn.correctClock(results[0].Outcome, results[0].LogPosition.Clock)
+	}
+	return nil
+}
+
+// newID returns a command id that expires at validUntil. Its random part must be unique, which math/rand/v2 (ChaCha8,
+// seeded by the system) ensures. The id also serves as the id of a new hold, but it need not be secret: using a hold
+// requires the buyer's id too.
+func newID(validUntil holdfast.Clock) holdfast.CommandID {
+	var random [10]byte
+	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
+	binary.LittleEndian.PutUint16(random[8:], uint16(rand.Uint32()))
+	return holdfast.NewCommandID(validUntil, random)
+}
+
+// observeClock records a reading of the shard's hold clock that was just received from a member.
+func (sc *shardConn) observeClock(clock holdfast.Clock) {
+	sc.clock.Observe(clock, time.Since(sc.clockBase))
+}
+
+// correctClock resets the cached shard clock if the shard refused a generated id for expiring too far in the future.
+// That refusal means that the cached clock is ahead of the shard's.
+func (sc *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock) {
+	if outcome == holdfast.CommandIDInFuture {
+		sc.clock.Reset(clock, time.Since(sc.clockBase))
+	}
+}
+
+// validUntil returns the expiry for new command ids. If the cached reading of the shard's clock is too old, it first
+// fetches a new one from the members, giving up at the deadline.
+func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
+	for backoff := (retry.Backoff{}); ; {
+		if validUntil, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
+			return validUntil, nil
+		}
+		err := sc.client.routes.awaitRefresh(ctx, deadline)
+		if _, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {
+			continue
+		}
+		if err == nil {
+			err = &holdfast.Error{Kind: holdfast.Unavailable, Shard: sc.shard, Message: "no member knows the shard; nothing was changed"}
+		}
+		if err = sc.client.awaitRetry(ctx, &backoff, deadline, err); err != nil {
+			return 0, err
+		}
+	}
+}
