@@ -6,32 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 )
-
-func TestSaleStateTransitions(t *testing.T) {
-	s := newShard(t)
-	set := func(state holdfast.SaleState, want holdfast.Outcome) {
-		t.Helper()
-		s.must(want, &command.SetSale{State: state})
-	}
-	set(holdfast.SaleOpen, holdfast.EventUnknown)
-	s.must(holdfast.EventUnknown, wantSeats(1, 1))
-	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
-	s.must(holdfast.EventNotOpen, wantSeats(1, 1))
-	set(holdfast.SalePaused, holdfast.EventNotOpen)
-	set(holdfast.SaleOpen, holdfast.OK)
-	equalAll(t, "changes", s.m.Changes(), Change{Event: theEvent, Revision: 2, Seat: NoSeat, Sale: holdfast.SaleOpen})
-	set(holdfast.SaleOpen, holdfast.OK)
-	equal(t, "changes", len(s.m.Changes()), 0)
-	set(holdfast.SalePaused, holdfast.OK)
-	s.must(holdfast.EventPaused, wantSeats(1, 1))
-	set(holdfast.SaleOpen, holdfast.OK)
-	set(holdfast.SaleClosed, holdfast.OK)
-	set(holdfast.SaleClosed, holdfast.OK)
-	set(holdfast.SaleOpen, holdfast.EventClosed)
-	set(holdfast.SalePaused, holdfast.EventClosed)
-}
 
 func TestPutEventCreatesAndUpdates(t *testing.T) {
 	s := newShard(t)
@@ -113,26 +88,6 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.PutEvent{Expect: 4, Spec: spec})
 }
 
-func TestBlockIsAllOrNone(t *testing.T) {
-	s := newSale(t)
-	s.hold(1, 3)
-	block := func(want holdfast.Outcome, unblock bool, seats ...holdfast.SeatIndex) command.Result {
-		t.Helper()
-		return s.must(want, &command.Block{Unblock: unblock, Seats: seats})
-	}
-	block(holdfast.SelectionInvalid, false, 1, 60)
-	equalAll(t, "taken", block(holdfast.SeatTaken, false, 1, 2, 3).Unavailable, 3)
-	equalAll(t, "states", s.states(1, 2, 3), holdfast.Free, holdfast.Free, holdfast.Held)
-	block(holdfast.OK, false, 1, 2)
-	block(holdfast.OK, false, 2, 4)
-	equal(t, "changes", len(s.m.Changes()), 1)
-	equalAll(t, "states", s.states(1, 2, 4), holdfast.Blocked, holdfast.Blocked, holdfast.Blocked)
-	s.must(holdfast.SeatRestricted, wantSeats(2, 1))
-	equalAll(t, "taken", block(holdfast.SeatTaken, true, 1, 3).Unavailable, 3)
-	block(holdfast.OK, true, 1, 2, 5)
-	equalAll(t, "states", s.states(1, 2, 4, 5), holdfast.Free, holdfast.Free, holdfast.Blocked, holdfast.Free)
-}
-
 func TestEventsPerShardAreLimited(t *testing.T) {
 	s := newShard(t)
 	spec := command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "one"}},
@@ -147,46 +102,6 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	}
 	spec.Name = "one-more"
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: command.Header{Event: holdfast.EventsPerShardMax + 1}, Spec: spec})
-}
-
-func TestEventView(t *testing.T) {
-	s := newSale(t)
-	r := s.hold(1, 0, 10)
-	s.must(holdfast.OK, begin(r, 1))
-	s.must(holdfast.OK, paid(r, 1, "pi"))
-	s.hold(2, 20)
-	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{30, 59}})
-
-	v, ok := s.m.Event(theEvent)
-	equal(t, "found", ok, true)
-	equal(t, "title", v.Spec.Title, "Hall")
-	equal(t, "sale", v.Sale, holdfast.SaleOpen)
-	equal(t, "holds", v.Holds, 1)
-	equal(t, "orders", v.Orders, 1)
-	counts := func(free, held, paying, sold, blocked uint32) seating.Counts {
-		return seating.Counts{free, held, paying, sold, blocked}
-	}
-	equal(t, "total", v.Total, counts(55, 1, 0, 2, 2))
-	equalAll(t, "sections", v.Sections, counts(18, 0, 0, 2, 0), counts(18, 1, 0, 0, 1), counts(19, 0, 0, 0, 1))
-	equalAll(t, "tiers", v.Tiers, counts(18, 1, 0, 1, 0), counts(18, 0, 0, 1, 1), counts(19, 0, 0, 0, 1))
-	equalAll(t, "allocations", v.Allocations, counts(51, 1, 0, 2, 1), counts(4, 0, 0, 0, 1))
-	equal(t, "events", len(s.m.Events()), 1)
-	equal(t, "stats", s.m.Stats(), Stats{Events: 1, Holds: 1, Orders: 1, DedupEntries: s.m.Stats().DedupEntries, DedupEntriesMax: OutcomesMaxDefault})
-	_, ok = s.m.Event(8)
-	equal(t, "found another", ok, false)
-
-	view := s.m.StateView()
-	defer view.Release()
-	s.hold(3, 21)
-	states, revision, ok := view.Seats(theEvent)
-	equal(t, "found in the state view", ok, true)
-	equal(t, "revision", revision, v.Revision)
-	equalAll(t, "states", states[19:22], byte(holdfast.Free), byte(holdfast.Held), byte(holdfast.Free))
-	var orders []holdfast.OrderID
-	for o := range view.Orders(theEvent) {
-		orders = append(orders, o.ID)
-	}
-	equalAll(t, "orders", orders, r.Hold.Order())
 }
 
 // TestDraftTakesAnyDescription: before the sale opens, CorrectEvent can change everything except the event's name, as

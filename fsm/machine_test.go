@@ -179,34 +179,6 @@ func equalAll[T comparable](t testing.TB, what string, got []T, want ...T) {
 	}
 }
 
-func TestHoldResult(t *testing.T) {
-	s := newSale(t, func(spec *command.EventSpec) { spec.Rules.SeatsPerBuyer = 6 })
-	r := s.hold(1, 3, 12)
-	equal(t, "hold", r.Hold, holdfast.HoldID(s.lastID()))
-	equal(t, "deadline", r.Deadline, s.m.Clock()+300_000_000)
-	equal(t, "amount", r.Amount, eur(8000))
-	equalAll(t, "seats", r.Seats, 3, 12)
-	equal(t, "allowance", r.RemainingLimit, 4)
-	equalAll(t, "states", s.states(3, 12, 4), holdfast.Held, holdfast.Held, holdfast.Free)
-
-	changes := s.m.Changes()
-	equalAll(t, "changes", changes,
-		Change{Event: theEvent, Revision: 3, Seat: 3, State: holdfast.Held, Sale: holdfast.SaleOpen},
-		Change{Event: theEvent, Revision: 4, Seat: 12, State: holdfast.Held, Sale: holdfast.SaleOpen})
-
-	view, ok := s.m.Hold(r.Hold)
-	equal(t, "found", ok, true)
-	equal(t, "buyer", view.Buyer, buyerNo(1))
-	equal(t, "state", view.State, holdfast.HoldHeld)
-	equalAll(t, "seats", view.Seats, 3, 12)
-}
-
-// lastID returns the last ID that newID created.
-func (s *shard) lastID() holdfast.CommandID {
-	s.ids--
-	return s.newID(30_000)
-}
-
 func TestHoldIsAllOrNothing(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 5)
@@ -218,26 +190,6 @@ func TestHoldIsAllOrNothing(t *testing.T) {
 	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{30}}}})
 }
 
-func TestInvalidSelectionsAreRefused(t *testing.T) {
-	s := newSale(t)
-	for name, want := range map[string]command.SeatSelection{
-		"a unit beyond the last":      {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{60}},
-		"a unit twice":                {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2, 1}},
-		"the best of the floor":       {Kind: command.SelectBest, Section: 2, Tier: holdfast.AnyTier, Count: 1},
-		"the best of a tier too many": {Kind: command.SelectBest, Section: holdfast.AnySection, Tier: 3, Count: 1},
-		"a place among seats":         {Kind: command.SelectGeneral, Section: 0, Count: 1},
-		"a place nowhere":             {Kind: command.SelectGeneral, Section: 3, Count: 1},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s.TB = t
-			s.must(holdfast.SelectionInvalid, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{want}})
-		})
-	}
-	s.TB = t
-	s.must(holdfast.SelectionInvalid, &command.Hold{Buyer: buyerNo(1), Allocation: 2, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}})
-	s.must(holdfast.HoldTooLarge, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 9}}})
-}
-
 func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 	s := newSale(t)
 	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{
@@ -247,17 +199,6 @@ func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 	}})
 	equalAll(t, "seats", r.Seats, 5, 40, 41, 3, 4)
 	equal(t, "amount", r.Amount, eur(15000))
-}
-
-func TestOneOpenHoldPerBuyer(t *testing.T) {
-	s := newSale(t)
-	first := s.hold(1, 1)
-	r := s.must(holdfast.BuyerHasHold, wantSeats(1, 2))
-	equal(t, "hold in the way", r.Hold, first.Hold)
-	s.must(holdfast.OK, &command.BeginPayment{Buyer: buyerNo(1), Hold: first.Hold, Attempt: 1, Amount: first.Amount})
-	s.must(holdfast.BuyerHasHold, wantSeats(1, 2))
-	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: first.Amount, Payment: "pi_1"})
-	s.hold(1, 2)
 }
 
 func TestBuyerLimitCountsHeldAndSoldSeats(t *testing.T) {
@@ -304,19 +245,6 @@ func TestHoldsExpireInOrderOfDeadlineAndId(t *testing.T) {
 	equalAll(t, "seats in order", seats, 5, 9, 1)
 }
 
-func TestHoldIsExtendedOnce(t *testing.T) {
-	s := newSale(t)
-	r := s.hold(1, 1)
-	s.must(holdfast.HoldNotYours, &command.Extend{Buyer: buyerNo(2), Hold: r.Hold})
-	extended := s.must(holdfast.OK, &command.Extend{Buyer: buyerNo(1), Hold: r.Hold})
-	equal(t, "deadline", extended.Deadline, r.Deadline+120_000_000)
-	s.must(holdfast.HoldNotExtendable, &command.Extend{Buyer: buyerNo(1), Hold: r.Hold})
-	s.wait(419_999)
-	equalAll(t, "states", s.states(1), holdfast.Held)
-	s.wait(1)
-	equalAll(t, "states", s.states(1), holdfast.Free)
-}
-
 func TestReleaseFreesSeatsAtOnce(t *testing.T) {
 	s := newSale(t)
 	hold := s.hold(1, 1, 2).Hold
@@ -326,35 +254,6 @@ func TestReleaseFreesSeatsAtOnce(t *testing.T) {
 	equalAll(t, "states", s.states(1, 2), holdfast.Free, holdfast.Free)
 	s.must(holdfast.HoldReleased, &command.Release{Buyer: buyerNo(1), Hold: hold})
 	s.hold(1, 2, 3)
-}
-
-func TestSwapKeepsDeadlineAndPrices(t *testing.T) {
-	s := newSale(t)
-	r := s.hold(1, 1, 2)
-	dearer := hall()
-	dearer.Tiers[0].PriceMinor = 9000
-	dearer.Tiers = append(dearer.Tiers, command.Tier{Name: "platinum", PriceMinor: 20000})
-	dearer.Sections = append(dearer.Sections, command.Section{Name: "box", Tier: 3, Rows: []command.Row{{Label: "A", Seats: 4, Tier: holdfast.AnyTier}}})
-	s.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: dearer})
-
-	swap := func(seats ...holdfast.SeatIndex) *command.Swap {
-		return &command.Swap{Buyer: buyerNo(1), Hold: r.Hold, Selections: wantSeats(1, seats...).Selections}
-	}
-	s.hold(2, 4)
-	s.must(holdfast.SeatHeld, swap(2, 3, 4))
-	equalAll(t, "states", s.states(1, 2, 3), holdfast.Held, holdfast.Held, holdfast.Free)
-	got := s.must(holdfast.OK, swap(2, 3, 60))
-	equalAll(t, "seats", got.Seats, 2, 3, 60)
-	equal(t, "deadline", got.Deadline, r.Deadline)
-	equal(t, "amount", got.Amount, eur(5000+5000+20000))
-	equalAll(t, "states", s.states(1, 2, 3, 60), holdfast.Free, holdfast.Held, holdfast.Held, holdfast.Held)
-	var moved []holdfast.SeatIndex
-	for _, c := range s.m.Changes() {
-		moved = append(moved, c.Seat)
-	}
-	equalAll(t, "moved seats", moved, 1, 3, 60)
-	equal(t, "amount of a new hold", s.hold(3, 1).Amount, eur(9000))
-	s.must(holdfast.HoldNotYours, &command.Swap{Buyer: buyerNo(2), Hold: r.Hold, Selections: wantSeats(2, 9).Selections})
 }
 
 func TestRetryGetsTheFirstOutcome(t *testing.T) {

@@ -50,6 +50,14 @@ func TestCapturesFollowTheirAuthorisations(t *testing.T) {
 	}
 }
 
+func begin(r command.Result, attempt holdfast.Attempt) *command.BeginPayment {
+	return &command.BeginPayment{Buyer: buyerNo(1), Hold: r.Hold, Attempt: attempt, Amount: r.Amount}
+}
+
+func paid(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
+	return &command.Sell{Hold: r.Hold, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: r.Amount, Payment: ref}
+}
+
 // paidBy returns a Sell command for a paid hold, with the test payment account filled in.
 func paidBy(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
 	c := paid(r, attempt, ref)
@@ -62,6 +70,21 @@ func (s *shard) order(seat holdfast.SeatIndex, ref string) command.Result {
 	r := s.hold(1, seat)
 	s.must(holdfast.OK, begin(r, 1))
 	return s.must(holdfast.OK, paidBy(r, 1, ref))
+}
+
+func TestFreeAndInvoicedSales(t *testing.T) {
+	s := newSale(t)
+	gift := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}}})
+	s.must(holdfast.AttemptStale, paid(gift, 1, "pi"))
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldFree, Amount: eur(1)})
+	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldFree, Amount: eur(0)})
+
+	dear := s.hold(2, 1)
+	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldFree, Amount: eur(0)})
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: eur(0)})
+	s.must(holdfast.OK, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"})
+	also := s.hold(3, 2)
+	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: command.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
 }
 
 func IsPaymentRefusal(o holdfast.Outcome) bool {

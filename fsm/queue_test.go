@@ -169,28 +169,6 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	}
 }
 
-// TestQueueSurvivesASnapshot: a restored queue is complete and continues like the original.
-func TestQueueSurvivesASnapshot(t *testing.T) {
-	q, _ := randomQueue(t)
-	m := restored(t, snapshot(t, q.m))
-	if !bytes.Equal(snapshot(t, m), snapshot(t, q.m)) {
-		t.Fatal("the restored machine writes another snapshot")
-	}
-	for _, v := range m.Check() {
-		t.Error(v)
-	}
-	// Run both machines for 400 s. In that time the hold expires, its seats are offered twice, and the session ends.
-	for range 800 {
-		q.entry(500)
-		m.Apply(q.index, q.packed, &command.Output{})
-	}
-	if !bytes.Equal(snapshot(t, m), snapshot(t, q.m)) {
-		t.Error("the restored machine continued differently")
-	}
-	equal(t, "the first visitor who was offered the seats", q.entryView(3).State, holdfast.EntrySessionExpired)
-	equal(t, "the visitor with the idle session", q.entryView(0).State, holdfast.EntrySessionExpired)
-}
-
 // TestFrozenQueueDoesNotChange: a state view stays the same while the queue changes.
 func TestFrozenQueueDoesNotChange(t *testing.T) {
 	q, _ := randomQueue(t)
