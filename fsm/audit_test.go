@@ -20,9 +20,7 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 		b = c.Append(b)
 		all = append(all, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
 	}
-	s.index++
-	s.m.Apply(s.index, command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index)*1000, len(cmds)), &s.out)
-	s.checkInvariants()
+	s.apply(command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index+1)*1000, len(cmds)))
 }
 
 // decoded returns the audited command and the command that describes the state before it. Their ids are set to zero.

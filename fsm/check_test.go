@@ -108,14 +108,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			slots := []uint32{s.m.findHold(r[open].Hold), s.m.findHold(r[paying].Hold), s.m.findHold(r[sold].Hold)}
 
 			c.plant(s.m, s.m.event(theEvent), slots)
-			var rules []string
-			for _, v := range s.m.Check() {
-				if v.Rule == c.rule {
-					return
-				}
-				rules = append(rules, v.String())
-			}
-			t.Errorf("want a violation of %q, got %q", c.rule, rules)
+			s.mustViolate(c.rule)
 		})
 	}
 }

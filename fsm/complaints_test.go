@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
@@ -24,14 +25,16 @@ func queueKey(i int) (k holdfast.QueueKey) {
 	return k
 }
 
+// newUnopenedQueue opens a sale with the given queue rules. The caller opens the queue.
+func newUnopenedQueue(t testing.TB, rules command.QueueRules) *queue {
+	return &queue{shard: newSale(t, func(spec *command.EventSpec) { spec.Queue = rules })}
+}
+
 // newQueue opens a sale with the given number of people in its queue. Person 0 is first, person 1 second, and so on.
 func newQueue(t testing.TB, rules command.QueueRules, people int) *queue {
 	t.Helper()
-	q := &queue{shard: newSale(t)}
-	spec := hall()
 	rules.Enabled = true
-	spec.Queue = rules
-	q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+	q := newUnopenedQueue(t, rules)
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	// Only the first visitor joins before the draw. The others line up behind, which makes the order predictable.
 	q.join(min(people, 1))
@@ -133,10 +136,8 @@ func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
 func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
-		q := &queue{shard: newSale(t)}
-		spec := hall()
-		spec.Queue = command.QueueRules{Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, CeilingMax: 1000}
-		q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+		q := newUnopenedQueue(t, command.QueueRules{
+			Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, CeilingMax: 1000})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{byte(seed + 1)}})
 		var people []int       // the person who owns each entry
 		first := map[int]int{} // each person's first entry
@@ -322,14 +323,10 @@ func seatsWanted(units ...holdfast.SeatIndex) []command.SeatSelection {
 
 // blockAllBut blocks all free units except the given ones.
 func (q *queue) blockAllBut(units ...holdfast.SeatIndex) {
-	keep := map[holdfast.SeatIndex]bool{}
-	for _, u := range units {
-		keep[u] = true
-	}
 	var rest []holdfast.SeatIndex
 	e := q.m.event(theEvent)
 	for u := range holdfast.SeatIndex(e.units.Len()) {
-		if !keep[u] && e.units.State(u) == holdfast.Free {
+		if !slices.Contains(units, u) && e.units.State(u) == holdfast.Free {
 			rest = append(rest, u)
 		}
 	}

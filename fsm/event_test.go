@@ -130,7 +130,6 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	after, _ := s.m.Event(theEvent)
 	equal(t, "free seats", after.Total[holdfast.Free], 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
-	equalAll(t, "violations", s.m.Check())
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})

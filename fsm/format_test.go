@@ -32,9 +32,7 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := restored(t, kept)
-	for _, v := range m.Check() {
-		t.Error(v)
-	}
+	equalAll(t, "violations", m.Check())
 	if !bytes.Equal(snapshot(t, m), kept) {
 		t.Error("the stored snapshot is written back with other bytes")
 	}

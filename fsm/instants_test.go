@@ -63,15 +63,6 @@ func (h *history) restoreEverywhere() {
 	}
 }
 
-// pass lets time pass, by applying a log entry without commands.
-func (h *history) pass(stepMicros uint32, wallMs int64) {
-	h.index++
-	h.packed = command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0)
-	h.m.Apply(h.index, h.packed, &h.out)
-	h.checkInvariants()
-	h.applied()
-}
-
 // at advances the hold clock to instant. It checks that the value returned by state changes exactly then, and not a
 // microsecond earlier.
 func (h *history) at(what string, instant holdfast.Clock, state func() any) {

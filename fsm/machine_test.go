@@ -77,22 +77,17 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 		}
 		b = c.Append(b)
 	}
-	s.index++
 	s.out.Answer = true
-	s.packed = command.FinishEntry(b, stepMs*1000, int64(s.index)*1000, len(cmds))
+	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	if s.oldRules {
 		// Setting up the test has already raised the machine's rules version, and no log entry can lower it. Reset it
 		// directly, then set the entry's version byte to 0 and recompute the checksum.
 		s.m.state.rules = 0
-		body := s.packed[:len(s.packed)-command.ChecksumBytes]
+		body := packed[:len(packed)-command.ChecksumBytes]
 		body[2] = 0
-		s.packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
+		packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
 	}
-	s.m.Apply(s.index, s.packed, &s.out)
-	s.checkInvariants()
-	if s.applied != nil {
-		s.applied()
-	}
+	s.apply(packed)
 	results, rest := make([]command.Result, len(cmds)), s.out.Results
 	for i := range results {
 		var err error
@@ -103,6 +98,24 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	return results
 }
 
+// pass lets time pass on both clocks, by applying a log entry without commands.
+func (s *shard) pass(stepMicros uint32, wallMs int64) {
+	s.Helper()
+	s.apply(command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0))
+}
+
+// apply applies an encoded log entry and checks the invariants.
+func (s *shard) apply(packed []byte) {
+	s.Helper()
+	s.index++
+	s.packed = packed
+	s.m.Apply(s.index, packed, &s.out)
+	s.checkInvariants()
+	if s.applied != nil {
+		s.applied()
+	}
+}
+
 // checkInvariants fails the test if an invariant is violated.
 func (s *shard) checkInvariants() {
 	s.Helper()
@@ -111,6 +124,14 @@ func (s *shard) checkInvariants() {
 	}
 	if s.Failed() {
 		s.FailNow()
+	}
+}
+
+// mustViolate fails the test unless Machine.Check reports a violation of the rule.
+func (s *shard) mustViolate(rule string) {
+	s.Helper()
+	if found := s.m.Check(); !slices.ContainsFunc(found, func(v Violation) bool { return v.Rule == rule }) {
+		s.Errorf("want a violation of %q, got %q", rule, found)
 	}
 }
 
@@ -384,7 +405,6 @@ func TestClocksNeverGoBack(t *testing.T) {
 	s.entry(10_000)
 	equal(t, "step", s.m.Clock()-before, 500_000)
 	wall := s.m.WallMs()
-	s.index++
-	s.m.Apply(s.index, command.FinishEntry(command.BeginEntry(nil), 0, 5, 0), &s.out)
+	s.pass(0, 5)
 	equal(t, "wall clock", s.m.WallMs(), wall)
 }

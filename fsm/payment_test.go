@@ -306,14 +306,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: make([]byte, 300)})
 			s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 9, Amount: eur(7), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_s"})
 			c.plant(s.m, marks{s.m.findAttempt(r.Hold, 1), s.m.findAttempt(capturing.Hold, 1), s.m.findAttempt(refunding.Hold, 1), s.m.findPaymentByRef([]byte("pi_s"))})
-			var rules []string
-			for _, v := range s.m.Check() {
-				if v.Rule == c.rule {
-					return
-				}
-				rules = append(rules, v.String())
-			}
-			t.Errorf("want a violation of %q, got %q", c.rule, rules)
+			s.mustViolate(c.rule)
 		})
 	}
 }
@@ -387,10 +380,8 @@ func TestEndedPaymentsAreDeleted(t *testing.T) {
 	s.must(holdfast.OK, paidBy(r, 3, "pi_3"))
 	at := func(wallMs int64) {
 		for range 20 {
-			s.index++
-			s.m.Apply(s.index, command.FinishEntry(command.BeginEntry(nil), 1000, wallMs, 0), &s.out)
+			s.pass(1000, wallMs)
 		}
-		s.checkInvariants()
 	}
 	equal(t, "payments", s.m.Stats().Payments, 3)
 	at(s.m.WallMs() + retentionMs - 10_000)
@@ -476,7 +467,6 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 		if want == holdfast.OK {
 			version++
 		}
-		equalAll(t, "violations", s.m.Check())
 	}
 	s.hold(1, 3)
 	set(holdfast.OK, command.PaymentRules{Mode: holdfast.ModeTest, Account: "wrong"})
@@ -501,7 +491,6 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: spec})
 	s.must(holdfast.OK, paid(r, 1, "pi_1"))
 	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: spec})
-	equalAll(t, "violations", s.m.Check())
 }
 
 // TestOrderIsMailedAgain: each MailOrder command sends one more receipt, with the order's current state. If the command
@@ -524,7 +513,6 @@ func TestOrderIsMailedAgain(t *testing.T) {
 	equalAll(t, "receipts", receipts(), holdfast.NotificationPaid, holdfast.NotificationPaid)
 	equal(t, "contact", s.m.state.totalsOf(s.m.state.orders.At(1)).Contact, holdfast.ContactID{7})
 	s.must(holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{1}})
-	equalAll(t, "violations", s.m.Check())
 }
 
 // TestRefundsAddUpInAnyOrder creates an order with three different seat prices, fees and tax. It then refunds the seats

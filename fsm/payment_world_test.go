@@ -412,7 +412,7 @@ func (x *explorer) add(parent int, by string, system bool) int {
 	if !known {
 		at = len(x.scenes)
 		x.index[key] = at
-		x.s.snapshot, x.s.parent, x.s.by = snapshotOf(x.m), parent, by
+		x.s.snapshot, x.s.parent, x.s.by = snapshot(x, x.m), parent, by
 		x.scenes, x.back = append(x.scenes, x.s), append(x.back, nil)
 		x.checkState(at)
 	}
@@ -420,16 +420,6 @@ func (x *explorer) add(parent int, by string, system bool) int {
 		x.back[at] = append(x.back[at], parent)
 	}
 	return at
-}
-
-func snapshotOf(m *Machine) []byte {
-	c := m.StateView()
-	defer c.Release()
-	var b bytes.Buffer
-	if _, err := c.WriteTo(&b); err != nil {
-		panic(err)
-	}
-	return b.Bytes()
 }
 
 // adoptJobs adds a job for each new effect in the outbox, and removes jobs that can no longer change anything.

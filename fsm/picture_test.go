@@ -36,22 +36,14 @@ func TestEventsShareAPicture(t *testing.T) {
 	equal(t, "picture after a change", len(s.m.Picture(1)), 0)
 	s.must(holdfast.OK, &command.PutPicture{Header: at(1), Data: second})
 
-	view := s.m.StateView()
-	defer view.Release()
-	var snapshot bytes.Buffer
-	if _, err := view.WriteTo(&snapshot); err != nil {
-		t.Fatal(err)
-	}
-	if n := bytes.Count(snapshot.Bytes(), first); n != 1 {
+	image := snapshot(t, s.m)
+	if n := bytes.Count(image, first); n != 1 {
 		t.Errorf("the snapshot has the shared picture %d times", n)
 	}
-	restored, err := Restore(Config{Shard: 3}, &snapshot)
-	if err != nil {
-		t.Fatal(err)
-	}
+	twin := restored(t, image)
 	for id, want := range map[holdfast.EventID][]byte{1: second, 2: first, 3: first, 4: first} {
-		if !bytes.Equal(restored.Picture(id), want) {
-			t.Errorf("event %d has a picture of %d bytes after the restore, want %d", id, len(restored.Picture(id)), len(want))
+		if !bytes.Equal(twin.Picture(id), want) {
+			t.Errorf("event %d has a picture of %d bytes after the restore, want %d", id, len(twin.Picture(id)), len(want))
 		}
 	}
 }

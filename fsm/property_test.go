@@ -459,20 +459,7 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 
 // restore takes a snapshot of d.answering, and replaces that machine with one restored from the snapshot.
 func (d *driver) restore(t *rapid.T) {
-	view := d.answering.StateView()
-	var b bytes.Buffer
-	if n, err := view.WriteTo(&b); err != nil || n != int64(b.Len()) {
-		t.Fatalf("wrote %d of %d bytes: %v", n, b.Len(), err)
-	}
-	before := view.Digest()
-	view.Release()
-	restored, err := fsm.Restore(d.cfg, bytes.NewReader(b.Bytes()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if after := digest(restored); after != before {
-		t.Fatalf("the saved state has digest %x, the restored one %x", before, after)
-	}
+	restored := restart(t, d.cfg, d.answering)
 	for _, v := range restored.Check() {
 		t.Errorf("restored: %s", v)
 	}
@@ -480,6 +467,24 @@ func (d *driver) restore(t *rapid.T) {
 	d.model.marked = false
 	d.answering = restored
 	d.observe(t, restored)
+}
+
+// restart returns a machine restored from a snapshot of m, and checks that both have the same state hash.
+func restart(t rapid.TB, cfg fsm.Config, m *fsm.Machine) *fsm.Machine {
+	view := m.StateView()
+	defer view.Release()
+	var b bytes.Buffer
+	if n, err := view.WriteTo(&b); err != nil || n != int64(b.Len()) {
+		t.Fatalf("wrote %d of %d bytes: %v", n, b.Len(), err)
+	}
+	restored, err := fsm.Restore(cfg, &b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if before, after := view.Digest(), digest(restored); after != before {
+		t.Fatalf("the saved state has digest %x, the restored one %x", before, after)
+	}
+	return restored
 }
 
 const buyers = 5

@@ -65,14 +65,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			q, slots := randomQueue(t)
 			c.plant(q.m, q.m.event(theEvent).queue, slots)
-			var rules []string
-			for _, v := range q.m.Check() {
-				if v.Rule == c.rule {
-					return
-				}
-				rules = append(rules, v.String())
-			}
-			t.Errorf("want a violation of %q, got %q", c.rule, rules)
+			q.mustViolate(c.rule)
 		})
 	}
 }
@@ -116,15 +109,10 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	q.wait(400_000) // long enough for all holds and sessions to expire
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SaleClosed})
 	closed := q.m.WallMs()
-	at := func(wallMs int64) {
-		q.index++
-		q.m.Apply(q.index, command.FinishEntry(command.BeginEntry(nil), 0, wallMs, 0), &q.out)
-		q.checkInvariants()
-	}
-	at(closed + entryRetentionMs - 1)
+	q.pass(0, closed+entryRetentionMs-1)
 	equal(t, "a queue entry just before the deadline", q.entryView(7).State, holdfast.EntryLeft)
 	equal(t, "another", q.entryView(0).State, holdfast.EntrySessionExpired)
-	at(closed + entryRetentionMs)
+	q.pass(0, closed+entryRetentionMs)
 	equal(t, "records one day after the sale", q.m.state.buyers.Len(), 0)
 	v := q.queueView()
 	equal(t, "places forgotten", v.Counts[holdfast.EntryPurged], 5)
@@ -139,10 +127,7 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	secret := holdfast.QueueSecret{}
 	copy(secret[:], "a very secret secret, thirty-two")
-	q := &queue{shard: newSale(t)}
-	spec := hall()
-	spec.Queue.Enabled = true
-	q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+	q := newUnopenedQueue(t, command.QueueRules{Enabled: true})
 	r := q.must(holdfast.OK, &command.OpenQueue{Secret: secret})
 	q.join(3)
 	stateView := q.m.StateView()
@@ -329,13 +314,10 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 		s.must(holdfast.OK, c)
 		s.must(holdfast.OK, &command.JoinBatch{Count: 2})
 	}
-	entries, snapshot := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshotOf(s.m)
-	restored, err := Restore(Config{Shard: s.m.shard}, bytes.NewReader(snapshot))
-	if err != nil {
-		t.Fatal(err)
-	}
-	equal(t, "same snapshot", bytes.Equal(snapshotOf(restored), snapshot), true)
-	equal(t, "same entries", reflect.DeepEqual(restored.event(theEvent).queue.listed.Entries(firsts), entries), true)
+	entries, image := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshot(t, s.m)
+	twin := restored(t, image)
+	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
+	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listed.Entries(firsts), entries), true)
 	equal(t, "last number", entries[127].Number, 127*128/2+2*127)
 }
 

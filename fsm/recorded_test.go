@@ -51,10 +51,8 @@ func TestEntriesOfEarlierBuildsAreDecidedTheSame(t *testing.T) {
 }
 
 func stateSum(m *Machine) uint32 {
-	view := m.StateView()
-	defer view.Release()
-	digest := view.Digest()
-	return crc32.ChecksumIEEE(digest[:])
+	sum := digest(m)
+	return crc32.ChecksumIEEE(sum[:])
 }
 
 func readRecordedSales(t *testing.T, file string) (sales []recordedSale) {

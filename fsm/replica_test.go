@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -25,28 +24,20 @@ func TestReplicasAreEqual(t *testing.T) {
 			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], command.Row{Label: fmt.Sprint(i), Seats: 11, Tier: holdfast.AnyTier})
 		}
 	})
-	follower, restored := New(Config{Shard: 3}), New(Config{Shard: 3})
-	apply := func(m *Machine, entry []byte) *Machine {
-		m.Apply(m.Index()+1, entry, &command.Output{})
-		return m
-	}
-	restored = restore(t, leader.m)
-	follower = restore(t, leader.m)
+	follower, restarted := leader.restoredCopy(), leader.restoredCopy()
 
 	w := walk{random: random, shard: leader, outcomes: map[holdfast.Outcome]int{}}
 	for i := range entries {
 		entry := w.entry()
-		apply(follower, entry)
-		apply(restored, entry)
+		follower.Apply(leader.index, entry, &command.Output{})
+		restarted.Apply(leader.index, entry, &command.Output{})
 		if i%50 == 0 {
-			restored = restore(t, restored)
-			for _, v := range restored.Check() {
-				t.Fatal(v)
-			}
+			restarted = restored(t, snapshot(t, restarted))
+			equalAll(t, "violations", restarted.Check())
 		}
 		if i%10 == 0 {
 			want := digest(leader.m)
-			if digest(follower) != want || digest(restored) != want {
+			if digest(follower) != want || digest(restarted) != want {
 				t.Fatalf("replicas differ after entry %d", i)
 			}
 		}
@@ -62,21 +53,6 @@ func TestReplicasAreEqual(t *testing.T) {
 			t.Errorf("no command had the outcome %s", o.String())
 		}
 	}
-}
-
-func restore(t *testing.T, m *Machine) *Machine {
-	t.Helper()
-	view := m.StateView()
-	defer view.Release()
-	var b bytes.Buffer
-	if _, err := view.WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
-	restored, err := Restore(Config{Shard: 3}, &b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return restored
 }
 
 func digest(m *Machine) [32]byte {

@@ -7,12 +7,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"github.com/holdfast-db/holdfast/fsm/dedup"
 	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/dedup"
 	"github.com/holdfast-db/holdfast/fsm/frame"
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
@@ -53,7 +54,6 @@ func restored(t testing.TB, b []byte) *Machine {
 type randomCommands struct {
 	*rand.Rand
 	holds []holdfast.HoldID
-	seats int
 }
 
 func (r *randomCommands) hold() holdfast.HoldID {
@@ -64,8 +64,9 @@ func (r *randomCommands) hold() holdfast.HoldID {
 }
 
 func (r *randomCommands) command(s *shard) command.Command {
+	const hallUnits = 60
 	anyone := buyerNo(byte(r.IntN(40)))
-	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(r.seats))}}}
+	selections := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}}}
 	if r.IntN(2) == 0 {
 		selections = []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: byte(1 + r.IntN(4))}}
 	}
@@ -86,7 +87,7 @@ func (r *randomCommands) command(s *shard) command.Command {
 	case 7:
 		return &command.Sell{Hold: hold, SaleKind: command.SoldByInvoice, Amount: eur(v.Amount.AmountMinor)}
 	case 8:
-		return &command.Block{Unblock: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(r.seats))}}
+		return &command.Block{Unblock: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r.IntN(hallUnits))}}
 	case 9:
 		spec := hall()
 		spec.Tiers[0].PriceMinor = int64(r.IntN(3)) * 1000
@@ -119,14 +120,14 @@ func (r *randomCommands) entry(s *shard, others ...*shard) {
 
 // aRandomSale creates a sale and applies the given number of random entries.
 func aRandomSale(t testing.TB, seed uint64, entries int) (*shard, *randomCommands) {
-	return randomSale(t, newShard(t), seed, entries)
+	return randomSale(newShard(t), seed, entries)
 }
 
-func randomSale(t testing.TB, s *shard, seed uint64, entries int) (*shard, *randomCommands) {
+func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 	s.sale(func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 3000}
 	})
-	r := &randomCommands{Rand: rand.New(rand.NewPCG(seed, 1)), seats: 60}
+	r := &randomCommands{Rand: rand.New(rand.NewPCG(seed, 1))}
 	other := hall()
 	other.Name = "empty"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: 3}, Spec: other})
@@ -347,14 +348,12 @@ func TestSnapshotFormatOneStaysReadable(t *testing.T) {
 	}
 	old := newShard(t)
 	old.oldRules = true
-	s, _ := randomSale(t, old, 1, 120)
+	s, _ := randomSale(old, 1, 120)
 	m := restored(t, kept)
 	if !bytes.Equal(snapshot(t, m), snapshot(t, s.m)) {
 		t.Error("the stored snapshot is read as another state")
 	}
-	for _, v := range m.Check() {
-		t.Error(v)
-	}
+	equalAll(t, "violations", m.Check())
 	paid := 0
 	for _, o := range m.state.orders.All() {
 		if o.State == holdfast.OrderPaid {
@@ -439,7 +438,7 @@ func tryToRestore(t *testing.T, b []byte) {
 	onlyAssertions(t, func() { m.Check() })
 	onlyAssertions(t, func() {
 		s := &shard{TB: nil, m: m, index: m.Index(), ids: 1 << 40}
-		r := &randomCommands{Rand: rand.New(rand.NewPCG(1, 1)), seats: 60}
+		r := &randomCommands{Rand: rand.New(rand.NewPCG(1, 1))}
 		money := &randomPayments{Rand: r.Rand}
 		for _, h := range m.state.holds.All() {
 			r.holds = append(r.holds, h.ID)
@@ -522,4 +521,22 @@ func BenchmarkSnapshot(b *testing.B) {
 			restored(b, whole)
 		}
 	})
+}
+
+// panics reports whether f panics, by an assertion or a Go runtime error.
+func panics(f func()) (yes bool) {
+	defer func() {
+		switch recover().(type) {
+		case *invariant.Error, runtime.Error:
+			yes = true
+		}
+	}()
+	f()
+	return false
+}
+
+// scrambledID derives a hold ID from a slot number, such that consecutive slots do not get IDs in sorted order.
+func scrambledID(slot uint32) (id holdfast.HoldID) {
+	binary.BigEndian.PutUint32(id[:], slot*2654435761)
+	return id
 }

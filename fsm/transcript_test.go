@@ -1,7 +1,6 @@
 package fsm_test
 
 import (
-	"bytes"
 	"encoding/binary"
 	"flag"
 	"fmt"
@@ -150,7 +149,8 @@ func (s *transcript) block(lines []string) string {
 	case "record":
 		return s.showRecord()
 	case "restart":
-		return s.restart()
+		s.machine = restart(s.t, s.cfg, s.machine)
+		return ""
 	}
 	return s.entry(0, lines)
 }
@@ -219,23 +219,6 @@ func (s *transcript) wait(d time.Duration) string {
 		output.WriteString(s.entry(min(d, holdfast.ClockDeltaMax), nil))
 	}
 	return fmt.Sprintf("%sthe clock is at %s\n", output.String(), at(s.machine.Clock()))
-}
-
-func (s *transcript) restart() string {
-	var b bytes.Buffer
-	view := s.machine.StateView()
-	defer view.Release()
-	if _, err := view.WriteTo(&b); err != nil {
-		s.t.Fatal(err)
-	}
-	var err error
-	if s.machine, err = fsm.Restore(s.cfg, &b); err != nil {
-		s.t.Fatal(err)
-	}
-	if digest(s.machine) != view.Digest() {
-		s.t.Error("the restored machine differs from the saved one")
-	}
-	return ""
 }
 
 // at formats an instant of the hold clock.
