@@ -100,8 +100,11 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	for _, r := range s.entry(0, cmds...) {
 		equal(t, "outcome", r.Outcome, holdfast.OK)
 	}
+	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: holdfast.EventsPerShardMax}, Spec: spec})
 	spec.Name = "one-more"
-	s.must(holdfast.EventsFull, &command.PutEvent{Header: command.Header{Event: holdfast.EventsPerShardMax + 1}, Spec: spec})
+	next := command.Header{Event: holdfast.EventsPerShardMax + 1}
+	s.must(holdfast.EventUnknown, &command.PutEvent{Header: next, Expect: 1, Spec: spec})
+	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
 // TestDraftTakesAnyDescription: before the sale opens, CorrectEvent can change everything except the event's name, as

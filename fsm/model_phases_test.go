@@ -337,10 +337,7 @@ func accessCode(args []string) (holdfast.AccessCode, []string) {
 }
 
 func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes {
-	c, spec := &command.PutCodes{Header: h}, command.EventSpec{}
-	if e := s.model.events[h.Event]; e != nil {
-		spec = e.spec
-	}
+	c, spec := &command.PutCodes{Header: h}, s.specOf(h.Event)
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		switch name {

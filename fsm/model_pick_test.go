@@ -128,13 +128,8 @@ func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfas
 }
 
 // takenOf filters the given seats, and returns those that belong to a hold or order.
-func (e *modelEvent) takenOf(units []holdfast.SeatIndex) (taken []holdfast.SeatIndex) {
-	for _, u := range units {
-		if e.units[u].hold != nil {
-			taken = append(taken, u)
-		}
-	}
-	return taken
+func (e *modelEvent) takenOf(units []holdfast.SeatIndex) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(units), func(u holdfast.SeatIndex) bool { return e.units[u].hold == nil })
 }
 
 // counts returns the number of seats in each state, among the seats that pass the given filter.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
 // This file implements the waiting room for the reference model. Unlike the machine, the model knows every visitor's
@@ -291,17 +291,13 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 			return holdfast.BeaconInvalid
 		}
 	} else {
-		want := rules.Beacon.RoundAfter(l.frozenMs)
-		if rules.Beacon.Round > want {
-			want = rules.Beacon.Round
-		}
+		want := max(rules.Beacon.Round, rules.Beacon.RoundAfter(l.frozenMs))
 		switch {
 		case !c.Beacon.IsZero():
 			if c.Beacon.Round != want || !draw.ValidRound(&rules.Beacon, &c.Beacon) {
 				return holdfast.BeaconInvalid
 			}
-			used := c.Beacon
-			round = &used
+			round = new(c.Beacon)
 		case m.wallMs < rules.Beacon.RoundTimeMs(want)+int64(rules.FallbackMs):
 			return holdfast.BeaconPending
 		default:
@@ -763,8 +759,7 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		v.waitsAt, v.arrival, l.touched = v.position, l.arrivals, true
 		l.arrivals++
 	}
-	want := *c
-	v.waits = &want
+	v.waits = new(*c)
 	return holdfast.OK
 }
 
@@ -831,10 +826,7 @@ func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
 // finish runs at the end of each log entry. It increments the revision of each event whose queue has changed.
 func (m *model) finish() {
 	for _, e := range m.events {
-		if e.queue == nil {
-			continue
-		}
-		if e.queue.touched {
+		if e.queue != nil && e.queue.touched {
 			e.queue.touched = false
 			e.revision++
 		}

@@ -253,8 +253,7 @@ func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 
 func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	count, rules := countOf(c.Selections), e.rules()
-	switch {
-	case e.sale != holdfast.SaleOpen:
+	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
 	if c.Code != (holdfast.AccessCode{}) {

@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -341,21 +342,13 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 			reached[r.want]++
 		}
 	})
-	t.Run("full queue", func(t *testing.T) {
-		for o, n := range fillQueue(t) {
-			reached[o] += n
-		}
-	})
-	t.Run("codes", func(t *testing.T) {
-		reached[holdfast.CodesFull] += fillCodes(t)
-	})
-	t.Run("full shard", func(t *testing.T) {
-		reached[holdfast.EventsFull] += fillShard(t)
-	})
+	t.Run("full queue", func(t *testing.T) { maps.Copy(reached, fillQueue(t)) })
+	t.Run("codes", func(t *testing.T) { maps.Copy(reached, fillCodes(t)) })
 	// Mark the outcomes that other tests cover as reached. KeysFull and UsersFull are tested in package directory.
 	reached[holdfast.KeysFull]++
 	reached[holdfast.UsersFull]++
 	reached[holdfast.UpgradePending]++ // returned by the leader, not the machine: see package node/upgrade
+	reached[holdfast.EventsFull]++     // covered by TestEventsPerShardAreLimited
 	reached[holdfast.PicturesFull]++   // covered by TestPicturesAreLimited
 	reached[holdfast.EventMoved]++     // covered by TestNoCommandIsExecutedTwiceAcrossMoves
 	reached[holdfast.EventNotMovable]++
@@ -384,11 +377,12 @@ func (s *transcript) mustApply(lines string) {
 	}
 }
 
-// fillQueue fills the queue and the waitlist to their limits, and then tries to exceed each limit. It returns how often
-// each outcome occurred.
-func fillQueue(t *testing.T) reached {
-	m, refused, serial := fsm.New(fsm.Config{}), reached{}, uint64(0)
-	do := func(cmds ...command.Command) {
+// newSmallEvent returns a machine whose event has one place, without the model, which is too slow for full tables. The
+// function do applies commands as one log entry, and counts their outcomes.
+func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes reached, do func(...command.Command)) {
+	m, outcomes = fsm.New(fsm.Config{}), reached{}
+	serial := uint64(0)
+	do = func(cmds ...command.Command) {
 		b := command.BeginEntry(nil)
 		for _, c := range cmds {
 			serial++
@@ -404,16 +398,24 @@ func fillQueue(t *testing.T) reached {
 			if rest, err = command.DecodeResult(rest, &r); err != nil {
 				t.Fatal(err)
 			}
-			refused[r.Outcome]++
+			outcomes[r.Outcome]++
 		}
 	}
+	spec := command.EventSpec{Name: "small", Currency: "eur", Queue: command.QueueRules{Enabled: true},
+		Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
+	do(&command.PutEvent{Spec: spec})
+	return m, outcomes, do
+}
+
+// fillQueue fills the queue and the waitlist to their limits, and then tries to exceed each limit. It returns how often
+// each outcome occurred.
+func fillQueue(t *testing.T) reached {
+	m, refused, do := newSmallEvent(t)
 	key := func(i int) (k holdfast.QueueKey) {
 		binary.BigEndian.PutUint32(k[:], uint32(i))
 		return k
 	}
-	spec := command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
-		Queue: command.QueueRules{Enabled: true}}
-	do(&command.PutEvent{Spec: spec}, &command.SetSale{State: holdfast.SaleOpen}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.Draw{})
+	do(&command.SetSale{State: holdfast.SaleOpen}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.Draw{})
 	three := leavesOf(1, []holdfast.QueueKey{key(0), key(1), key(2)})
 	cmds := []command.Command{&command.JoinBatch{Count: 3, Root: draw.Root(three)}}
 	// Fill the queue with batches of one visitor each. Their proofs need no Merkle path.
@@ -446,77 +448,23 @@ func fillQueue(t *testing.T) reached {
 	return refused
 }
 
-// fillShard creates the maximum number of events, and then tries to create one more. It returns the number of refusals.
-func fillShard(t *testing.T) (refused int) {
-	m := fsm.New(fsm.Config{})
-	spec := command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
-	put := func(index uint64, from, count int, expect uint32) (outcomes []holdfast.Outcome) {
-		b := command.BeginEntry(nil)
-		for i := range count {
-			id := holdfast.CommandID{6: byte(index), 14: byte(i >> 8), 15: byte(i)}
-			b = (&command.PutEvent{Header: command.Header{ID: id, Event: holdfast.EventID(from + i)}, Expect: expect, Spec: spec}).Append(b)
-		}
-		out := command.Output{Answer: true}
-		m.Apply(index, command.FinishEntry(b, 0, 0, count), &out)
-		for rest := out.Results; len(rest) > 0; {
-			var r command.Result
-			var err error
-			if rest, err = command.DecodeResult(rest, &r); err != nil {
-				t.Fatal(err)
-			}
-			outcomes = append(outcomes, r.Outcome)
-		}
-		return outcomes
-	}
-	for _, o := range put(1, 1, holdfast.EventsPerShardMax, 0) {
-		if o != holdfast.OK {
-			t.Fatalf("an event was refused: %s", o.String())
-		}
-	}
-	for _, c := range []struct {
-		want   holdfast.Outcome
-		event  int
-		expect uint32
-	}{{holdfast.EventUnknown, holdfast.EventsPerShardMax + 1, 1}, {holdfast.EventsFull, holdfast.EventsPerShardMax + 1, 0}, {holdfast.OK, holdfast.EventsPerShardMax, 0}} {
-		o := put(m.Index()+1, c.event, 1, c.expect)[0]
-		if o != c.want {
-			t.Errorf("event %d, expected version %d: %s, want %s", c.event, c.expect, o.String(), c.want.String())
-		}
-		if o == holdfast.EventsFull {
-			refused++
-		}
-	}
-	for _, v := range m.Check() {
-		t.Error(v)
-	}
-	return refused
-}
-
-// fillCodes creates the maximum number of access codes for an event, and then tries to create one more. It returns the
-// number of refusals.
-func fillCodes(t *testing.T) (refused int) {
-	m, spec := fsm.New(fsm.Config{}), command.EventSpec{Name: "small", Currency: "eur", Tiers: []command.Tier{{Name: "std"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}}}
-	apply := func(n int, c command.Command) (r command.Result) {
-		c.Head().ID, c.Head().Event = holdfast.CommandID{6: byte(n >> 8), 7: byte(n), 15: 1}, 1
-		out := command.Output{Answer: true}
-		m.Apply(uint64(n), command.FinishEntry(c.Append(command.BeginEntry(nil)), 0, 0, 1), &out)
-		if _, err := command.DecodeResult(out.Results, &r); err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
-	apply(1, &command.PutEvent{Spec: spec})
+// fillCodes creates the maximum number of access codes for an event, and then tries to create one more. It returns how
+// often each outcome occurred.
+func fillCodes(t *testing.T) reached {
+	_, outcomes, do := newSmallEvent(t)
 	codes := make([]holdfast.AccessCode, command.CodesPerCommandMax)
-	for n := range holdfast.CodesPerEventMax/len(codes) + 1 {
+	batches := holdfast.CodesPerEventMax / len(codes)
+	for n := range batches + 1 {
 		for i := range codes {
 			binary.BigEndian.PutUint32(codes[i][:], uint32(n*len(codes)+i+1))
 		}
-		if apply(n+2, &command.PutCodes{Codes: codes}).Outcome != holdfast.OK {
-			refused++
-		}
+		do(&command.PutCodes{Codes: codes})
 	}
-	if again := apply(60_000, &command.PutCodes{Codes: codes[:1], CodeTerms: command.CodeTerms{Revoked: true}}); refused != 1 || again.Outcome != holdfast.CodeInvalid {
-		t.Errorf("%d commands were refused; a code of the refused one: %s", refused, again.Outcome)
+	// The refused command must not have created any of its codes.
+	do(&command.PutCodes{Codes: codes[:1], CodeTerms: command.CodeTerms{Revoked: true}})
+	want := reached{holdfast.OK: 1 + batches, holdfast.CodesFull: 1, holdfast.CodeInvalid: 1}
+	if !maps.Equal(outcomes, want) {
+		t.Errorf("the outcomes are %v, want %v", outcomes, want)
 	}
-	return refused
+	return outcomes
 }

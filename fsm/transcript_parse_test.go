@@ -145,23 +145,10 @@ func (s *transcript) units(event holdfast.EventID, names []string) (units []hold
 
 // wants parses a seat request, such as "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
 func (s *transcript) wants(event holdfast.EventID, words []string) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
-	var spec command.EventSpec
-	if e := s.model.events[event]; e != nil {
-		spec = e.spec
-	}
+	spec := s.specOf(event)
 	if name, ok := strings.CutSuffix(words[0], ":"); ok {
-		at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
+		at := indexOrLen(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
 		allocation, words = holdfast.AllocationIndex(at+1), words[1:]
-		if at < 0 {
-			allocation = holdfast.AllocationIndex(len(spec.Allocations) + 1)
-		}
-	}
-	section := func(name string) holdfast.SectionIndex {
-		at := slices.IndexFunc(spec.Sections, func(s command.Section) bool { return s.Name == name })
-		if at < 0 {
-			at = len(spec.Sections)
-		}
-		return holdfast.SectionIndex(at)
 	}
 	for _, part := range strings.Split(strings.Join(words, " "), " and ") {
 		words := strings.Fields(part)
@@ -171,9 +158,9 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 			for words = words[2:]; len(words) > 0; {
 				switch words[0] {
 				case "in":
-					selection.Section, words = section(words[1]), words[2:]
+					selection.Section, words = sectionNamed(&spec, words[1]), words[2:]
 				case "of":
-					selection.Tier, words = s.tier(&spec, words[1]), words[2:]
+					selection.Tier, words = tierNamed(&spec, words[1]), words[2:]
 				case "adjacent":
 					selection.Adjacent, words = true, words[1:]
 				default:
@@ -182,9 +169,9 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 			}
 			selections = append(selections, selection)
 		case "extra":
-			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectExtra, Count: uint8(number(s.t, words[1])), Section: sectionNamed(&spec, words[2])})
 		case "general":
-			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: section(words[2])})
+			selections = append(selections, command.SeatSelection{Kind: command.SelectGeneral, Count: uint8(number(s.t, words[1])), Section: sectionNamed(&spec, words[2])})
 		default:
 			units := s.units(event, words)
 			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))})
@@ -193,26 +180,34 @@ func (s *transcript) wants(event holdfast.EventID, words []string) (allocation h
 	return allocation, selections
 }
 
-// priceType returns the index of the named price type, or an out-of-range index if the name is unknown.
-func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
-	var types []command.PriceType
+// specOf returns the description of an event, or an empty one if the event is unknown.
+func (s *transcript) specOf(event holdfast.EventID) command.EventSpec {
 	if e := s.model.events[event]; e != nil {
-		types = e.spec.Prices.Types
+		return e.spec
 	}
-	at := slices.IndexFunc(types, func(t command.PriceType) bool { return t.Name == name })
-	if at < 0 {
-		at = len(types)
-	}
-	return holdfast.PriceTypeIndex(at)
+	return command.EventSpec{}
 }
 
-// tier returns the index of the named tier, or an out-of-range index if the name is unknown.
-func (s *transcript) tier(spec *command.EventSpec, name string) holdfast.TierIndex {
-	at := slices.IndexFunc(spec.Tiers, func(t command.Tier) bool { return t.Name == name })
-	if at < 0 {
-		at = len(spec.Tiers)
+// indexOrLen is like slices.IndexFunc, but returns len(list) if nothing matches. So an unknown name in a transcript
+// becomes an index that is out of range, which the machine must refuse.
+func indexOrLen[T any](list []T, match func(T) bool) int {
+	if at := slices.IndexFunc(list, match); at >= 0 {
+		return at
 	}
-	return holdfast.TierIndex(at)
+	return len(list)
+}
+
+func (s *transcript) priceType(event holdfast.EventID, name string) holdfast.PriceTypeIndex {
+	types := s.specOf(event).Prices.Types
+	return holdfast.PriceTypeIndex(indexOrLen(types, func(t command.PriceType) bool { return t.Name == name }))
+}
+
+func tierNamed(spec *command.EventSpec, name string) holdfast.TierIndex {
+	return holdfast.TierIndex(indexOrLen(spec.Tiers, func(t command.Tier) bool { return t.Name == name }))
+}
+
+func sectionNamed(spec *command.EventSpec, name string) holdfast.SectionIndex {
+	return holdfast.SectionIndex(indexOrLen(spec.Sections, func(s command.Section) bool { return s.Name == name }))
 }
 
 // spec parses an event description. The defaults are the name gala, no title, and the currency eur.
@@ -259,7 +254,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 		case "extra": // arguments: name, price, stock, limit per order
 			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])), uint8(number(s.t, args[3])))
 		case "step":
-			step := command.PriceStep{Name: "early", Tier: s.tier(&spec, args[0])}
+			step := command.PriceStep{Name: "early", Tier: tierNamed(&spec, args[0])}
 			for _, arg := range args[1:] {
 				if until, ok := strings.CutPrefix(arg, "until="); ok {
 					step.Until.UnixMs = transcriptStart + duration(s.t, until).Milliseconds()
@@ -271,7 +266,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 			}
 			spec.Prices.Steps = append(spec.Prices.Steps, step)
 		case "section":
-			spec.Sections = append(spec.Sections, command.Section{Name: args[0], Tier: s.tier(&spec, args[1])})
+			spec.Sections = append(spec.Sections, command.Section{Name: args[0], Tier: tierNamed(&spec, args[1])})
 		case "row":
 			row := command.Row{Label: args[0], First: 1, Tier: holdfast.AnyTier}
 			first, last, numbered := strings.Cut(args[1], "-")
@@ -282,7 +277,7 @@ func (s *transcript) spec(lines []string) command.EventSpec {
 				row.Seats = uint16(number(s.t, first))
 			}
 			if len(args) > 2 {
-				row.Tier = s.tier(&spec, args[2])
+				row.Tier = tierNamed(&spec, args[2])
 			}
 			section := &spec.Sections[len(spec.Sections)-1]
 			section.Rows = append(section.Rows, row)

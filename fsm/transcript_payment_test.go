@@ -235,14 +235,11 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 	hold := s.holds[at(0)]
 	switch verb {
 	case "hold":
-		h := wantSeats(0)
-		h.Buyer = s.buyer(at(0))
-		h.Selections = []command.SeatSelection{{Kind: command.SelectSeats}}
+		var seats []holdfast.SeatIndex
 		for _, w := range words[1:] {
-			h.Selections[0].Seats = append(h.Selections[0].Seats, holdfast.SeatIndex(s.number(w)))
+			seats = append(seats, holdfast.SeatIndex(s.number(w)))
 		}
-		h.Selections[0].Count = uint8(len(words) - 1)
-		return h
+		return &command.Hold{Buyer: s.buyer(at(0)), Selections: seatsWanted(seats...)}
 	case "begin":
 		view, _ := s.m.Hold(hold)
 		c := &command.BeginPayment{Buyer: view.Buyer, Hold: hold, Attempt: attempt(1), Amount: s.amount(at(2))}

@@ -96,13 +96,9 @@ func (s *transcript) parseQueue(h command.Header, verb string, args []string) co
 			spec := s.model.events[h.Event].spec
 			switch args[0] {
 			case "in":
-				at := slices.IndexFunc(spec.Sections, func(x command.Section) bool { return x.Name == args[1] })
-				c.Section = holdfast.SectionIndex(at)
-				if at < 0 {
-					c.Section = holdfast.SectionIndex(len(spec.Sections))
-				}
+				c.Section = sectionNamed(&spec, args[1])
 			case "of":
-				c.Tier = s.tier(&spec, args[1])
+				c.Tier = tierNamed(&spec, args[1])
 			}
 		}
 		return c
