@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
@@ -43,14 +44,7 @@ func newCallHistory(clock holdfast.Clock) callHistory {
 // activeLimits returns the maximum number of concurrent sessions, and the maximum number of visitors called per second
 // (0 for no limit). Values set by an operator override the event's rules.
 func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
-	ceiling, rate = rules.CeilingMax, rules.RateMax
-	if l.ceiling != 0 {
-		ceiling = l.ceiling
-	}
-	if l.rate != 0 {
-		rate = l.rate
-	}
-	return ceiling, rate
+	return cmp.Or(l.ceiling, rules.CeilingMax), cmp.Or(l.rate, rules.RateMax)
 }
 
 // turnClock returns the time to use when checking whether a visitor's turn has expired. While the queue or the sale is
@@ -130,16 +124,8 @@ func (p *callHistory) expireCalls(clock holdfast.Clock, callMs uint32) {
 
 // expectedArrivals counts the visitors who were called from the queue and have not shown up yet, but still have time
 // to.
-func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) (n uint32) {
-	last := l.history.expiredBefore
-	for i := range l.history.calls {
-		c := &l.history.calls[i]
-		if c.calledAt+fromMs(callMs) > l.turnClock(clock) {
-			n += uint32(c.endPosition-last) - min(c.arrived, uint32(c.endPosition-last))
-		}
-		last = c.endPosition
-	}
-	return n
+func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) uint32 {
+	return l.calledWithin(clock, fromMs(callMs))
 }
 
 // RecentCallDivisor says for how long a called visitor is still expected: during the first 1/RecentCallDivisor of their
@@ -148,11 +134,16 @@ const RecentCallDivisor = 8
 
 // recentlyCalled counts the visitors who have not shown up yet, but whose turn began so recently that they probably
 // will. RecentCallDivisor defines "recently".
-func (l *queueRecord) recentlyCalled(clock holdfast.Clock, callMs uint32) (n uint32) {
+func (l *queueRecord) recentlyCalled(clock holdfast.Clock, callMs uint32) uint32 {
+	return l.calledWithin(clock, fromMs(callMs)/RecentCallDivisor)
+}
+
+// calledWithin counts the visitors who were called less than span ago and have not shown up.
+func (l *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
 	last := l.history.expiredBefore
 	for i := range l.history.calls {
 		c := &l.history.calls[i]
-		if c.calledAt+fromMs(callMs)/RecentCallDivisor > l.turnClock(clock) {
+		if c.calledAt+span > l.turnClock(clock) {
 			n += uint32(c.endPosition-last) - min(c.arrived, uint32(c.endPosition-last))
 		}
 		last = c.endPosition

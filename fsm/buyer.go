@@ -103,18 +103,13 @@ func (m *Machine) coolDownUntil(buyerSlot uint32, until holdfast.Clock) {
 }
 
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
-
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
 	return m.personByHold.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
 }
 
 // putPerson stores or replaces personal data.
 func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	if _, o := m.findEventHold(e, c.Hold); o != holdfast.OK {
+	if _, _, o := m.findCommandHold(c.Event, c.Hold); o != holdfast.OK {
 		return o
 	}
 

@@ -15,11 +15,7 @@ import (
 // first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. The same
 // command is used to pay again for an order whose capture failed.
 func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, c.Hold)
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
 	}
@@ -74,11 +70,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 // attempt is voided, so it cannot buy the seats even if the provider still takes the money. A buyer cannot keep seats
 // by repeatedly beginning and cancelling payments, because only the first attempt extends the deadline.
 func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, c.Hold)
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
 	}
@@ -212,11 +204,7 @@ func (m *Machine) attachPayment(c *command.AttachPayment) holdfast.Outcome {
 // sell turns a hold into an order. It works even if the sale is paused or closed, since a buyer with a hold may always
 // pay. If the event has payment rules, it also enqueues the capture of the payment.
 func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, c.Hold)
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
 	}

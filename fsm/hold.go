@@ -204,11 +204,7 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 
 // extend postpones the deadline of an open hold. Each hold can be extended only once.
 func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, c.Hold)
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
 	}

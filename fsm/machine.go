@@ -342,7 +342,17 @@ func (m *Machine) findHold(id holdfast.HoldID) uint32 {
 	})
 }
 
-// findEventHold finds the hold that a command names. slot is 0 unless the outcome is OK.
+// findCommandHold finds the event and the hold that a command names. Both are valid only if the outcome is OK.
+func (m *Machine) findCommandHold(id holdfast.EventID, hold holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
+	e := m.event(id)
+	if e == nil {
+		return nil, 0, holdfast.EventUnknown
+	}
+	slot, o := m.findEventHold(e, hold)
+	return e, slot, o
+}
+
+// findEventHold finds a hold of the event. slot is 0 unless the outcome is OK.
 func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, o holdfast.Outcome) {
 	slot = m.findHold(id)
 	if slot != 0 && m.state.holds.At(slot).Event == e.index {

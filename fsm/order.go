@@ -3,6 +3,7 @@ package fsm
 import (
 	"math"
 	"math/bits"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast"
@@ -151,12 +152,7 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 		return chosen, true
 	}
 	for _, unit := range c.Seats {
-		index := -1
-		for i := range m.ownUnits {
-			if m.ownUnits[i] == unit {
-				index = i
-			}
-		}
+		index := slices.Index(m.ownUnits, unit)
 		if index < 0 || chosen>>index&1 != 0 || refunded>>index&1 != 0 && !c.ReturnSeats {
 			return 0, false
 		}

@@ -104,23 +104,17 @@ func (m *Machine) dropPayment(slot uint32) {
 	m.state.payments.Remove(slot)
 }
 
-// attachRef stores ref as the payment's ID at the provider. It returns false if the payment already has a different ID,
-// or if ref belongs to another payment.
-func (m *Machine) attachRef(slot uint32, ref string) bool {
-	p := m.state.payments.At(slot)
-	switch {
-	case ref == "" || string(p.ref()) == ref:
-		return true
-	case p.RefBytes > 0 || m.findPaymentByRef([]byte(ref)) != 0:
-		return false
+// attachRef stores ref as the payment's ID at the provider. It does nothing unless canAttachRef allows it.
+func (m *Machine) attachRef(slot uint32, ref string) {
+	if ref == "" || m.state.payments.At(slot).RefBytes > 0 || m.findPaymentByRef([]byte(ref)) != 0 {
+		return
 	}
-	p = m.state.payments.Edit(slot)
+	p := m.state.payments.Edit(slot)
 	p.RefBytes = uint8(copy(p.Ref[:], ref))
 	m.paymentByRef.Add(container.Hash(m.seed, p.ref()), slot)
-	return true
 }
 
-// canAttachRef returns what attachRef would return, and changes nothing.
+// canAttachRef returns false if the payment already has a different ID, or if ref belongs to another payment.
 func (m *Machine) canAttachRef(slot uint32, ref string) bool {
 	p := m.state.payments.At(slot)
 	return ref == "" || string(p.ref()) == ref || p.RefBytes == 0 && m.findPaymentByRef([]byte(ref)) == 0

@@ -88,11 +88,7 @@ type QuoteView struct {
 // Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
 // code. The outcome is the one that BeginPayment would return for the same hold and code.
 func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode) (QuoteView, holdfast.Outcome) {
-	e := m.event(event)
-	if e == nil {
-		return QuoteView{}, holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, hold)
+	e, slot, o := m.findCommandHold(event, hold)
 	if o != holdfast.OK {
 		return QuoteView{}, o
 	}

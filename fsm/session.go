@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
@@ -302,13 +303,7 @@ func (m *Machine) expireSessions() {
 	}
 	slices.SortFunc(ends, func(x, y uint32) int {
 		a, b := m.state.buyers.At(x), m.state.buyers.At(y)
-		switch {
-		case a.sessionDeadline() < b.sessionDeadline():
-			return -1
-		case a.sessionDeadline() > b.sessionDeadline():
-			return 1
-		}
-		return bytes.Compare(a.ID[:], b.ID[:])
+		return cmp.Or(cmp.Compare(a.sessionDeadline(), b.sessionDeadline()), bytes.Compare(a.ID[:], b.ID[:]))
 	})
 	for _, slot := range ends {
 		m.expireSession(m.state.events[m.state.buyers.At(slot).Event], slot)

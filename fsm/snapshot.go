@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -345,10 +346,7 @@ func (s *state) validDeadline(h *holdRecord) bool {
 
 // New returns an empty machine, which expects the first entry of the shard's log.
 func New(cfg Config) *Machine {
-	outcomesMax := cfg.OutcomesMax
-	if outcomesMax == 0 {
-		outcomesMax = OutcomesMaxDefault
-	}
+	outcomesMax := cmp.Or(cfg.OutcomesMax, OutcomesMaxDefault)
 	return &Machine{
 		shard:      cfg.Shard,
 		state:      state{outcomes: dedup.NewTable(outcomesMax), requests: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},

@@ -261,17 +261,8 @@ func readRef(f *frame.Reader, ref *[holdfast.PaymentRefBytesMax]byte) (n uint8) 
 		f.Fail("a payment reference of %d bytes", n)
 		return 0
 	}
-	readRaw(f, ref[:n])
+	f.Bytes(ref[:n])
 	return n
-}
-
-// readRaw fills the given slice from f, reading at most frame.TakeMax bytes at a time.
-func readRaw(f *frame.Reader, to []byte) {
-	for len(to) > 0 {
-		n := min(len(to), frame.TakeMax)
-		copy(to, f.Take(n))
-		to = to[n:]
-	}
 }
 
 func (x *effectRecord) write(f *frame.Writer) {
@@ -302,7 +293,7 @@ func (x *effectRecord) read(f *frame.Reader) {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
 	}
-	readRaw(f, x.Code[:x.CodeBytes])
+	f.Bytes(x.Code[:x.CodeBytes])
 	if x.Reason == holdfast.NotificationOffered {
 		x.Offer = f.ID()
 	}
@@ -331,7 +322,7 @@ func (c *chunkRecord) write(f *frame.Writer) {
 
 func (c *chunkRecord) read(f *frame.Reader) {
 	c.Next = f.U32()
-	readRaw(f, c.Bytes[:])
+	f.Bytes(c.Bytes[:])
 }
 
 // serialFollows is a flag bit in the encoded Kind of an order. If it is set, orderTotals.Serial is encoded next. Orders

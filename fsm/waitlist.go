@@ -246,11 +246,7 @@ func (e *event) mailedOfferMs(wallMs int64) uint32 {
 // After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats that
 // someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
-	e := m.event(c.Event)
-	if e == nil {
-		return holdfast.EventUnknown
-	}
-	slot, o := m.findEventHold(e, c.Hold)
+	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
 		return o
 	}
