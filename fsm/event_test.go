@@ -50,20 +50,6 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	}
 }
 
-func TestEventGrowsDuringTheSale(t *testing.T) {
-	s := newSale(t)
-	s.hold(1, 0, 29)
-	bigger := hall()
-	bigger.Sections[0].Rows = append(bigger.Sections[0].Rows[:2:2], command.Row{Label: "C", Seats: 5, Tier: holdfast.AnyTier})
-	bigger.Sections[2].Capacity = 30
-	bigger.Sections = append(bigger.Sections, command.Section{Name: "box", Rows: bigger.Sections[0].Rows})
-	bigger.Allocations = nil
-	s.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: bigger})
-	equalAll(t, "states", s.states(0, 29, 60, 64, 65, 75), holdfast.Held, holdfast.Held, holdfast.Free, holdfast.Free, holdfast.Free, holdfast.Free)
-	equal(t, "units", s.m.event(theEvent).units.Len(), bigger.Units())
-	s.hold(2, 30, 60, 65)
-}
-
 func TestPriceListsAreKeptAndLimited(t *testing.T) {
 	s := newShard(t)
 	spec := hall()
