@@ -58,33 +58,27 @@ func (s *EventSpec) MissingFields() (fields []string) {
 	return fields
 }
 
-// texts returns the name of each short text field and a pointer to it, in the order in which they are encoded.
-func (d *Details) texts() []struct {
+// detail points to a value in Details. field is its name in the event file.
+type detail[T any] struct {
 	field string
-	text  *string
-} {
-	return []struct {
-		field string
-		text  *string
-	}{
+	value *T
+}
+
+// texts returns the short text fields, in the order in which they are encoded.
+func (d *Details) texts() []detail[string] {
+	return []detail[string]{
 		{"show", &d.Show}, {"venue.name", &d.Venue.Name}, {"venue.address", &d.Venue.Address},
 		{"contact.name", &d.Contact.Name}, {"contact.mail", &d.Contact.Mail},
 	}
 }
 
-func (d *Details) times() []struct {
-	field string
-	time  *LocalTime
-} {
-	return []struct {
-		field string
-		time  *LocalTime
-	}{{"doors", &d.Doors}, {"starts", &d.Starts}, {"ends", &d.Ends}}
+func (d *Details) times() []detail[LocalTime] {
+	return []detail[LocalTime]{{"doors", &d.Doors}, {"starts", &d.Starts}, {"ends", &d.Ends}}
 }
 
 func (d *Details) validate() error {
 	for _, f := range d.texts() {
-		if err := validDetail(f.field, *f.text); err != nil {
+		if err := validDetail(f.field, *f.value); err != nil {
 			return err
 		}
 	}
@@ -108,10 +102,10 @@ func (d *Details) validate() error {
 	}
 	last := int64(0)
 	for _, f := range d.times() {
-		if f.time.UnixMs != 0 && f.time.UnixMs < last {
+		if f.value.UnixMs != 0 && f.value.UnixMs < last {
 			return invalid(f.field, "the times must be in order: doors, starts, ends")
 		}
-		last = max(last, f.time.UnixMs)
+		last = max(last, f.value.UnixMs)
 	}
 	if mail := d.Contact.Mail; mail != "" && (strings.Count(mail, "@") != 1 || strings.ContainsAny(mail, " <>,;\"'&?")) {
 		return invalid("contact.mail", "%q is not a mail address", mail)
@@ -137,20 +131,18 @@ func (d *Details) isEmpty() bool {
 		!d.Doors.IsSet() && !d.Starts.IsSet() && !d.Ends.IsSet() && len(d.Performers) == 0
 }
 
-// appendBlock encodes non-empty details as an optional block of an EventSpec. queuerules.go describes the format.
-func (d *Details) appendBlock(b []byte) []byte {
+// body encodes the details for their block in an EventSpec, or returns nil if they are empty: see appendBlocks.
+func (d *Details) body() (b []byte) {
 	if d.isEmpty() {
-		return b
+		return nil
 	}
-	b = append(b, tagDetails, 0, 0)
-	at := len(b)
 	for _, f := range d.texts() {
-		b = appendString(b, *f.text)
+		b = appendString(b, *f.value)
 	}
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(d.Description)))
 	b = append(b, d.Description...)
 	for _, f := range d.times() {
-		b = f.time.append(b)
+		b = f.value.append(b)
 	}
 	b = append(b, byte(len(d.Performers)))
 	for _, p := range d.Performers {
@@ -159,13 +151,12 @@ func (d *Details) appendBlock(b []byte) []byte {
 	b = append(b, d.Picture.Hash[:]...)
 	b = binary.LittleEndian.AppendUint16(b, d.Picture.Width)
 	b = binary.LittleEndian.AppendUint16(b, d.Picture.Height)
-	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
 	return b
 }
 
 func (r *reader) details() (d Details) {
 	for _, f := range d.texts() {
-		*f.text = r.text(f.field, DetailBytesMax)
+		*f.value = r.text(f.field, DetailBytesMax)
 	}
 	n := int(r.u16())
 	if r.err == nil && (n > DescriptionBytesMax || n > len(r.b)) {
@@ -179,7 +170,7 @@ func (r *reader) details() (d Details) {
 	}
 	r.b = r.b[n:]
 	for _, f := range d.times() {
-		*f.time = r.localTime(f.field)
+		*f.value = r.localTime(f.field)
 	}
 	for range r.count("performers", int(r.u8()), PerformersMax) {
 		d.Performers = append(d.Performers, r.text("performers", DetailBytesMax))

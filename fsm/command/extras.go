@@ -2,7 +2,6 @@ package command
 
 import (
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -101,13 +100,11 @@ func (s *EventSpec) validateExtras() error {
 	return nil
 }
 
-// appendExtras encodes each tier's PerOrderMax as an optional block of the spec. It does nothing if no tier has Extra
-// set.
-func (s *EventSpec) appendExtras(b []byte) []byte {
+// extrasBody encodes each tier's PerOrderMax, or returns nil if no tier has Extra set.
+func (s *EventSpec) extrasBody() (b []byte) {
 	if !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Extra }) {
-		return b
+		return nil
 	}
-	b = binary.LittleEndian.AppendUint16(append(b, tagExtras), uint16(len(s.Tiers)))
 	for _, t := range s.Tiers {
 		b = append(b, t.PerOrderMax)
 	}
@@ -191,12 +188,10 @@ func (s *EventSpec) validateQuestions() error {
 	return nil
 }
 
-func (s *EventSpec) appendQuestions(b []byte) []byte {
+func (s *EventSpec) questionsBody() (b []byte) {
 	if len(s.Questions) == 0 {
-		return b
+		return nil
 	}
-	b = append(b, tagQuestions, 0, 0)
-	at := len(b)
 	b = append(b, byte(len(s.Questions)))
 	for _, q := range s.Questions {
 		b = appendString(appendString(appendString(b, q.Name), q.Label), q.URL)
@@ -205,7 +200,6 @@ func (s *EventSpec) appendQuestions(b []byte) []byte {
 			b = appendString(b, c)
 		}
 	}
-	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
 	return b
 }
 

@@ -237,7 +237,7 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
-func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.appendKept(nil) == nil }
+func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.keptBody() == nil }
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
 // as removed. Indexes in the result may differ from those in s.

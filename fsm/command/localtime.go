@@ -123,27 +123,14 @@ func (s *EventSpec) validateTimes() error {
 	return nil
 }
 
-func (z *TimeZone) appendBlock(b []byte) []byte {
+func (z *TimeZone) body() (b []byte) {
 	if *z == (TimeZone{}) {
-		return b
+		return nil
 	}
-	b = append(b, tagTimeZone)
-	b = binary.LittleEndian.AppendUint16(b, uint16(z.blockBytes()-3))
 	for _, s := range z.fields() {
 		b = appendString(b, *s)
 	}
 	return b
-}
-
-func (z *TimeZone) blockBytes() int {
-	if *z == (TimeZone{}) {
-		return 0
-	}
-	n := 3
-	for _, s := range z.fields() {
-		n += 1 + len(*s)
-	}
-	return n
 }
 
 func (z *TimeZone) fields() [5]*string {

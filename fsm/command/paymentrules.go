@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -55,12 +56,8 @@ func (c *PaymentRules) Enabled() bool { return c.Mode != 0 }
 
 // WithDefaults returns the rules with defaults filled in.
 func (c PaymentRules) WithDefaults() PaymentRules {
-	if c.PayAgainMs == 0 {
-		c.PayAgainMs = PayAgainMsDefault
-	}
-	if c.AtOnceMs == 0 {
-		c.AtOnceMs = AtOnceMsDefault
-	}
+	c.PayAgainMs = cmp.Or(c.PayAgainMs, PayAgainMsDefault)
+	c.AtOnceMs = cmp.Or(c.AtOnceMs, AtOnceMsDefault)
 	return c
 }
 
@@ -137,7 +134,7 @@ const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
 
 func (c *PaymentRules) validate() error {
 	if !c.Enabled() {
-		if !bytes.Equal(c.appendBody(nil), (&PaymentRules{}).appendBody(nil)) {
+		if !bytes.Equal(c.body(), (&PaymentRules{}).body()) {
 			return invalid("checkout.mode", "rules for payments need a mode, test or live")
 		}
 		return nil
@@ -186,36 +183,13 @@ func (c *PaymentRules) validatePromos() error {
 	return nil
 }
 
-// appendBlock encodes the rules, if enabled, as an optional block of an EventSpec. queuerules.go describes the format.
-func (c *PaymentRules) appendBlock(b []byte) []byte {
-	if !c.Enabled() {
-		return b
-	}
-	b = append(b, tagPaymentRules, 0, 0)
-	at := len(b)
-	b = c.appendBody(b)
-	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
-	return b
-}
-
-// blockBytes returns how many bytes appendBlock writes.
-func (c *PaymentRules) blockBytes() int {
-	if !c.Enabled() {
-		return 0
-	}
-	name := 0
-	if c.FeeName != "" {
-		name = 1 + len(c.FeeName)
-	}
-	return 3 + name + 1 + 1 + len(c.Account) + 8 + 8 + 2 + 1 + 2 + 1 + 8 + 4 + 4 + 1 + 1 + 2 + promoBytes*len(c.Promos)
-}
-
 const promoBytes = 16 + 2 + 8 + 4
 
 // Compile-time check that the largest encoded PaymentRules fits the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
 
-func (c *PaymentRules) appendBody(b []byte) []byte {
+// body encodes the rules for their block in an EventSpec: see appendBlocks.
+func (c *PaymentRules) body() (b []byte) {
 	b = append(b, byte(c.Mode))
 	b = appendString(b, c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.FeePerUnitMinor))

@@ -9,13 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Tags of the blocks that encode a sale's phases, and the owners and release dates of allocations. queuerules.go
-// describes the block format.
-const (
-	tagPhases      uint8 = 7
-	tagAllocations uint8 = 8
-)
-
 // Phase is a period of an event's sale, such as a presale. It defines who may buy which seats. Phases start and end
 // automatically by the shard's wall clock, and nothing is on sale between them. An event without phases has a single
 // sale for everyone.
@@ -247,26 +240,29 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 	return nil
 }
 
-// appendPhases encodes two optional blocks of the spec: the phases, and the allocations' owners and release dates.
-func (s *EventSpec) appendPhases(b []byte) []byte {
-	if len(s.Phases) > 0 {
-		at := len(b)
-		b = append(b, tagPhases, 0, 0, byte(len(s.Phases)))
-		for i := range s.Phases {
-			b = s.Phases[i].append(b)
-		}
-		binary.LittleEndian.PutUint16(b[at+1:], uint16(len(b)-at-3))
+func (s *EventSpec) phasesBody() (b []byte) {
+	if len(s.Phases) == 0 {
+		return nil
 	}
-	if slices.ContainsFunc(s.Allocations, func(a Allocation) bool { return a.Owner != "" || a.Release.IsSet() }) {
-		at := len(b)
-		b = append(b, tagAllocations, 0, 0)
-		for i := range s.Allocations {
-			b = s.Allocations[i].Release.append(appendString(b, s.Allocations[i].Owner))
-		}
-		binary.LittleEndian.PutUint16(b[at+1:], uint16(len(b)-at-3))
+	b = append(b, byte(len(s.Phases)))
+	for i := range s.Phases {
+		b = s.Phases[i].append(b)
 	}
 	return b
 }
+
+// allocationTermsBody encodes the owners and release dates of the allocations, or returns nil if there are none.
+func (s *EventSpec) allocationTermsBody() (b []byte) {
+	if !slices.ContainsFunc(s.Allocations, Allocation.hasTerms) {
+		return nil
+	}
+	for _, a := range s.Allocations {
+		b = a.Release.append(appendString(b, a.Owner))
+	}
+	return b
+}
+
+func (a Allocation) hasTerms() bool { return a.Owner != "" || a.Release.IsSet() }
 
 // Compile-time check that the largest encoded list of phases fits the block's 16-bit length field.
 const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
@@ -308,13 +304,11 @@ func (r *reader) phases() (phases []Phase) {
 
 // allocationTerms reads the owners and release dates of the allocations.
 func (r *reader) allocationTerms(allocations []Allocation) {
-	some := false
 	for i := range allocations {
 		a := &allocations[i]
 		a.Owner, a.Release = r.text("owner", holdfast.NameBytesMax), r.localTime("release")
-		some = some || a.Owner != "" || a.Release.IsSet()
 	}
-	if r.err == nil && !some {
+	if r.err == nil && !slices.ContainsFunc(allocations, Allocation.hasTerms) {
 		r.fail("allocations", "the block is empty")
 	}
 }

@@ -305,11 +305,9 @@ func (s *EventSpec) validateAccessible() error {
 	return nil
 }
 
-// appendPlan encodes the seating plan as an optional block of the spec. It omits the block if all rows are simply
-// numbered and there is no seat map.
-func (s *EventSpec) appendPlan(b []byte) []byte {
-	at := len(b)
-	b = append(b, tagPlan, 0, 0, 0, 0, byte(s.Accessible.Allocation), byte(s.Accessible.Release))
+// planBody encodes the seating plan, or returns nil if all rows are simply numbered and there is no seat map.
+func (s *EventSpec) planBody() (b []byte) {
+	b = append(b, byte(s.Accessible.Allocation), byte(s.Accessible.Release))
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(s.Shapes)))
 	for i := range s.Shapes {
 		b = appendString(b, s.Shapes[i].Text)
@@ -338,9 +336,8 @@ func (s *EventSpec) appendPlan(b []byte) []byte {
 		}
 	}
 	if len(b) == rows && len(s.Shapes) == 0 && s.Accessible == (Accessible{}) {
-		return b[:at]
+		return nil
 	}
-	binary.LittleEndian.PutUint32(b[at+1:], uint32(len(b)-at-5))
 	return b
 }
 
@@ -384,7 +381,7 @@ func (r *reader) varint() int32 {
 	return int32(v)
 }
 
-// plan reads the block that appendPlan writes.
+// plan reads the result of planBody.
 func (r *reader) plan(s *EventSpec) {
 	s.Accessible = Accessible{Allocation: holdfast.AllocationIndex(r.u8()), Release: ReleaseScope(r.u8())}
 	for range r.count("shapes", int(r.u16()), ShapesMax) {

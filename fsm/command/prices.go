@@ -145,14 +145,11 @@ func (s *EventSpec) validatePrices() error {
 // needsCodeBit is set in the encoded PerOrderMax byte if the price type has NeedsCode.
 const needsCodeBit = 0x80
 
-// appendPrices encodes the price types and steps, if there are any, as an optional block of the spec.
-func (s *EventSpec) appendPrices(b []byte) []byte {
-	p := &s.Prices
+// body encodes the price types and steps, or returns nil if there are none.
+func (p *Prices) body() (b []byte) {
 	if len(p.Types) == 0 && len(p.Steps) == 0 {
-		return b
+		return nil
 	}
-	b = append(b, tagPrices, 0, 0)
-	at := len(b)
 	amounts := func(minor []int64) {
 		for _, m := range minor {
 			b = binary.LittleEndian.AppendUint64(b, uint64(m))
@@ -169,11 +166,10 @@ func (s *EventSpec) appendPrices(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint32(step.Until.append(b), step.Seats)
 		amounts(step.TypeMinor)
 	}
-	binary.LittleEndian.PutUint16(b[at-2:], uint16(len(b)-at))
 	return b
 }
 
-// prices decodes the block that appendPrices writes. tiers is the event's number of tiers.
+// prices decodes the result of Prices.body. tiers is the event's number of tiers.
 func (r *reader) prices(tiers int) (p Prices) {
 	amounts := func(n int) (minor []int64) {
 		for range r.count("prices", n, max(TiersMax, PriceTypesMax)) {

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
 	"github.com/holdfast-db/holdfast"
@@ -20,15 +21,32 @@ const (
 	tagOwner        uint8 = 3
 	tagDetails      uint8 = 4
 	tagTimeZone     uint8 = 5
+	tagPhases       uint8 = 7
+	tagAllocations  uint8 = 8
 	tagPrices       uint8 = 9
 	tagExtras       uint8 = 10
 	tagQuestions    uint8 = 11
 	tagStage        uint8 = 12
+	tagWaitlist     uint8 = 20
+	tagPostponed    uint8 = 21
 	tagWide         uint8 = 128
 	tagPlan         uint8 = 128
 	tagRemoved      uint8 = 129
 	tagKept         uint8 = tagRemoved + 1
 )
+
+// appendBlock appends a block, unless its body is empty.
+func appendBlock(b []byte, tag uint8, body []byte) []byte {
+	switch {
+	case len(body) == 0:
+		return b
+	case tag < tagWide:
+		b = binary.LittleEndian.AppendUint16(append(b, tag), uint16(len(body)))
+	default:
+		b = binary.LittleEndian.AppendUint32(append(b, tag), uint32(len(body)))
+	}
+	return append(b, body...)
+}
 
 // QueueRules configures an event's waiting room. If Enabled is false, there is no waiting room, and buyers can hold
 // seats without being admitted first. Fields that list a default use it when they are zero.
@@ -99,17 +117,12 @@ func (l QueueRules) WithDefaults() QueueRules {
 	if !l.Enabled {
 		return QueueRules{}
 	}
-	for _, d := range []struct {
-		v        *uint32
-		fallback uint32
-	}{
-		{&l.CeilingMax, CeilingDefault}, {&l.SessionMs, SessionMsDefault}, {&l.IdleMs, IdleMsDefault}, {&l.CallMs, CallMsDefault},
-		{&l.OfferMs, OfferMsDefault}, {&l.FallbackMs, FallbackMsDefault},
-	} {
-		if *d.v == 0 {
-			*d.v = d.fallback
-		}
-	}
+	l.CeilingMax = cmp.Or(l.CeilingMax, CeilingDefault)
+	l.SessionMs = cmp.Or(l.SessionMs, SessionMsDefault)
+	l.IdleMs = cmp.Or(l.IdleMs, IdleMsDefault)
+	l.CallMs = cmp.Or(l.CallMs, CallMsDefault)
+	l.OfferMs = cmp.Or(l.OfferMs, OfferMsDefault)
+	l.FallbackMs = cmp.Or(l.FallbackMs, FallbackMsDefault)
 	return l
 }
 
@@ -194,46 +207,37 @@ func (l *QueueRules) SameDraw(other *QueueRules) bool {
 		l.FallbackMs == other.FallbackMs && l.Who == other.Who
 }
 
-func (l *QueueRules) bodyBytes() int {
-	const fixed = 3*8 + 7*4 + 3 + 1
-	if l.Beacon.Kind == holdfast.BeaconNone {
-		return fixed
-	}
-	return fixed + 32 + 8 + 4 + 8
-}
-
 // appendBlocks encodes the optional parts of the spec, each as a tagged block.
 func (s *EventSpec) appendBlocks(b []byte) []byte {
-	if l := &s.Queue; l.Enabled {
-		b = append(b, tagQueue)
-		b = binary.LittleEndian.AppendUint16(b, uint16(l.bodyBytes()))
-		b = l.append(b)
-	}
-	b = s.PaymentRules.appendBlock(b)
-	if n := len(s.Organization); n > 0 {
-		b = append(b, tagOwner)
-		b = binary.LittleEndian.AppendUint16(b, uint16(1+n))
-		b = appendString(b, s.Organization)
-	}
-	b = s.appendPhases(s.TimeZone.appendBlock(s.Details.appendBlock(b)))
-	b = s.appendQuestions(s.appendExtras(s.appendPrices(b)))
-	return s.appendKept(s.appendRemoved(s.appendPlan(s.appendAfterSale(s.Stage.appendBlock(b)))))
-}
-
-// blocksBytes returns how many bytes appendBlocks writes.
-func (s *EventSpec) blocksBytes() (n int) {
 	if s.Queue.Enabled {
-		n += 3 + s.Queue.bodyBytes()
+		b = appendBlock(b, tagQueue, s.Queue.body())
+	}
+	if s.PaymentRules.Enabled() {
+		b = appendBlock(b, tagPaymentRules, s.PaymentRules.body())
 	}
 	if s.Organization != "" {
-		n += 3 + 1 + len(s.Organization)
+		b = appendBlock(b, tagOwner, appendString(nil, s.Organization))
 	}
-	return n + s.PaymentRules.blockBytes() + len(s.Details.appendBlock(nil)) + s.TimeZone.blockBytes() + len(s.appendPhases(nil)) + len(s.appendPrices(nil)) +
-		s.Stage.blockBytes() + len(s.appendPlan(nil)) + len(s.appendRemoved(nil)) + len(s.appendQuestions(s.appendExtras(nil))) +
-		len(s.appendKept(s.appendAfterSale(nil)))
+	b = appendBlock(b, tagDetails, s.Details.body())
+	b = appendBlock(b, tagTimeZone, s.TimeZone.body())
+	b = appendBlock(b, tagPhases, s.phasesBody())
+	b = appendBlock(b, tagAllocations, s.allocationTermsBody())
+	b = appendBlock(b, tagPrices, s.Prices.body())
+	b = appendBlock(b, tagExtras, s.extrasBody())
+	b = appendBlock(b, tagQuestions, s.questionsBody())
+	if s.Stage != StageUnset {
+		b = appendBlock(b, tagStage, []byte{byte(s.Stage)})
+	}
+	if s.WaitlistOfferMs != 0 {
+		b = appendBlock(b, tagWaitlist, binary.LittleEndian.AppendUint32(nil, s.WaitlistOfferMs))
+	}
+	b = appendBlock(b, tagPostponed, s.Postponed.body())
+	b = appendBlock(b, tagPlan, s.planBody())
+	b = appendBlock(b, tagRemoved, s.removedBody())
+	return appendBlock(b, tagKept, s.keptBody())
 }
 
-func (l *QueueRules) append(b []byte) []byte {
+func (l *QueueRules) body() (b []byte) {
 	for _, v := range []int64{l.OpensMs, l.DrawMs, l.SaleMs} {
 		b = binary.LittleEndian.AppendUint64(b, uint64(v))
 	}
@@ -300,7 +304,7 @@ func (r *reader) blocks(s *EventSpec) {
 			s.Stage = body.stage()
 		case tagPlan:
 			packed := body.b
-			if body.plan(s); body.err == nil && !bytes.HasSuffix(s.appendPlan(nil), packed) {
+			if body.plan(s); body.err == nil && !bytes.HasSuffix(appendBlock(nil, tag, s.planBody()), packed) {
 				body.fail("body", "the seating plan is not in its shortest form")
 			}
 		default:

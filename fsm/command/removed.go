@@ -182,12 +182,7 @@ func (s *EventSpec) validateRemoved() error {
 	return nil
 }
 
-func (s *EventSpec) appendRemoved(b []byte) []byte {
-	if len(s.Removed) == 0 {
-		return b
-	}
-	b = append(b, tagRemoved)
-	b = binary.LittleEndian.AppendUint32(b, uint32(8*len(s.Removed)))
+func (s *EventSpec) removedBody() (b []byte) {
 	for _, r := range s.Removed {
 		b = binary.LittleEndian.AppendUint16(b, uint16(r.Section))
 		b = binary.LittleEndian.AppendUint16(b, r.Row)
@@ -206,9 +201,9 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// appendKept encodes what KeepingUnits adds to a spec: bitmaps of the removed tiers and price types, and the rows'
-// Places.
-func (s *EventSpec) appendKept(b []byte) []byte {
+// keptBody encodes what KeepingUnits adds to a spec: bitmaps of the removed tiers and price types, and the rows'
+// Places. It returns nil if there are none.
+func (s *EventSpec) keptBody() (b []byte) {
 	var tiers, types uint64
 	for i := range s.Tiers {
 		tiers |= uint64(boolByte(s.Tiers[i].Removed)) << i
@@ -230,9 +225,8 @@ func (s *EventSpec) appendKept(b []byte) []byte {
 		}
 	}
 	if tiers == 0 && types == 0 && rows == nil {
-		return b
+		return nil
 	}
-	b = binary.LittleEndian.AppendUint32(append(b, tagKept), uint32(16+len(rows)))
 	return append(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, tiers), types), rows...)
 }
 
@@ -256,7 +250,7 @@ func (r *reader) kept(s *EventSpec) {
 			row.Places = append(row.Places, Place{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
 		}
 	}
-	if r.err == nil && !bytes.HasSuffix(s.appendKept(nil), packed) {
+	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagKept, s.keptBody()), packed) {
 		r.fail("removed", "the block is not in its shortest form")
 	}
 }

@@ -149,18 +149,11 @@ func (s *EventSpec) Units() int {
 
 // WithDefaults returns the rules with defaults filled in.
 func (r Rules) WithDefaults() Rules {
-	def := func(v *uint32, d uint32) {
-		if *v == 0 {
-			*v = d
-		}
-	}
-	def(&r.HoldTTLMs, HoldTTLMsDefault)
-	def(&r.PayWindowMs, PayWindowMsDefault)
-	def(&r.ExtensionMs, ExtensionMsDefault)
-	def(&r.CoolDownMs, CoolDownMsDefault)
-	if r.SeatsPerHold == 0 {
-		r.SeatsPerHold = SeatsPerHoldDefault
-	}
+	r.HoldTTLMs = cmp.Or(r.HoldTTLMs, HoldTTLMsDefault)
+	r.PayWindowMs = cmp.Or(r.PayWindowMs, PayWindowMsDefault)
+	r.ExtensionMs = cmp.Or(r.ExtensionMs, ExtensionMsDefault)
+	r.CoolDownMs = cmp.Or(r.CoolDownMs, CoolDownMsDefault)
+	r.SeatsPerHold = cmp.Or(r.SeatsPerHold, SeatsPerHoldDefault)
 	if r.SkipCoolDown {
 		r.CoolDownMs = 0
 	}
@@ -211,7 +204,7 @@ func (s *EventSpec) Validate() error {
 	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateStep()); err != nil {
 		return err
 	}
-	if n := s.packedBytes(); n > holdfast.SpecBytesMax {
+	if n := len(s.Append(nil)); n > holdfast.SpecBytesMax {
 		return invalid("sections", "the event needs %d bytes, at most %d: leave out the positions of seats, or split it", n, holdfast.SpecBytesMax)
 	}
 	return nil
@@ -423,24 +416,6 @@ func (s *EventSpec) Append(b []byte) []byte {
 		}
 	}
 	return s.appendBlocks(b)
-}
-
-// packedBytes returns how many bytes Append writes.
-func (s *EventSpec) packedBytes() int {
-	n := 3 + len(s.Name) + len(s.Title) + len(s.Currency) + 4*4 + 1 + 2 + 3 + 3*2
-	for i := range s.Tiers {
-		n += 1 + len(s.Tiers[i].Name) + 8
-	}
-	for i := range s.Sections {
-		n += 1 + len(s.Sections[i].Name) + 1 + 4 + 4
-		for j := range s.Sections[i].Rows {
-			n += 1 + len(s.Sections[i].Rows[j].Label) + 2 + 2 + 1
-		}
-	}
-	for i := range s.Allocations {
-		n += 1 + len(s.Allocations[i].Name) + 4 + 12*len(s.Allocations[i].Spans)
-	}
-	return n + s.blocksBytes()
 }
 
 // DecodeSpec decodes and validates an encoded EventSpec. Trailing bytes in b are an error.

@@ -34,17 +34,6 @@ func (s *EventSpec) Deleted() EventSpec {
 		Tiers: []Tier{{Name: "deleted"}}, Sections: []Section{{Name: "deleted", Capacity: 1}}}
 }
 
-func (s Stage) appendBlock(b []byte) []byte {
-	if s == StageUnset {
-		return b
-	}
-	b = append(b, tagStage)
-	b = binary.LittleEndian.AppendUint16(b, 1)
-	return append(b, byte(s))
-}
-
-func (s Stage) blockBytes() int { return len(s.appendBlock(nil)) }
-
 func (r *reader) stage() Stage {
 	s := Stage(r.u8())
 	if r.err == nil && (s == StageUnset || s > StageCancelled) {
@@ -52,12 +41,6 @@ func (r *reader) stage() Stage {
 	}
 	return s
 }
-
-// These tags identify optional blocks in an encoded EventSpec. queuerules.go describes the block format.
-const (
-	tagWaitlist  uint8 = 20
-	tagPostponed uint8 = 21
-)
 
 // Postponement records that an event has a new date. When an update changes this value, the shard notifies all buyers.
 // Times are Unix milliseconds.
@@ -82,16 +65,12 @@ func (s *EventSpec) validateAfterSale() error {
 	return nil
 }
 
-// appendAfterSale encodes WaitlistOfferMs and Postponed, if they are set, as optional blocks of the spec.
-func (s *EventSpec) appendAfterSale(b []byte) []byte {
-	if s.WaitlistOfferMs != 0 {
-		b = binary.LittleEndian.AppendUint32(append(b, tagWaitlist, 4, 0), s.WaitlistOfferMs)
+func (p Postponement) body() (b []byte) {
+	if p == (Postponement{}) {
+		return nil
 	}
-	if s.Postponed != (Postponement{}) {
-		b = binary.LittleEndian.AppendUint64(append(b, tagPostponed, 16, 0), uint64(s.Postponed.FromMs))
-		b = binary.LittleEndian.AppendUint64(b, uint64(s.Postponed.RefundUntilMs))
-	}
-	return b
+	b = binary.LittleEndian.AppendUint64(b, uint64(p.FromMs))
+	return binary.LittleEndian.AppendUint64(b, uint64(p.RefundUntilMs))
 }
 
 func (r *reader) afterSale(tag uint8, s *EventSpec) {
