@@ -40,8 +40,7 @@ type Decoder struct {
 
 // Append appends the command's binary encoding to b. It does not validate c; decoding does.
 func (c *Hold) Append(b []byte) []byte {
-	c.Kind = KindHold
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindHold)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, byte(c.Allocation))
 	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
@@ -60,8 +59,7 @@ func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *Swap) Append(b []byte) []byte {
-	c.Kind = KindSwap
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSwap)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, c.Hold[:]...)
 	b = append(b, byte(c.Allocation))
@@ -82,12 +80,11 @@ func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *Extend) Append(b []byte) []byte {
-	c.Kind = KindExtend
-	return appendBuyerHold(b, c.Header, c.Buyer, c.Hold)
+	return c.appendBuyerHold(b, KindExtend, c.Buyer, c.Hold)
 }
 
-func appendBuyerHold(b []byte, h Header, buyer holdfast.BuyerID, hold holdfast.HoldID) []byte {
-	b, at := begin(b, h)
+func (h *Header) appendBuyerHold(b []byte, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) []byte {
+	b, at := h.begin(b, kind)
 	b = append(b, buyer[:]...)
 	b = append(b, hold[:]...)
 	return end(b, at)
@@ -102,8 +99,7 @@ func (d *Decoder) Extend(cmd []byte) (*Extend, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *Release) Append(b []byte) []byte {
-	c.Kind = KindRelease
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindRelease)
 	b = append(append(b, c.Buyer[:]...), c.Hold[:]...)
 	if c.CoolDown {
 		b = append(b, 1)
@@ -123,8 +119,7 @@ func (d *Decoder) Release(cmd []byte) (*Release, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *BeginPayment) Append(b []byte) []byte {
-	c.Kind = KindBeginPayment
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindBeginPayment)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
@@ -161,8 +156,7 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *CancelPayment) Append(b []byte) []byte {
-	c.Kind = KindCancelPayment
-	return appendBuyerHold(b, c.Header, c.Buyer, c.Hold)
+	return c.appendBuyerHold(b, KindCancelPayment, c.Buyer, c.Hold)
 }
 
 // CancelPayment decodes a CancelPayment command from its binary form.
@@ -174,8 +168,7 @@ func (d *Decoder) CancelPayment(cmd []byte) (*CancelPayment, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *Sell) Append(b []byte) []byte {
-	c.Kind = KindSell
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSell)
 	b = append(b, c.Hold[:]...)
 	b = append(b, byte(c.SaleKind))
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
@@ -241,8 +234,10 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *PutEvent) Append(b []byte) []byte {
-	c.Kind = KindPutEvent
-	return (&CorrectEvent{Header: c.Header, Expect: c.Expect, Spec: c.Spec}).append(b)
+	b, at := c.begin(b, KindPutEvent)
+	b = binary.LittleEndian.AppendUint32(b, c.Expect)
+	b = c.Spec.Append(b)
+	return end(b, at)
 }
 
 // PutEvent decodes a PutEvent command from its binary form. The Spec field stays valid after later calls.
@@ -254,13 +249,7 @@ func (d *Decoder) PutEvent(cmd []byte) (*PutEvent, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *CorrectEvent) Append(b []byte) []byte {
-	c.Kind = KindCorrectEvent
-	return c.append(b)
-}
-
-// append encodes a CorrectEvent or PutEvent, whose bodies have the same layout.
-func (c *CorrectEvent) append(b []byte) []byte {
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindCorrectEvent)
 	b = binary.LittleEndian.AppendUint32(b, c.Expect)
 	if c.KeepTaken {
 		// A zero byte signals KeepTaken. It cannot be mistaken for the spec, which starts with a non-zero name length.
@@ -283,8 +272,7 @@ func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *AssignEvent) Append(b []byte) []byte {
-	c.Kind = KindAssignEvent
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindAssignEvent)
 	b = c.Spec.Append(b)
 	return end(b, at)
 }
@@ -299,8 +287,7 @@ func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *SetSale) Append(b []byte) []byte {
-	c.Kind = KindSetSale
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSetSale)
 	b = append(b, byte(c.State))
 	return end(b, at)
 }
@@ -318,8 +305,7 @@ func (d *Decoder) SetSale(cmd []byte) (*SetSale, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *Block) Append(b []byte) []byte {
-	c.Kind = KindBlock
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindBlock)
 	b = append(b, boolByte(c.Unblock))
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Seats)))
 	for _, s := range c.Seats {
@@ -343,8 +329,7 @@ func (d *Decoder) Block(cmd []byte) (*Block, error) {
 
 // Append appends the command's binary encoding to b.
 func (c *HashState) Append(b []byte) []byte {
-	c.Kind = KindHashState
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindHashState)
 	return end(b, at)
 }
 

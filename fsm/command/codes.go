@@ -58,13 +58,10 @@ func accessHash(kind, text string) holdfast.AccessCode {
 
 // Append appends the command's binary encoding to b.
 func (c *PutCodes) Append(b []byte) []byte {
-	c.Kind = KindPutCodes
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindPutCodes)
 	b = binary.LittleEndian.AppendUint32(b, c.UsesMax)
-	b = append(b, c.Phase, byte(c.Allocation), boolByte(c.Revoked), byte(len(c.Seats)))
-	for _, s := range c.Seats {
-		b = binary.LittleEndian.AppendUint32(b, uint32(s))
-	}
+	b = append(b, c.Phase, byte(c.Allocation), boolByte(c.Revoked))
+	b = appendSeats(b, c.Seats)
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Codes)))
 	for i := range c.Codes {
 		b = append(b, c.Codes[i][:]...)
@@ -118,7 +115,7 @@ func appendCode(b []byte, code holdfast.AccessCode) []byte {
 }
 
 func (r *reader) code() (code holdfast.AccessCode) {
-	if r.err != nil || len(r.b) == 0 {
+	if !r.more() {
 		return code
 	}
 	if code = r.id16(); code == (holdfast.AccessCode{}) {

@@ -278,17 +278,18 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	return b[:n:n], b[n:], nil
 }
 
-// begin starts encoding a command: it appends a length placeholder and the header. It also returns the placeholder's
-// offset, which the caller passes to func end.
-func begin(b []byte, h Header) ([]byte, int) {
+// begin starts encoding a command: it sets h.Kind, and appends a length placeholder and the header. It also returns the
+// placeholder's offset, which the caller passes to func end.
+func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
+	h.Kind = k
 	at := len(b)
-	if h.Kind.Long() {
+	if k.Long() {
 		b = binary.LittleEndian.AppendUint16(b, longLengthMarker)
 		b = append(b, 0, 0, 0, 0)
 	} else {
 		b = append(b, 0, 0)
 	}
-	kind := byte(h.Kind)
+	kind := byte(k)
 	if h.IdempotencyKey != (holdfast.IdempotencyKey{}) {
 		kind |= hasKey
 	}

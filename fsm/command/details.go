@@ -193,8 +193,7 @@ const PictureBytesMax = 512 << 10
 
 // Append appends the command's binary encoding to b.
 func (c *PutPicture) Append(b []byte) []byte {
-	c.Kind = KindPutPicture
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindPutPicture)
 	return end(append(b, c.Data...), at)
 }
 

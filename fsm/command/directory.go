@@ -19,8 +19,7 @@ type PutKey struct {
 
 // Append appends the command's binary encoding to b.
 func (c *PutKey) Append(b []byte) []byte {
-	c.Kind = KindPutKey
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindPutKey)
 	return end(AppendKey(b, &c.Key), at)
 }
 
@@ -73,8 +72,7 @@ type PutUser struct {
 
 // Append appends the command's binary encoding to b.
 func (c *PutUser) Append(b []byte) []byte {
-	c.Kind = KindPutUser
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindPutUser)
 	return end(AppendUser(b, c.User), at)
 }
 
@@ -134,8 +132,7 @@ const addressBytesMax = 255
 
 // Append appends the command's binary encoding to b.
 func (c *AddShard) Append(b []byte) []byte {
-	c.Kind = KindAddShard
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindAddShard)
 	return end(AppendShardMembers(append(b, byte(c.Shard)), c.Members), at)
 }
 
@@ -211,8 +208,7 @@ const MovePartBytesMax = 256 << 10
 
 // Append appends the command's binary encoding to b.
 func (c *MoveEvent) Append(b []byte) []byte {
-	c.Kind = KindMoveEvent
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindMoveEvent)
 	b = binary.LittleEndian.AppendUint32(appendMove(append(b, byte(c.Step)), c.Number, c.To), c.Offset)
 	return end(append(b, c.Data...), at)
 }
@@ -246,8 +242,7 @@ type ReassignEvent struct {
 
 // Append appends the command's binary encoding to b.
 func (c *ReassignEvent) Append(b []byte) []byte {
-	c.Kind = KindReassignEvent
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindReassignEvent)
 	return end(appendMove(b, c.Number, c.To), at)
 }
 

@@ -181,10 +181,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 		b = append(b, byte(selection.Kind))
 		switch selection.Kind {
 		case SelectSeats:
-			b = append(b, byte(len(selection.Seats)))
-			for _, s := range selection.Seats {
-				b = binary.LittleEndian.AppendUint32(b, uint32(s))
-			}
+			b = appendSeats(b, selection.Seats)
 		case SelectBest, SelectWheelchair:
 			b = binary.LittleEndian.AppendUint16(b, uint16(selection.Section))
 			b = append(b, byte(selection.Tier), selection.Count, boolByte(selection.Adjacent))

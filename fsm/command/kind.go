@@ -118,10 +118,7 @@ var kinds = [256]struct {
 	KindPutCodes:               {name: "put_codes", check: checked((*Decoder).PutCodes), audited: true},
 }
 
-func checked[C any, P interface {
-	*C
-	Command
-}](decode func(*Decoder, []byte) (P, error)) func(*Decoder, []byte) (Command, error) {
+func checked[C Command](decode func(*Decoder, []byte) (C, error)) func(*Decoder, []byte) (Command, error) {
 	return func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }
 }
 

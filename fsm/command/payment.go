@@ -150,28 +150,25 @@ type ReturnOrder struct {
 
 // Append appends the command's binary encoding to b.
 func (c *AttachPayment) Append(b []byte) []byte {
-	c.Kind = KindAttachPayment
-	return appendAttempt(b, c.Header, c.Hold, c.Attempt, c.Payment)
+	return c.appendAttempt(b, KindAttachPayment, c.Hold, c.Attempt, c.Payment)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *FailPayment) Append(b []byte) []byte {
-	c.Kind = KindFailPayment
-	return appendAttempt(b, c.Header, c.Hold, c.Attempt, c.Payment)
+	return c.appendAttempt(b, KindFailPayment, c.Hold, c.Attempt, c.Payment)
 }
 
-func appendAttempt(b []byte, h Header, hold holdfast.HoldID, attempt holdfast.Attempt, payment string) []byte {
-	b, at := begin(b, h)
+func (h *Header) appendAttempt(b []byte, kind Kind, hold holdfast.HoldID, n holdfast.Attempt, payment string) []byte {
+	b, at := h.begin(b, kind)
 	b = append(b, hold[:]...)
-	b = binary.LittleEndian.AppendUint32(b, uint32(attempt))
+	b = binary.LittleEndian.AppendUint32(b, uint32(n))
 	b = appendString(b, payment)
 	return end(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *AckEffect) Append(b []byte) []byte {
-	c.Kind = KindAckEffect
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindAckEffect)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Effect))
 	b = append(b, byte(c.Result))
 	b = appendMoney(b, c.Amount)
@@ -182,8 +179,7 @@ func (c *AckEffect) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *Refund) Append(b []byte) []byte {
-	c.Kind = KindRefund
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindRefund)
 	b = append(b, c.Order[:]...)
 	b = append(b, byte(c.Reason), boolByte(c.ReturnSeats))
 	b = appendSeats(b, c.Seats)
@@ -195,8 +191,7 @@ func (c *Refund) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *ReportUnmatchedPayment) Append(b []byte) []byte {
-	c.Kind = KindReportUnmatchedPayment
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindReportUnmatchedPayment)
 	b = append(b, c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendMoney(b, c.Amount)
@@ -208,8 +203,7 @@ func (c *ReportUnmatchedPayment) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *Dispute) Append(b []byte) []byte {
-	c.Kind = KindDispute
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindDispute)
 	b = append(b, byte(c.State))
 	b = appendMoney(b, c.Amount)
 	b = appendString(b, c.Payment)
@@ -218,16 +212,14 @@ func (c *Dispute) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *RetryEffect) Append(b []byte) []byte {
-	c.Kind = KindRetryEffect
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindRetryEffect)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Effect))
 	return end(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ReportRefunds) Append(b []byte) []byte {
-	c.Kind = KindReportRefunds
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindReportRefunds)
 	b = appendMoney(b, c.Refunded)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.RecordedMinor))
 	b = appendString(b, c.Payment)
@@ -237,8 +229,7 @@ func (c *ReportRefunds) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *MarkRefunded) Append(b []byte) []byte {
-	c.Kind = KindMarkRefunded
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindMarkRefunded)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Effect))
 	b = appendString(b, c.Reference)
 	return end(b, at)
@@ -246,8 +237,7 @@ func (c *MarkRefunded) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *SetRestoreEpoch) Append(b []byte) []byte {
-	c.Kind = KindSetRestoreEpoch
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSetRestoreEpoch)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.RestoreEpoch))
 	b = append(b, boolByte(c.Reconciled))
 	return end(b, at)
@@ -255,8 +245,7 @@ func (c *SetRestoreEpoch) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *PutPerson) Append(b []byte) []byte {
-	c.Kind = KindPutPerson
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindPutPerson)
 	b = append(b, c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Blob)))
 	b = append(b, c.Blob...)
@@ -265,16 +254,14 @@ func (c *PutPerson) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *ErasePerson) Append(b []byte) []byte {
-	c.Kind = KindErasePerson
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindErasePerson)
 	b = append(b, c.Hold[:]...)
 	return end(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *MailOrder) Append(b []byte) []byte {
-	c.Kind = KindMailOrder
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindMailOrder)
 	b = append(b, c.Order[:]...)
 	b = append(b, c.Contact[:]...)
 	return end(b, at)
@@ -282,16 +269,14 @@ func (c *MailOrder) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *ReseatOrder) Append(b []byte) []byte {
-	c.Kind = KindReseatOrder
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindReseatOrder)
 	b = append(append(b, c.Order[:]...), boolByte(c.Block))
 	return end(appendSeats(appendSeats(b, c.From), c.To), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ReturnOrder) Append(b []byte) []byte {
-	c.Kind = KindReturnOrder
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindReturnOrder)
 	return end(append(b, c.Order[:]...), at)
 }
 

@@ -218,8 +218,7 @@ type SeatPriceType struct {
 
 // Append appends the command's binary encoding to b.
 func (c *SetPriceTypes) Append(b []byte) []byte {
-	c.Kind = KindSetPriceTypes
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSetPriceTypes)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, c.Hold[:]...)
 	b = append(b, byte(len(c.Seats)))

@@ -135,16 +135,14 @@ type LeaveWaitlist struct {
 
 // Append appends the command's binary encoding to b.
 func (c *OpenQueue) Append(b []byte) []byte {
-	c.Kind = KindOpenQueue
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindOpenQueue)
 	b = append(b, c.Secret[:]...)
 	return end(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *JoinBatch) Append(b []byte) []byte {
-	c.Kind = KindJoinBatch
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindJoinBatch)
 	if len(c.Leaves) == 0 {
 		return end(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
 	}
@@ -163,8 +161,7 @@ func appendHashes(b []byte, hashes [][32]byte) []byte {
 
 // Append appends the command's binary encoding to b. Without a beacon round it has no body.
 func (c *Draw) Append(b []byte) []byte {
-	c.Kind = KindDraw
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindDraw)
 	if !c.Beacon.IsZero() {
 		b = binary.LittleEndian.AppendUint64(b, c.Beacon.Round)
 		b = append(b, c.Beacon.Previous[:]...)
@@ -175,15 +172,13 @@ func (c *Draw) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *StartSession) Append(b []byte) []byte {
-	c.Kind = KindStartSession
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindStartSession)
 	return end(appendProof(b, &c.Proof), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *AdvanceQueue) Append(b []byte) []byte {
-	c.Kind = KindAdvanceQueue
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindAdvanceQueue)
 	b = binary.LittleEndian.AppendUint32(b, c.Count)
 	b = binary.LittleEndian.AppendUint32(b, c.Target)
 	b = binary.LittleEndian.AppendUint16(b, c.BusyPermille)
@@ -194,8 +189,7 @@ func (c *AdvanceQueue) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *SetQueue) Append(b []byte) []byte {
-	c.Kind = KindSetQueue
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindSetQueue)
 	b = append(b, byte(c.Change))
 	b = binary.LittleEndian.AppendUint32(b, c.Value)
 	if c.Change == QueueMessage {
@@ -206,15 +200,13 @@ func (c *SetQueue) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *LeaveQueue) Append(b []byte) []byte {
-	c.Kind = KindLeaveQueue
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindLeaveQueue)
 	return end(appendProof(b, &c.Proof), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *JoinWaitlist) Append(b []byte) []byte {
-	c.Kind = KindJoinWaitlist
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindJoinWaitlist)
 	b = appendProof(b, &c.Proof)
 	b = binary.LittleEndian.AppendUint16(b, uint16(c.Section))
 	b = append(b, byte(c.Tier), c.Count)
@@ -228,15 +220,13 @@ func (c *JoinWaitlist) Append(b []byte) []byte {
 
 // Append appends the command's binary encoding to b.
 func (c *ClaimOffer) Append(b []byte) []byte {
-	c.Kind = KindClaimOffer
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindClaimOffer)
 	return end(append(append(b, c.Hold[:]...), c.Buyer[:]...), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *LeaveWaitlist) Append(b []byte) []byte {
-	c.Kind = KindLeaveWaitlist
-	b, at := begin(b, c.Header)
+	b, at := c.begin(b, KindLeaveWaitlist)
 	b = append(b, c.Buyer[:]...)
 	return end(b, at)
 }
