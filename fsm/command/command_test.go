@@ -226,96 +226,6 @@ func TestThePackedFormIsPinned(t *testing.T) {
 	}
 }
 
-// decode decodes a command of any kind. The tests use one decoder for many commands, as a machine does.
-func decode(d *command.Decoder, cmd []byte) (command.Command, error) {
-	switch command.KindOf(cmd) {
-	case command.KindHold:
-		return d.Hold(cmd)
-	case command.KindSwap:
-		return d.Swap(cmd)
-	case command.KindExtend:
-		return d.Extend(cmd)
-	case command.KindRelease:
-		return d.Release(cmd)
-	case command.KindBeginPayment:
-		return d.BeginPayment(cmd)
-	case command.KindSell:
-		return d.Sell(cmd)
-	case command.KindPutEvent:
-		return d.PutEvent(cmd)
-	case command.KindCorrectEvent:
-		return d.CorrectEvent(cmd)
-	case command.KindMailOrder:
-		return d.MailOrder(cmd)
-	case command.KindReseatOrder:
-		return d.ReseatOrder(cmd)
-	case command.KindReturnOrder:
-		return d.ReturnOrder(cmd)
-	case command.KindClaimOffer:
-		return d.ClaimOffer(cmd)
-	case command.KindAssignEvent:
-		return d.AssignEvent(cmd)
-	case command.KindPutKey:
-		return d.PutKey(cmd)
-	case command.KindPutUser:
-		return d.PutUser(cmd)
-	case command.KindMoveEvent:
-		return d.MoveEvent(cmd)
-	case command.KindReassignEvent:
-		return d.ReassignEvent(cmd)
-	case command.KindAddShard:
-		return d.AddShard(cmd)
-	case command.KindSetSale:
-		return d.SetSale(cmd)
-	case command.KindBlock:
-		return d.Block(cmd)
-	case command.KindPutPicture:
-		return d.PutPicture(cmd)
-	case command.KindHashState:
-		return d.HashState(cmd)
-	case command.KindPutCodes:
-		return d.PutCodes(cmd)
-	}
-	if command.KindOf(cmd) < command.KindAssignEvent {
-		return decodeQueue(d, cmd)
-	}
-	return decodePayment(d, cmd)
-}
-
-func decodePayment(d *command.Decoder, cmd []byte) (command.Command, error) {
-	switch command.KindOf(cmd) {
-	case command.KindAttachPayment:
-		return d.AttachPayment(cmd)
-	case command.KindFailPayment:
-		return d.FailPayment(cmd)
-	case command.KindAckEffect:
-		return d.AckEffect(cmd)
-	case command.KindRefund:
-		return d.Refund(cmd)
-	case command.KindReportUnmatchedPayment:
-		return d.ReportUnmatchedPayment(cmd)
-	case command.KindDispute:
-		return d.Dispute(cmd)
-	case command.KindRetryEffect:
-		return d.RetryEffect(cmd)
-	case command.KindReportRefunds:
-		return d.ReportRefunds(cmd)
-	case command.KindMarkRefunded:
-		return d.MarkRefunded(cmd)
-	case command.KindSetRestoreEpoch:
-		return d.SetRestoreEpoch(cmd)
-	case command.KindPutPerson:
-		return d.PutPerson(cmd)
-	case command.KindErasePerson:
-		return d.ErasePerson(cmd)
-	case command.KindCancelPayment:
-		return d.CancelPayment(cmd)
-	case command.KindSetPriceTypes:
-		return d.SetPriceTypes(cmd)
-	}
-	return nil, errors.New("no decoder")
-}
-
 // TestCommandsSurviveTheRoundTrip: a batch splits into its commands, each decodes to the original, and Check accepts
 // it.
 func TestCommandsSurviveTheRoundTrip(t *testing.T) {
@@ -335,7 +245,7 @@ func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := decode(&d, cmd)
+			got, err := d.Decode(cmd)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -377,15 +287,9 @@ func TestSetIDChangesNothingElse(t *testing.T) {
 
 // TestAppendSetsTheKind: the encoded kind follows from the command's Go type, not from Header.Kind.
 func TestAppendSetsTheKind(t *testing.T) {
-	for kind, c := range map[command.Kind]command.Command{
-		command.KindHold: &command.Hold{}, command.KindSwap: &command.Swap{}, command.KindExtend: &command.Extend{Header: command.Header{Kind: command.KindSell}},
-		command.KindRelease: &command.Release{}, command.KindBeginPayment: &command.BeginPayment{}, command.KindSell: &command.Sell{},
-		command.KindPutEvent: &command.PutEvent{}, command.KindAssignEvent: &command.AssignEvent{}, command.KindPutKey: &command.PutKey{}, command.KindPutUser: &command.PutUser{}, command.KindSetSale: &command.SetSale{},
-		command.KindBlock: &command.Block{}, command.KindHashState: &command.HashState{Header: command.Header{Kind: command.KindHold}},
-		command.KindOpenQueue: &command.OpenQueue{}, command.KindJoinBatch: &command.JoinBatch{}, command.KindDraw: &command.Draw{}, command.KindStartSession: &command.StartSession{},
-		command.KindAdvanceQueue: &command.AdvanceQueue{}, command.KindSetQueue: &command.SetQueue{}, command.KindLeaveQueue: &command.LeaveQueue{},
-		command.KindJoinWaitlist: &command.JoinWaitlist{}, command.KindLeaveWaitlist: &command.LeaveWaitlist{},
-	} {
+	for _, kind := range kinds() {
+		c := exampleOf(kind)
+		c.Head().Kind = kind + 1
 		cmd, rest, err := command.Split(c.Append(nil))
 		if err != nil || len(rest) != 0 || command.KindOf(cmd) != kind {
 			t.Errorf("%s was encoded as %s: %v", kind, command.KindOf(cmd), err)
@@ -393,39 +297,22 @@ func TestAppendSetsTheKind(t *testing.T) {
 	}
 }
 
-// Each Decoder method must refuse commands of every kind but its own.
+// The Decoder has one method for each command, named like its struct. Each must refuse every kind but its own.
 func TestDecodersTakeTheirOwnKindOnly(t *testing.T) {
-	var d command.Decoder
-	methods := map[command.Kind]func([]byte) error{
-		command.KindHold:         func(b []byte) error { _, err := d.Hold(b); return err },
-		command.KindSwap:         func(b []byte) error { _, err := d.Swap(b); return err },
-		command.KindExtend:       func(b []byte) error { _, err := d.Extend(b); return err },
-		command.KindRelease:      func(b []byte) error { _, err := d.Release(b); return err },
-		command.KindBeginPayment: func(b []byte) error { _, err := d.BeginPayment(b); return err },
-		command.KindSell:         func(b []byte) error { _, err := d.Sell(b); return err },
-		command.KindPutEvent:     func(b []byte) error { _, err := d.PutEvent(b); return err },
-		command.KindPutKey:       func(b []byte) error { _, err := d.PutKey(b); return err },
-		command.KindPutUser:      func(b []byte) error { _, err := d.PutUser(b); return err },
-		command.KindAssignEvent:  func(b []byte) error { _, err := d.AssignEvent(b); return err },
-		command.KindSetSale:      func(b []byte) error { _, err := d.SetSale(b); return err },
-		command.KindBlock:        func(b []byte) error { _, err := d.Block(b); return err },
-		command.KindHashState:    func(b []byte) error { _, err := d.HashState(b); return err },
+	commands := map[string][]byte{} // one encoded command of each kind, by the name of its struct
+	for _, kind := range kinds() {
+		c := exampleOf(kind)
+		commands[reflect.TypeOf(c).Elem().Name()], _, _ = command.Split(c.Append(nil))
 	}
-	for _, kind := range queueKinds {
-		methods[kind] = queueDecoder(&d, kind)
-	}
-	rapid.Check(t, func(t *rapid.T) {
-		cmd, _, err := command.Split(anyCommand(t).Append(nil))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for kind, method := range methods {
-			err := method(cmd)
-			if kind == command.KindOf(cmd) && err != nil || kind != command.KindOf(cmd) && fieldOf(err) != "kind" {
-				t.Fatalf("decoder of %s with a %s: %v", kind, command.KindOf(cmd), err)
+	d := reflect.ValueOf(new(command.Decoder))
+	for method := range commands {
+		for name, cmd := range commands {
+			err, _ := d.MethodByName(method).Call([]reflect.Value{reflect.ValueOf(cmd)})[1].Interface().(error)
+			if name == method && err != nil || name != method && fieldOf(err) != "kind" {
+				t.Errorf("decoder of %s with a %s: %v", method, name, err)
 			}
 		}
-	})
+	}
 }
 
 // TestDecodedCommandsShareNoMemory: decoding a command of another kind does not change an earlier result.

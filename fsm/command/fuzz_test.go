@@ -88,7 +88,7 @@ func FuzzDecoder(f *testing.F) {
 			if cmd, rest, err = command.Split(rest); err != nil {
 				t.Fatal(err)
 			}
-			c, err := decode(&d, cmd)
+			c, err := d.Decode(cmd)
 			if err != nil {
 				t.Fatal(err)
 			}

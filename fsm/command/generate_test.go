@@ -81,7 +81,16 @@ func sell(t *rapid.T) *command.Sell {
 
 // anyCommand generates a random command of any kind.
 func anyCommand(t *rapid.T) command.Command {
-	switch kind := rapid.SampledFrom(kinds()).Draw(t, "kind"); kind {
+	return commandOf(t, rapid.SampledFrom(kinds()).Draw(t, "kind"))
+}
+
+// exampleOf returns some valid command of the given kind.
+func exampleOf(kind command.Kind) command.Command {
+	return rapid.Custom(func(t *rapid.T) command.Command { return commandOf(t, kind) }).Example(0)
+}
+
+func commandOf(t *rapid.T, kind command.Kind) command.Command {
+	switch kind {
 	case command.KindHold:
 		return &command.Hold{Header: header(t, kind), Buyer: id16(t, "buyer"), Allocation: allocation(t), Selections: wants(t), Code: maybeID(t, "code")}
 	case command.KindSwap:

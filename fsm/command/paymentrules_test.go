@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
@@ -35,28 +36,32 @@ func TestThePaymentRulesBlockIsPinned(t *testing.T) {
 	}
 }
 
-// TestBlocksAreRefused: the optional blocks at the end of an event description are refused if they are out of order,
-// unknown, truncated or empty.
+// TestBlocksAreRefused: the optional blocks at the end of an event description are refused if they are repeated,
+// unknown, truncated or too long.
 func TestBlocksAreRefused(t *testing.T) {
-	with := priced()
-	without := with
-	without.PaymentRules = command.PaymentRules{}
-	bare, whole := without.Append(nil), with.Append(nil)
-	block := whole[len(bare):]
-	empty := append([]byte{2, byte(len(block) - 3), 0}, make([]byte, len(block)-3)...)
-	for _, c := range []struct {
-		name   string
-		behind []byte
-	}{
-		{"twice", append(bytes.Clone(block), block...)}, {"unknown", []byte{200, 0, 0}}, {"without a tag", []byte{0, 0, 0}},
-		{"cut off", block[:len(block)-1]}, {"truncated head", block[:2]}, {"all zero", empty[:3+1+1+8+8+2+1+2+1+8+4+4+1+1+2]},
-		{"an extra byte", append(bytes.Clone(block), 0)},
+	plain, queued, paid := wide(1, 1), wide(1, 1), priced()
+	queued.Queue.Enabled = true
+	bare := plain.Append(nil)
+	queue, payment := queued.Append(nil)[len(bare):], paid.Append(nil)[len(bare):]
+	longer := append(bytes.Clone(queue), 0)
+	longer[1]++
+	for name, blocks := range map[string][]byte{
+		"the queue twice":      slices.Concat(queue, queue),
+		"the payment twice":    slices.Concat(payment, payment),
+		"an unknown tag":       {200, 0, 0},
+		"tag 0":                {0, 0, 0},
+		"the queue cut off":    queue[:len(queue)-1],
+		"the payment cut off":  payment[:len(payment)-1],
+		"a truncated head":     payment[:2],
+		"all zero":             slices.Concat(payment[:3], make([]byte, 1+1+8+8+2+1+2+1+8+4+4+1+1+2)),
+		"an extra byte behind": append(bytes.Clone(payment), 0),
+		"an extra byte inside": longer,
 	} {
-		if _, err := command.DecodeSpec(append(bytes.Clone(bare), c.behind...)); err == nil {
-			t.Errorf("%s: accepted", c.name)
+		if _, err := command.DecodeSpec(slices.Concat(bare, blocks)); fieldOf(err) != "body" {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := command.DecodeSpec(whole); err != nil {
+	if _, err := command.DecodeSpec(slices.Concat(bare, queue, payment)); err != nil {
 		t.Error(err)
 	}
 }

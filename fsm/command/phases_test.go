@@ -168,11 +168,3 @@ func TestLargestPhasesFitTheirBlock(t *testing.T) {
 		t.Errorf("one more address: %v", err)
 	}
 }
-
-// withoutTerms returns allocations without owners and release dates.
-func withoutTerms(allocations []command.Allocation) (bare []command.Allocation) {
-	for _, a := range allocations {
-		bare = append(bare, command.Allocation{Name: a.Name, Spans: a.Spans})
-	}
-	return bare
-}

@@ -3,7 +3,6 @@ package command_test
 import (
 	"bytes"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -15,49 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
-
-var queueKinds = []command.Kind{command.KindOpenQueue, command.KindJoinBatch, command.KindDraw, command.KindStartSession, command.KindAdvanceQueue, command.KindSetQueue,
-	command.KindLeaveQueue, command.KindJoinWaitlist, command.KindLeaveWaitlist}
-
-func decodeQueue(d *command.Decoder, cmd []byte) (command.Command, error) {
-	switch command.KindOf(cmd) {
-	case command.KindOpenQueue:
-		return d.OpenQueue(cmd)
-	case command.KindJoinBatch:
-		return d.JoinBatch(cmd)
-	case command.KindDraw:
-		return d.Draw(cmd)
-	case command.KindStartSession:
-		return d.StartSession(cmd)
-	case command.KindAdvanceQueue:
-		return d.AdvanceQueue(cmd)
-	case command.KindSetQueue:
-		return d.SetQueue(cmd)
-	case command.KindLeaveQueue:
-		return d.LeaveQueue(cmd)
-	case command.KindJoinWaitlist:
-		return d.JoinWaitlist(cmd)
-	case command.KindLeaveWaitlist:
-		return d.LeaveWaitlist(cmd)
-	}
-	return nil, errors.New("no decoder")
-}
-
-// queueDecoder returns a function that decodes queue commands of the given kind, and returns only the error.
-func queueDecoder(d *command.Decoder, kind command.Kind) func([]byte) error {
-	methods := map[command.Kind]func([]byte) error{
-		command.KindOpenQueue:     func(b []byte) error { _, err := d.OpenQueue(b); return err },
-		command.KindJoinBatch:     func(b []byte) error { _, err := d.JoinBatch(b); return err },
-		command.KindDraw:          func(b []byte) error { _, err := d.Draw(b); return err },
-		command.KindStartSession:  func(b []byte) error { _, err := d.StartSession(b); return err },
-		command.KindAdvanceQueue:  func(b []byte) error { _, err := d.AdvanceQueue(b); return err },
-		command.KindSetQueue:      func(b []byte) error { _, err := d.SetQueue(b); return err },
-		command.KindLeaveQueue:    func(b []byte) error { _, err := d.LeaveQueue(b); return err },
-		command.KindJoinWaitlist:  func(b []byte) error { _, err := d.JoinWaitlist(b); return err },
-		command.KindLeaveWaitlist: func(b []byte) error { _, err := d.LeaveWaitlist(b); return err },
-	}
-	return methods[kind]
-}
 
 func id32(t *rapid.T, label string) [32]byte {
 	return [32]byte(rapid.SliceOfN(rapid.Byte(), 32, 32).Draw(t, label))
@@ -287,26 +243,6 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		}
 		if _, decoded := command.DecodeSpec(s.Append(nil)); (decoded == nil) != (err == nil) {
 			t.Errorf("Validate returns %v, DecodeSpec %v", err, decoded)
-		}
-	}
-}
-
-// TestBlocksAreOrderedAndUnique: an encoded description ends with optional blocks, such as the queue rules. Blocks that
-// are repeated, unknown or malformed are refused.
-func TestBlocksAreOrderedAndUnique(t *testing.T) {
-	s := command.EventSpec{Name: "a", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
-	bare := s.Append(nil)
-	s.Queue.Enabled = true
-	whole := s.Append(nil)
-	block := whole[len(bare):]
-	longer := append([]byte{}, whole...)
-	longer[len(bare)+1]++
-	for name, b := range map[string][]byte{
-		"twice": append(append([]byte{}, whole...), block...), "tag 0": append(append([]byte{}, bare...), 0, 0, 0),
-		"an unknown tag": append(append([]byte{}, bare...), 250, 0, 0), "cut off": whole[:len(whole)-1], "an extra byte": append(longer, 0),
-	} {
-		if _, err := command.DecodeSpec(b); fieldOf(err) != "body" {
-			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -31,70 +31,15 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			t.Fatal("encoding it again gives other bytes")
 		}
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
-		// Truncated input is valid if the cut falls between optional blocks. Drop them one by one to find out if it
-		// does.
-		shorter, whole := want, false
-		for _, drop := range []func(){
-			func() { dropKept(&shorter) },
-			func() { shorter.Removed = nil },
-			func() { shorter = withoutPlan(t, packed) },
-			func() { shorter.Postponed = command.Postponement{} },
-			func() { shorter.WaitlistOfferMs = 0 },
-			func() { shorter.Stage = 0 },
-			func() { shorter.Questions = nil },
-			func() {
-				for i := range shorter.Tiers {
-					shorter.Tiers[i].Extra = false
-				}
-			},
-			func() { shorter.Prices = command.Prices{} },
-			func() { shorter.Allocations = withoutTerms(shorter.Allocations) },
-			func() { shorter.Phases = nil },
-			func() { shorter.TimeZone = command.TimeZone{} },
-			func() { shorter.Details = command.Details{} },
-			func() { shorter.Organization = "" },
-			func() { shorter.PaymentRules = command.PaymentRules{} },
-			func() { shorter.Queue = command.QueueRules{} },
-		} {
-			drop()
-			whole = whole || cut == len(shorter.Append(nil))
-		}
-		if _, err := command.DecodeSpec(packed[:cut]); err == nil && !whole {
+		// Truncated input is valid only if the cut falls between optional blocks. It then encodes a shorter spec.
+		shorter, err := command.DecodeSpec(packed[:cut])
+		if err == nil && !bytes.Equal(shorter.Append(nil), packed[:cut]) {
 			t.Fatalf("truncated to %d of %d bytes, it was accepted", cut, len(packed))
 		}
 		if _, err := command.DecodeSpec(append(packed, 0)); fieldOf(err) != "body" {
 			t.Fatalf("with an extra byte: %v", err)
 		}
 	})
-}
-
-// dropKept clears the fields that appendKept encodes, so that the encoded spec loses its last block.
-func dropKept(s *command.EventSpec) {
-	s.Tiers[0].Removed = false
-	for i := range s.Prices.Types {
-		s.Prices.Types[i].Removed = false
-	}
-	for _, sec := range s.Sections {
-		for j := range sec.Rows {
-			sec.Rows[j].Places = nil
-		}
-	}
-}
-
-// withoutPlan decodes an event description and removes its seating plan.
-func withoutPlan(t *rapid.T, packed []byte) command.EventSpec {
-	s, err := command.DecodeSpec(packed)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dropKept(&s)
-	s.Accessible, s.Shapes, s.Removed = command.Accessible{}, nil, nil
-	for i := range s.Sections {
-		for j := range s.Sections[i].Rows {
-			s.Sections[i].Rows[j].Runs, s.Sections[i].Rows[j].Points = nil, nil
-		}
-	}
-	return s
 }
 
 func TestUnitsAreCounted(t *testing.T) {
