@@ -172,24 +172,6 @@ func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfas
 	return holdfast.QueuePosition(position)
 }
 
-// Entry is a queue entry with its key.
-type Entry struct {
-	Number holdfast.QueueNumber
-	Key    holdfast.QueueKey
-}
-
-// Before reports whether a is before b in the queue. Participants of the draw are ordered by their random number.
-// Otherwise, or if these are equal, the entry number decides.
-func Before(seed Hash, cohort uint32, a, b Entry) bool {
-	drawnA, drawnB := uint32(a.Number) < cohort, uint32(b.Number) < cohort
-	if drawnA && drawnB {
-		if x, y := lotteryNumber(seed, a.Key), lotteryNumber(seed, b.Key); x != y {
-			return x < y
-		}
-	}
-	return a.Number < b.Number
-}
-
 // Signed returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the round
 // number.
 func Signed(round uint64, previous *[64]byte) Hash {

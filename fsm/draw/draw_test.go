@@ -11,7 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"math/big"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -186,74 +185,27 @@ func TestArrivalDoesNotHelp(t *testing.T) {
 	}
 }
 
-// TestTiesGoByNumber: if two entries have the same random number, the one that joined earlier is ahead.
-func TestTiesGoByNumber(t *testing.T) {
-	seed := sha256.Sum256([]byte("seed"))
-	const cohort = 300
-	var all []draw.Entry
-	for i := range cohort {
-		all = append(all, draw.Entry{Number: holdfast.QueueNumber(i), Key: key(i)})
-	}
-	// Add 20 visitors who joined too late to take part in the draw.
-	for i := range 20 {
-		all = append(all, draw.Entry{Number: cohort + holdfast.QueueNumber(i), Key: key(1000 + i)})
-	}
-	twice := draw.Entry{Number: 250, Key: key(10)}
-	all[250] = twice
-	compare := func(a, b draw.Entry) int {
-		switch {
-		case draw.Before(seed, cohort, a, b):
-			return -1
-		case draw.Before(seed, cohort, b, a):
-			return 1
-		}
-		return 0
-	}
-	sorted := slices.SortedFunc(slices.Values(all), compare)
-	at := func(number holdfast.QueueNumber) int {
-		return slices.IndexFunc(sorted, func(p draw.Entry) bool { return p.Number == number })
-	}
-	if at(250) != at(10)+1 {
-		t.Errorf("two entries with the same key have the positions %d and %d", at(10), at(250))
-	}
-	rand.New(rand.NewPCG(1, 2)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	if again := slices.SortedFunc(slices.Values(all), compare); !slices.Equal(again, sorted) {
-		t.Error("the order depends on the order of the input")
-	}
-	ties := 0
-	for i := 1; i < len(sorted); i++ {
-		a, b := draw.Position(seed, cohort, sorted[i-1].Number, sorted[i-1].Key), draw.Position(seed, cohort, sorted[i].Number, sorted[i].Key)
-		if a > b {
-			t.Fatalf("position %d comes before position %d", a, b)
-		}
-		if a == b {
-			ties++
-		}
-	}
-	// About a third of the entries should tie by chance. With far fewer, the test would not exercise the tie-break.
-	if ties < cohort/4 {
-		t.Errorf("%d ties among %d", ties, cohort)
-	}
-	if sorted[len(sorted)-1].Number != cohort+19 {
-		t.Error("the last to join after the cut-off is not last")
-	}
+// entry is a queue entry with its key.
+type entry struct {
+	Number holdfast.QueueNumber
+	Key    holdfast.QueueKey
 }
 
 // drawn creates a queue with one batch of visitors for each of the sizes, and makes the draw. It returns the record of
 // the draw, and the entry and Merkle path of each visitor.
-func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []draw.Entry, [][]draw.Hash) {
+func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]draw.Hash) {
 	t.Helper()
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("secret")))
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), OpenedMs: 1000, DrawMs: 5000, FrozenMs: 5100, Drawn: true, DrawnMs: 9000,
 		Secret: draw.Revealed(secret), Chain: draw.Start(event)}
-	var people []draw.Entry
+	var people []entry
 	var paths [][]draw.Hash
 	for _, n := range sizes {
 		block := leaves(keys(len(people), n))
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(len(people)), Count: uint32(n), Root: draw.Root(block)}
 		r.Batches, r.Chain = append(r.Batches, h), draw.Extend(r.Chain, &h)
 		for i := range n {
-			people = append(people, draw.Entry{Number: holdfast.QueueNumber(len(people)), Key: key(len(people))})
+			people = append(people, entry{Number: holdfast.QueueNumber(len(people)), Key: key(len(people))})
 			paths = append(paths, draw.Path(block, i))
 		}
 	}

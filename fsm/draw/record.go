@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"sort"
 
 	"github.com/holdfast-db/holdfast"
 )
@@ -150,19 +151,12 @@ func verifyRound(r *Record) error {
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
 // does not check the record itself: call Verify for that.
 func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash) (holdfast.QueuePosition, error) {
-	low, high := 0, len(r.Batches)
-	// Binary search for the first batch that starts after number. The entry must be in the batch before it.
-	for low < high {
-		if mid := (low + high) / 2; r.Batches[mid].Base > number {
-			high = mid
-		} else {
-			low = mid + 1
-		}
-	}
-	if low == 0 {
+	// Find the first batch that starts after number. The entry must be in the batch before it.
+	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
+	if after == 0 {
 		return 0, fault("place", "%d is in no batch", number)
 	}
-	h := &r.Batches[low-1]
+	h := &r.Batches[after-1]
 	if !Includes(h.Root, h.Count, uint32(number-h.Base), Leaf(r.Event, key), path) {
 		return 0, fault("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
 	}
