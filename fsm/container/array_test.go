@@ -156,13 +156,18 @@ func TestInvalidAccessPanics(t *testing.T) {
 	var p Array[uint32]
 	p.Grow(1)
 	view := p.Freeze(new(Lease))
-	for name, bug := range map[string]func(){
+	wantPanics(t, map[string]func(){
 		"edit of a view":            func() { view.Edit(0) },
 		"grow of a view":            func() { view.Grow(5000) },
 		"read beyond":               func() { *p.At(1)++ },
 		"write beyond":              func() { *p.Edit(1)++ },
 		"growing to a smaller size": func() { p.Grow(0) },
-	} {
+	})
+}
+
+func wantPanics(t *testing.T, bugs map[string]func()) {
+	t.Helper()
+	for name, bug := range bugs {
 		if !panics(bug) {
 			t.Errorf("%s did not panic", name)
 		}

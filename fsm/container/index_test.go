@@ -121,16 +121,12 @@ func longestRun(c *hashTable) (longest int) {
 func TestIndexPanicsOnInvalidSlots(t *testing.T) {
 	var x Index
 	x.Add(5, 1)
-	for name, bug := range map[string]func(){
+	wantPanics(t, map[string]func(){
 		"slot none":     func() { x.Add(7, 0) },
 		"other hash":    func() { x.Remove(6<<32, 1) },
 		"other slot":    func() { x.Remove(5, 2) },
 		"dropped twice": func() { x.Remove(5, 1); x.Remove(5, 1) },
-	} {
-		if !panics(bug) {
-			t.Errorf("%s did not panic", name)
-		}
-	}
+	})
 }
 
 // TestHashesAvalanche flips every bit of many keys and of the seed. Each flip must change about half of the 32 bits

@@ -1,6 +1,7 @@
 package container
 
 import (
+	"maps"
 	"slices"
 	"testing"
 
@@ -57,12 +58,12 @@ func TestSlabAgainstAMap(t *testing.T) {
 					}
 					got[slot], last = *v, slot
 				}
-				if len(got) != len(want) {
+				if !maps.Equal(got, want) {
 					t.Fatalf("%v, want %v", got, want)
 				}
 				for slot, v := range want {
-					if got[slot] != v || *s.At(slot) != v {
-						t.Fatalf("slot %d contains %d, want %d", slot, got[slot], v)
+					if *s.At(slot) != v {
+						t.Fatalf("slot %d contains %d, want %d", slot, *s.At(slot), v)
 					}
 				}
 			},
@@ -75,24 +76,13 @@ func TestSlabPanicsOnInvalidSlots(t *testing.T) {
 	s.Add(7)
 	gone := s.Add(8)
 	s.Remove(gone)
-	for name, bug := range map[string]func(){
+	wantPanics(t, map[string]func(){
 		"read of slot 0":   func() { *s.At(0)++ },
 		"write of slot 0":  func() { *s.Edit(0)++ },
 		"drop of slot 0":   func() { s.Remove(0) },
 		"second drop":      func() { s.Remove(gone) },
 		"drop beyond last": func() { s.Remove(99) },
-	} {
-		if !panics(bug) {
-			t.Errorf("%s did not panic", name)
-		}
-	}
+	})
 }
 
-func sortedKeys[V any](m map[uint32]V) []uint32 {
-	keys := make([]uint32, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func sortedKeys[V any](m map[uint32]V) []uint32 { return slices.Sorted(maps.Keys(m)) }

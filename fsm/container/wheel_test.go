@@ -101,14 +101,10 @@ func TestWheelPanicsOnInvalidSlots(t *testing.T) {
 	var w Wheel
 	w.Add(1, 100)
 	w.Due(50, nil, scrambledID)
-	for name, bug := range map[string]func(){
+	wantPanics(t, map[string]func(){
 		"a time in the past":       func() { w.Add(2, 49) },
 		"slot none":                func() { w.Add(0, 100) },
 		"waiting twice":            func() { w.Add(1, 200) },
 		"removing an unknown slot": func() { w.Remove(7) },
-	} {
-		if !panics(bug) {
-			t.Errorf("%s went through", name)
-		}
-	}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
@@ -73,15 +74,7 @@ func TestKeysAreInTheSnapshot(t *testing.T) {
 	empty := d.m.StateView()
 	d.putKey(frontendKey(3, 0, 1_000_000))
 	d.putKey(frontendKey(1, 0, 1_000_000))
-	var b bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
-	restored, err := Restore(Config{Shards: 1}, bytes.NewReader(b.Bytes()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, want := restored.Keys(), d.m.Keys(); len(got) != 2 || got[0] != want[0] || got[1] != want[1] || restored.StateView().Digest() != d.m.StateView().Digest() {
+	if got, want := d.restored().Keys(), d.m.Keys(); len(got) != 2 || !slices.Equal(got, want) {
 		t.Errorf("restored %+v, want %+v", got, want)
 	}
 	if len(empty.keys) != 0 || empty.Digest() == d.m.StateView().Digest() {
@@ -93,13 +86,10 @@ func TestKeysAreInTheSnapshot(t *testing.T) {
 func TestOldSnapshotsAreRead(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	d.assign(spec("a", 1))
-	var b bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
+	b := d.snapshot()
 	// The old formats lack the 4-byte counts of keys, users and audit records.
 	for format, missing := range map[uint32]int{1: 12, 2: 8} {
-		old := bytes.Clone(b.Bytes()[:b.Len()-4-missing]) // cut off those counts and the 4-byte checksum
+		old := bytes.Clone(b[:len(b)-4-missing]) // cut off those counts and the 4-byte checksum
 		binary.LittleEndian.PutUint32(old[4:], format)
 		old = binary.LittleEndian.AppendUint32(old, crc32.Checksum(old, castagnoli))
 		m, err := Restore(Config{Shards: 1}, bytes.NewReader(old))

@@ -186,13 +186,7 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 
 // leastLoadedShard returns the shard with the fewest events. Ties go to the lowest shard number.
 func (m *Machine) leastLoadedShard() holdfast.ShardID {
-	best := 0
-	for i, n := range m.events {
-		if n < m.events[best] {
-			best = i
-		}
-	}
-	return holdfast.ShardID(best + 1)
+	return holdfast.ShardID(slices.Index(m.events, slices.Min(m.events)) + 1)
 }
 
 // add adds an assignment to the state.

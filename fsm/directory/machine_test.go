@@ -61,6 +61,26 @@ func (d *driver) assign(s command.EventSpec) command.Result {
 	return d.apply(&command.AssignEvent{Spec: s})[0]
 }
 
+func (d *driver) snapshot() []byte {
+	d.t.Helper()
+	var b bytes.Buffer
+	if _, err := d.m.StateView().WriteTo(&b); err != nil {
+		d.t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+// restored returns a machine that was restored from a snapshot, and checks that it has the same digest. The directory
+// must have been created with one shard.
+func (d *driver) restored() *Machine {
+	d.t.Helper()
+	m, err := Restore(Config{Shards: 1}, bytes.NewReader(d.snapshot()))
+	if err != nil || m.StateView().Digest() != d.m.StateView().Digest() {
+		d.t.Fatalf("restored %+v, %v", m, err)
+	}
+	return m
+}
+
 func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 3})}
 	for i, want := range []struct {
@@ -231,34 +251,31 @@ func TestRestoreRefusesDamagedSnapshots(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 2})}
 	d.assign(spec("a", 1))
 	d.assign(spec("b", 1))
-	var whole bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&whole); err != nil {
-		t.Fatal(err)
-	}
+	whole := d.snapshot()
 	restore := func(b []byte, shards int) error {
 		_, err := Restore(Config{Shards: shards}, bytes.NewReader(b))
 		return err
 	}
-	if err := restore(whole.Bytes(), 2); err != nil {
+	if err := restore(whole, 2); err != nil {
 		t.Fatal(err)
 	}
-	for i := range whole.Len() {
-		flipped := slices.Clone(whole.Bytes())
+	for i := range whole {
+		flipped := slices.Clone(whole)
 		flipped[i] ^= 0x10
 		if restore(flipped, 2) == nil {
 			t.Errorf("a flipped bit in byte %d was not detected", i)
 		}
-		if restore(whole.Bytes()[:i], 2) == nil {
+		if restore(whole[:i], 2) == nil {
 			t.Errorf("a snapshot truncated to %d bytes was accepted", i)
 		}
 	}
-	if restore(append(whole.Bytes(), 0), 2) == nil {
+	if restore(append(whole, 0), 2) == nil {
 		t.Error("an extra byte was not detected")
 	}
-	if restore(whole.Bytes(), 3) == nil {
+	if restore(whole, 3) == nil {
 		t.Error("a snapshot of two shards was restored into three")
 	}
-	newer := slices.Clone(whole.Bytes())
+	newer := slices.Clone(whole)
 	newer[4] = snapshotFormat + 1
 	var e *holdfast.Error
 	if err := restore(newer, 2); !errors.As(err, &e) || !strings.Contains(e.Message, "upgrade") {
@@ -312,17 +329,7 @@ func TestADeletedEventFreesItsName(t *testing.T) {
 	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {
 		t.Errorf("the name again: %s, event %s", got.Outcome, got.Event)
 	}
-	if v := d.m.Check(); len(v) > 0 {
-		t.Error(v)
-	}
-	var snapshot bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&snapshot); err != nil {
-		t.Fatal(err)
-	}
-	restored, err := Restore(Config{Shards: 1}, &snapshot)
-	if err != nil {
-		t.Fatal(err)
-	}
+	restored := d.restored()
 	if a, ok := restored.Assignment("a"); !ok || a.Event != 2 || len(restored.Check()) > 0 {
 		t.Errorf("restored: %+v, %v", a, restored.Check())
 	}

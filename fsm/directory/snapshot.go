@@ -67,9 +67,8 @@ func (c *StateView) Release() {}
 // Digest returns the SHA-256 of the snapshot.
 func (c *StateView) Digest() [32]byte {
 	h := sha256.New()
-	if _, err := c.WriteTo(h); err != nil {
-		invariant.Require(false, "a hash refused bytes: %v", err)
-	}
+	_, err := c.WriteTo(h)
+	invariant.Require(err == nil, "a hash refused bytes: %v", err)
 	return [32]byte(h.Sum(nil))
 }
 

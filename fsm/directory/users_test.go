@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"bytes"
 	"reflect"
 	"slices"
 	"testing"
@@ -28,13 +27,8 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 	if !slices.Equal(d.m.Users(), want) || len(before) != 3 || before[0].Role != holdfast.RoleViewer {
 		t.Errorf("the users are %+v, and an earlier view %+v", d.m.Users(), before)
 	}
-	var b bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
-	restored, err := Restore(Config{Shards: 1}, bytes.NewReader(b.Bytes()))
-	if err != nil || !slices.Equal(restored.Users(), want) || restored.StateView().Digest() != d.m.StateView().Digest() {
-		t.Errorf("restored %+v, %v", restored, err)
+	if got := d.restored().Users(); !slices.Equal(got, want) {
+		t.Errorf("restored %+v", got)
 	}
 }
 
@@ -66,11 +60,7 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 	if err != nil || before.(*command.PutUser).User.Role != holdfast.RoleOwner {
 		t.Errorf("%+v, %v", before, err)
 	}
-	var b bytes.Buffer
-	if _, err := d.m.StateView().WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
-	if restored, err := Restore(Config{Shards: 1}, bytes.NewReader(b.Bytes())); err != nil || !reflect.DeepEqual(restored.Audit(), records) {
-		t.Errorf("restored %+v, %v", restored, err)
+	if got := d.restored().Audit(); !reflect.DeepEqual(got, records) {
+		t.Errorf("restored %+v", got)
 	}
 }

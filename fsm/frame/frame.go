@@ -118,9 +118,7 @@ func (f *Writer) flush() {
 
 // Finish writes the last frame and returns the number of bytes written in total.
 func (f *Writer) Finish() (int64, error) {
-	f.flush()
-	f.part = End
-	f.open()
+	f.Begin(End)
 	f.U64(uint64(f.written))
 	f.U32(f.sum)
 	f.flush()
@@ -165,11 +163,8 @@ func (f *Reader) Begin(part uint8) {
 
 // BeginEither is like Begin, but accepts either of two parts. It returns the one that it found.
 func (f *Reader) BeginEither(one, other uint8) uint8 {
-	if len(f.rest) > 0 {
-		f.Fail("%d unexpected bytes at the end of a part", len(f.rest))
-	}
-	f.part, f.alternative = one, other
-	f.next()
+	f.alternative = other
+	f.Begin(one)
 	f.alternative = 0
 	return f.part
 }

@@ -38,25 +38,6 @@ func accessibleHouse(release command.ReleaseScope) *command.EventSpec {
 
 var accessibleUnits = []holdfast.SeatIndex{4, 5, 6, 8, 9, 10, 11, 12, 13}
 
-func inventoryOf(t interface{ Fatal(...any) }, spec *command.EventSpec) *Inventory {
-	if err := spec.Validate(); err != nil {
-		t.Fatal(err)
-	}
-	v := new(Inventory)
-	v.SetSpec(spec, nil)
-	return v
-}
-
-func setState(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState) {
-	for from := v.State(u); from != to; from = v.State(u) {
-		next := to
-		if allowedTransitions[from]>>to&1 == 0 {
-			next = holdfast.Held // a seat must be held before it is paid for or sold
-		}
-		v.Transition(u, from, next, ownerIn(from, next))
-	}
-}
-
 func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 	const any = holdfast.AnySection
 	for _, c := range []struct {
@@ -73,9 +54,9 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 		{"companion seats without a free space are no offer", []holdfast.SeatIndex{4, 8}, 0, 1, nil},
 		{"more companions than seats beside any space", nil, any, 5, nil},
 	} {
-		v := inventoryOf(t, accessibleHouse(0))
+		v := newInventory(t, accessibleHouse(0))
 		for _, u := range c.sold {
-			setState(v, u, holdfast.Sold)
+			bring(v, u, holdfast.Sold, 1)
 		}
 		var p Picker
 		o := p.Pick(v, &Request{Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count}}})
@@ -91,20 +72,20 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
 		command.ReleaseHouse: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
 	} {
-		v := inventoryOf(t, accessibleHouse(release))
+		v := newInventory(t, accessibleHouse(release))
 		for _, u := range []holdfast.SeatIndex{0, 1, 2, 3} {
-			setState(v, u, holdfast.Sold)
+			bring(v, u, holdfast.Sold, 1)
 		}
 		pick := func() []holdfast.SeatIndex {
 			var p Picker
 			p.Pick(v, &Request{Selections: []command.SeatSelection{{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}})
 			return p.Units
 		}
-		setState(v, 7, holdfast.Held)
+		bring(v, 7, holdfast.Held, 1)
 		if got := pick(); len(got) > 0 {
 			t.Errorf("release %d: got %v while a seat is only held", release, got)
 		}
-		setState(v, 7, holdfast.Sold)
+		v.Transition(7, holdfast.Held, holdfast.Sold, 1)
 		if got := pick(); !slices.Equal(got, want) {
 			t.Errorf("release %d: got %v, want %v", release, got, want)
 		}
@@ -117,14 +98,14 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		release := command.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
-		v := inventoryOf(t, accessibleHouse(release))
+		v := newInventory(t, accessibleHouse(release))
 		mostlySold := rapid.Bool().Draw(t, "mostly sold")
 		for u := range holdfast.SeatIndex(v.Len()) {
 			state := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "state"))
 			if mostlySold && !slices.Contains(accessibleUnits, u) && rapid.IntRange(0, 20).Draw(t, "unsold") > 0 {
 				state = holdfast.Sold
 			}
-			setState(v, u, state)
+			bring(v, u, state, 1)
 		}
 		sel := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 			Count: uint8(rapid.IntRange(1, 4).Draw(t, "count")), Adjacent: rapid.Bool().Draw(t, "adjacent")}

@@ -68,11 +68,9 @@ func bring(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint
 func TestCountersEqualARecount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := drawSpec(t)
-		var v Inventory
-		v.setGeometry(newGeometry(spec, nil, nil))
-		h := newPlainHouse(spec)
+		v, h := newInventory(t, spec), newPlainHouse(spec)
 		for range rapid.IntRange(0, 8).Draw(t, "moves") {
-			moveAbout(t, &v, h)
+			moveAbout(t, v, h)
 		}
 		var total Counts
 		sections, tiers, allocations := make([]Counts, len(spec.Sections)), make([]Counts, len(spec.Tiers)), make([]Counts, 1+len(spec.Allocations))
@@ -113,9 +111,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 	if got := follow(12); !slices.Equal(got, swapped) {
 		t.Errorf("after a swap followed %v, want %v", got, swapped)
 	}
-	if problems := v.Check(); len(problems) > 0 {
-		t.Error(problems)
-	}
+	v.check(t)
 }
 
 func TestFrozenInventoryDoesNotChange(t *testing.T) {
@@ -151,9 +147,7 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 	} {
 		v := newInventory(t, stadium(1, 1))
 		v.Transition(1, holdfast.Free, holdfast.Held, 7)
-		if problems := v.Check(); len(problems) > 0 {
-			t.Fatal(problems)
-		}
+		v.check(t)
 		damage(v)
 		if len(v.Check()) == 0 {
 			t.Errorf("not detected: %s", what)

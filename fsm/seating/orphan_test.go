@@ -63,9 +63,7 @@ func TestOrphanRule(t *testing.T) {
 			if o := got.Pick(d.v, req); o != holdfast.OK {
 				t.Errorf("without the rule: %s", o)
 			}
-			if problems := d.v.Check(); len(problems) > 0 {
-				t.Error(problems)
-			}
+			d.v.check(t)
 		})
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"pgregory.net/rapid"
 )
 
 // stadium returns an event description with the given number of sections and rows per section. Each row has 20 seats,
@@ -23,14 +24,22 @@ func stadium(sections, rows int) *command.EventSpec {
 	return spec
 }
 
-func newInventory(tb testing.TB, spec *command.EventSpec) *Inventory {
+func newInventory(tb rapid.TB, spec *command.EventSpec) *Inventory {
 	tb.Helper()
 	if err := spec.Validate(); err != nil {
 		tb.Fatal(err)
 	}
 	v := &Inventory{}
-	v.setGeometry(newGeometry(spec, nil, nil))
+	v.SetSpec(spec, nil)
 	return v
+}
+
+// check fails the test if the inventory's counters or index are wrong.
+func (v *Inventory) check(t *testing.T) {
+	t.Helper()
+	if problems := v.Check(); len(problems) > 0 {
+		t.Fatal(problems)
+	}
 }
 
 // hold changes each free seat u to Held if taken(u) is true.

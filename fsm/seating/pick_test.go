@@ -148,9 +148,7 @@ func TestBestSeats(t *testing.T) {
 			} else if o != holdfast.OK && o.String() != c.get[0] {
 				t.Errorf("got %s, want %s", o, strings.Join(c.get, "\n"))
 			}
-			if problems := d.v.Check(); len(problems) > 0 {
-				t.Error(problems)
-			}
+			d.v.check(t)
 		})
 	}
 }
@@ -194,9 +192,7 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 			if want := starred(c.nearBy...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 			}
-			if problems := d.v.Check(); len(problems) > 0 {
-				t.Error(problems)
-			}
+			d.v.check(t)
 		})
 	}
 }
@@ -215,9 +211,7 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 	if o != holdfast.SoldOut || len(got.Units) != 0 {
 		t.Errorf("%s, %v; four pairs do not fit in six seats", o, got.Units)
 	}
-	if problems := d.v.Check(); len(problems) > 0 {
-		t.Error(problems)
-	}
+	d.v.check(t)
 }
 
 func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
