@@ -1,6 +1,9 @@
 package payment
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Class is the priority class of a call to the payment provider. Lower numbers are served first, but every class is
 // guaranteed a small share of the provider's rate limit.
@@ -89,26 +92,17 @@ func NewRateBudget(l Limits) *RateBudget {
 		l.Burst = time.Second
 	}
 	l.Burst = min(l.Burst, refillMax)
-	b := &RateBudget{}
-	for _, p := range []struct {
-		pool *pool
-		rate uint32
-		cost func(Class) uint64
-	}{
-		{&b.reads, l.ReadsPerSecond, func(c Class) uint64 { return cost[c].reads }},
-		{&b.writes, l.WritesPerSecond, func(c Class) uint64 { return cost[c].writes }},
-	} {
-		rate := min(uint64(p.rate), limitMax)
-		if rate == 0 {
-			rate = 80
-		}
-		full := max(rate*uint64(l.Burst/time.Microsecond), micro)
-		*p.pool = pool{rate: rate, max: full, common: full, ownMax: max(rate*micro/reservedDivisor, micro)}
-		for c := range Class(Classes) {
-			p.pool.uses[c] = p.cost(c) > 0
-		}
+	b := &RateBudget{reads: newPool(l.ReadsPerSecond, l.Burst), writes: newPool(l.WritesPerSecond, l.Burst)}
+	for c := range Class(Classes) {
+		b.reads.uses[c], b.writes.uses[c] = cost[c].reads > 0, cost[c].writes > 0
 	}
 	return b
+}
+
+func newPool(perSecond uint32, burst time.Duration) pool {
+	rate := min(uint64(cmp.Or(perSecond, 80)), limitMax)
+	full := max(rate*uint64(burst/time.Microsecond), micro)
+	return pool{rate: rate, max: full, common: full, ownMax: max(rate*micro/reservedDivisor, micro)}
 }
 
 // Refill credits the budget for the elapsed time d, which is capped at one minute.

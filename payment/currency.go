@@ -6,12 +6,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Minimum returns the smallest amount that can be charged, in minor units.
-func Minimum(c holdfast.Currency) int64 {
-	rule, _ := c.Rule()
-	return rule.ChargeMin
-}
-
 // CheckAmount returns an error if the provider would not accept a payment of this amount.
 func CheckAmount(m holdfast.Money) error {
 	rule, known := m.Currency.Rule()

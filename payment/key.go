@@ -1,6 +1,7 @@
 package payment
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -45,24 +46,12 @@ func ParseKey(s string) (Key, error) {
 	if len(parts) != 5 || !clusterName(parts[0]) {
 		return Key{}, bad
 	}
-	restoreEpoch, err := strconv.ParseUint(parts[1], 10, 32)
-	if err != nil {
-		return Key{}, bad
-	}
-	event, err := holdfast.ParseEventID(parts[2])
-	if err != nil {
-		return Key{}, bad
-	}
-	hold, err := holdfast.ParseHoldID(parts[3])
-	if err != nil {
-		return Key{}, bad
-	}
-	attempt, err := strconv.ParseUint(parts[4], 10, 32)
-	if err != nil {
-		return Key{}, bad
-	}
+	restoreEpoch, epochErr := strconv.ParseUint(parts[1], 10, 32)
+	event, eventErr := holdfast.ParseEventID(parts[2])
+	hold, holdErr := holdfast.ParseHoldID(parts[3])
+	attempt, attemptErr := strconv.ParseUint(parts[4], 10, 32)
 	k := Key{Cluster: parts[0], RestoreEpoch: holdfast.RestoreEpoch(restoreEpoch), Event: event, Hold: hold, Attempt: holdfast.Attempt(attempt)}
-	if k.String() != s {
+	if errors.Join(epochErr, eventErr, holdErr, attemptErr) != nil || k.String() != s {
 		return Key{}, bad
 	}
 	return k, nil

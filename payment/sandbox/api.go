@@ -1,6 +1,8 @@
 package sandbox
 
 import (
+	"cmp"
+	"crypto/rand"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,7 +19,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		return nil, refused
 	}
 	currency := r.form.take("currency")
-	method := r.form.take("capture_method")
+	method := cmp.Or(r.form.take("capture_method"), "automatic")
 	types := r.form.takeList("payment_method_types")
 	metadata := r.form.takeMap("metadata")
 	if refused := r.form.rest(); refused != nil {
@@ -25,9 +27,6 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	}
 	if refused := checkAmount(amount, currency); refused != nil {
 		return nil, refused
-	}
-	if method == "" {
-		method = "automatic"
 	}
 	if method != "automatic" && method != "manual" {
 		return nil, invalid("", "capture_method", "Invalid capture_method: must be one of automatic or manual")
@@ -54,7 +53,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		ID: s.data.id("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
 		Currency: currency, Metadata: metadata, PaymentMethodTypes: types, Status: needsMethod,
 	}
-	in.ClientSecret = in.ID + "_secret_" + secretText()
+	in.ClientSecret = in.ID + "_secret_" + rand.Text()
 	s.save(in)
 	s.emit("payment_intent.created", in)
 	return in, nil
@@ -70,7 +69,7 @@ func checkAmount(amount int64, currency string) *apiError {
 		return nil
 	}
 	code := "amount_too_large"
-	if m.AmountMinor < payment.Minimum(m.Currency) {
+	if rule, _ := m.Currency.Rule(); m.AmountMinor < rule.ChargeMin {
 		code = "amount_too_small"
 	}
 	return invalid(code, "amount", "The amount cannot be charged in this currency.")
@@ -282,11 +281,7 @@ func (s *Server) createRefund(r *request) (any, *apiError) {
 	if in == nil {
 		return nil, missing("payment_intent", id)
 	}
-	made, refused := s.refund(in, amount, reason, metadata)
-	if refused != nil {
-		return nil, refused
-	}
-	return made, nil
+	return s.refund(in, amount, reason, metadata)
 }
 
 func (s *Server) listRefunds(r *request) (any, *apiError) {

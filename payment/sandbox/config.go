@@ -6,6 +6,8 @@
 package sandbox
 
 import (
+	"cmp"
+	"crypto/rand"
 	"net/http"
 	"strings"
 	"time"
@@ -38,9 +40,7 @@ type Config struct {
 	//   - LateAfter: how long a slow bank takes to decide on a payment (20 s)
 	//   - RefundAfter, DisputeAfter: the time until a refund or dispute changes state (30 s)
 	//   - HangFor: the response time with the test payment method pm_sandbox_hang (90 s)
-	//   - AuthorisedFor: how long an authorisation is valid (7 days)
-	//   - ShortFor: replaces AuthorisedFor for pm_sandbox_shortAuthorisation (2 minutes)
-	LateAfter, RefundAfter, DisputeAfter, HangFor, AuthorisedFor, ShortFor time.Duration
+	LateAfter, RefundAfter, DisputeAfter, HangFor time.Duration
 	// Transport sends the webhooks. Default: a private http.Transport.
 	Transport http.RoundTripper
 }
@@ -61,8 +61,6 @@ type Webhooks struct {
 	Spread             time.Duration // maximum random delay added to Delay; this reorders webhooks
 	DuplicatesPerMille uint32        // events in a thousand that are sent twice
 	LostPerMille       uint32        // events in a thousand that are never sent
-	RetryAfter         time.Duration // first retry delay, default 1 s; doubles up to 1 h; retries end after 3 days
-	Timeout            time.Duration // for one delivery; default 10 s
 }
 
 // Limits of the stored data.
@@ -74,33 +72,25 @@ const (
 	faultsMax     = 64
 	bodyBytesMax  = 64 << 10
 	sendersMax    = 8 // concurrent deliveries
-	retriesFor    = 72 * time.Hour
 	keyKept       = 24 * time.Hour
 )
 
+const (
+	authorisedFor   = 7 * 24 * time.Hour // how long an authorisation is valid
+	shortFor        = 2 * time.Minute    // replaces authorisedFor for pm_sandbox_shortAuthorisation
+	deliveryTimeout = 10 * time.Second   // for one attempt to send a webhook
+	retryAfter      = time.Second        // a webhook's first retry delay; it doubles up to 1 h
+	retriesFor      = 72 * time.Hour
+)
+
 func (c *Config) setDefaults() error {
-	defaults := []struct {
-		have *time.Duration
-		want time.Duration
-	}{
-		{&c.LateAfter, 20 * time.Second}, {&c.RefundAfter, 30 * time.Second}, {&c.DisputeAfter, 30 * time.Second}, {&c.HangFor, 90 * time.Second},
-		{&c.AuthorisedFor, 7 * 24 * time.Hour}, {&c.ShortFor, 2 * time.Minute}, {&c.Webhooks.RetryAfter, time.Second}, {&c.Webhooks.Timeout, 10 * time.Second},
-	}
-	for _, d := range defaults {
-		if *d.have <= 0 {
-			*d.have = d.want
-		}
-	}
-	c.Webhooks.RetryAfter = min(c.Webhooks.RetryAfter, time.Hour)
-	if c.Account == "" {
-		c.Account = "acct_sandbox"
-	}
-	if c.ReadsPerSecond == 0 {
-		c.ReadsPerSecond = 100
-	}
-	if c.WritesPerSecond == 0 {
-		c.WritesPerSecond = 100
-	}
+	c.LateAfter = cmp.Or(c.LateAfter, 20*time.Second)
+	c.RefundAfter = cmp.Or(c.RefundAfter, 30*time.Second)
+	c.DisputeAfter = cmp.Or(c.DisputeAfter, 30*time.Second)
+	c.HangFor = cmp.Or(c.HangFor, 90*time.Second)
+	c.Account = cmp.Or(c.Account, "acct_sandbox")
+	c.ReadsPerSecond = cmp.Or(c.ReadsPerSecond, 100)
+	c.WritesPerSecond = cmp.Or(c.WritesPerSecond, 100)
 	if c.Transport == nil {
 		c.Transport = http.DefaultTransport.(*http.Transport).Clone()
 	}
@@ -108,10 +98,10 @@ func (c *Config) setDefaults() error {
 		return refuse("a journal requires fixed keys: set SecretKey and PublishableKey")
 	}
 	if c.SecretKey.IsZero() {
-		c.SecretKey = payment.NewSecret("sk_test_sandbox" + secretText())
+		c.SecretKey = payment.NewSecret("sk_test_sandbox" + rand.Text())
 	}
 	if c.PublishableKey.IsZero() {
-		c.PublishableKey = payment.NewSecret("pk_test_sandbox" + secretText())
+		c.PublishableKey = payment.NewSecret("pk_test_sandbox" + rand.Text())
 	}
 	if !strings.HasPrefix(c.SecretKey.Reveal(), "sk_test_") || !strings.HasPrefix(c.PublishableKey.Reveal(), "pk_test_") {
 		return refuse("the keys must begin with sk_test_ and pk_test_; the sandbox refuses keys for real money")

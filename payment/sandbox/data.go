@@ -121,15 +121,14 @@ type data struct {
 	charges   map[string]*charge
 	refunds   map[string]*refund
 	refundsOf map[string][]*refund // keyed by intent id, in order of creation
-	disputes  map[string]*dispute
-	disputeOf map[string]*dispute // keyed by intent id
+	disputeOf map[string]*dispute  // keyed by intent id; an intent has at most one
 	random    *rand.Rand
 }
 
 func newData(seed uint64) *data {
 	return &data{
 		intents: map[string]*intent{}, indexByID: map[string]int{}, charges: map[string]*charge{}, refunds: map[string]*refund{},
-		refundsOf: map[string][]*refund{}, disputes: map[string]*dispute{}, disputeOf: map[string]*dispute{},
+		refundsOf: map[string][]*refund{}, disputeOf: map[string]*dispute{},
 		random: rand.New(rand.NewPCG(seed, 0x5eed)),
 	}
 }
@@ -158,11 +157,6 @@ func (b *data) putRefund(r *refund) {
 		b.refundsOf[r.PaymentIntent] = append(of, r)
 	}
 	b.refunds[r.ID] = r
-}
-
-func (b *data) putDispute(d *dispute) {
-	b.disputes[d.ID] = d
-	b.disputeOf[d.PaymentIntent] = d
 }
 
 // chargeOf returns an intent's latest charge, or nil if there is none.

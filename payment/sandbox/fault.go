@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -41,6 +42,9 @@ type Fault struct {
 
 	untilMs int64
 }
+
+// slowFor is the default of Fault.AfterMs.
+const slowFor = 30 * time.Second
 
 // SetFaults replaces the list of faults to inject.
 func (s *Server) SetFaults(faults ...Fault) error {
@@ -96,7 +100,7 @@ func (s *Server) fault(op string) (FaultKind, time.Duration) {
 			f.Count--
 		}
 		s.counts.Faults++
-		return f.Kind, slowFor(f.AfterMs)
+		return f.Kind, cmp.Or(time.Duration(f.AfterMs)*time.Millisecond, slowFor)
 	}
 	if len(s.cfg.FaultsPerMille) == 0 {
 		return "", 0
@@ -105,19 +109,12 @@ func (s *Server) fault(op string) (FaultKind, time.Duration) {
 	for _, do := range faultKinds { // fixed order, so that a seed always gives the same faults
 		if share := s.cfg.FaultsPerMille[do]; drawn < share {
 			s.counts.Faults++
-			return do, slowFor(0)
+			return do, slowFor
 		} else {
 			drawn -= share
 		}
 	}
 	return "", 0
-}
-
-func slowFor(ms int64) time.Duration {
-	if ms == 0 {
-		ms = 30_000
-	}
-	return time.Duration(ms) * time.Millisecond
 }
 
 // latency returns a random latency.

@@ -40,7 +40,7 @@ type journalLine struct {
 // openJournal loads the named journal file into s, and then compacts the file by dropping outdated lines.
 func openJournal(name string, s *Server) (*journal, error) {
 	fail := func(err error) (*journal, error) {
-		return nil, &errJournal{name, err}
+		return nil, fmt.Errorf("sandbox: journal %s: %w", name, err)
 	}
 	old, err := os.Open(name)
 	if err == nil {
@@ -67,7 +67,7 @@ func openJournal(name string, s *Server) (*journal, error) {
 			s.save(r)
 		}
 	}
-	for _, d := range s.data.disputes {
+	for _, d := range s.data.disputeOf {
 		s.save(d)
 	}
 	s.keys.deleteOld(s.now())
@@ -80,14 +80,6 @@ func openJournal(name string, s *Server) (*journal, error) {
 	}
 	return j, nil
 }
-
-type errJournal struct {
-	name string
-	err  error
-}
-
-func (e *errJournal) Error() string { return fmt.Sprintf("sandbox: journal %s: %v", e.name, e.err) }
-func (e *errJournal) Unwrap() error { return e.err }
 
 func readJournal(from io.Reader, s *Server) error {
 	r := bufio.NewReaderSize(from, 1<<16)
@@ -124,7 +116,7 @@ func (s *Server) restore(l journalLine) {
 		l.Refund.dueMs = l.DueMs
 		b.putRefund(l.Refund)
 	case l.Dispute != nil:
-		b.putDispute(l.Dispute)
+		b.disputeOf[l.Dispute.PaymentIntent] = l.Dispute
 	case l.Key != nil:
 		s.keys.put(l.Key)
 	}
@@ -145,7 +137,7 @@ func (s *Server) save(objects ...any) {
 			s.data.putRefund(o)
 			l.Refund, l.DueMs = o, o.dueMs
 		case *dispute:
-			s.data.putDispute(o)
+			s.data.disputeOf[o.PaymentIntent] = o
 			l.Dispute = o
 		}
 		s.journal.add(l)

@@ -9,15 +9,14 @@ type Method struct {
 	Type        string // card, ideal or sepa_debit; only cards can be authorised without being captured
 	Description string
 
-	code, decline string // if set, confirming the payment is declined with these codes
+	code, decline string // if set, the bank declines the payment with these codes
 	action        bool   // the buyer has to authenticate
 	late          bool   // the payment stays in processing for Config.LateAfter
-	lateDecline   bool   // if late is set, the payment is then declined
 	captureFails  bool
 	disputed      bool // a dispute opens once DisputeAfter has passed since the capture
 	refund        refundBehaviour
 	hangs         bool // confirm is executed at once and answered after HangFor
-	short         bool // the authorisation expires after ShortFor
+	short         bool // the authorisation expires after shortFor
 }
 
 // refundBehaviour selects how a test method's refunds turn out.
@@ -45,13 +44,13 @@ var methods = []Method{
 	{ID: "pm_card_refundFail", Number: "4000000000005126", Type: "card", Description: "succeeds; refunds succeed, and fail 30 s later", refund: refundDoneFail},
 	{ID: "pm_sandbox_refundPendingFail", Number: "4000990000000012", Type: "card", Description: "succeeds; refunds are pending for 30 s, then fail", refund: refundPendingFail},
 	{ID: "pm_sandbox_late", Number: "4000990000000020", Type: "card", Description: "processing for 20 s, then succeeds", late: true},
-	{ID: "pm_sandbox_lateDecline", Number: "4000990000000038", Type: "card", Description: "processing for 20 s, then declined", late: true, lateDecline: true, code: "card_declined", decline: "generic_decline"},
+	{ID: "pm_sandbox_lateDecline", Number: "4000990000000038", Type: "card", Description: "processing for 20 s, then declined", late: true, code: "card_declined", decline: "generic_decline"},
 	{ID: "pm_sandbox_captureFail", Number: "4000990000000046", Type: "card", Description: "authorised, but every capture is declined", captureFails: true},
 	{ID: "pm_sandbox_hang", Number: "4000990000000053", Type: "card", Description: "succeeds, but the buyer's browser gets the answer 90 s later", hangs: true},
 	{ID: "pm_sandbox_shortAuthorisation", Number: "4000990000000061", Type: "card", Description: "the authorisation expires after 2 minutes", short: true},
 	{ID: "pm_sandbox_ideal", Type: "ideal", Description: "the buyer confirms on the bank's page; then captured at once", action: true},
 	{ID: "pm_sandbox_debit", Type: "sepa_debit", Description: "processing for 20 s, then captured at once", late: true},
-	{ID: "pm_sandbox_debitFail", Type: "sepa_debit", Description: "processing for 20 s, then fails", late: true, lateDecline: true, code: "payment_method_provider_decline", decline: "insufficient_funds"},
+	{ID: "pm_sandbox_debitFail", Type: "sepa_debit", Description: "processing for 20 s, then fails", late: true, code: "payment_method_provider_decline", decline: "insufficient_funds"},
 }
 
 // Methods returns the test payment methods, in the order in which docs/reference/sandbox.md lists them.

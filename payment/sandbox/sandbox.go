@@ -3,7 +3,6 @@ package sandbox
 import (
 	"container/heap"
 	"context"
-	"crypto/rand"
 	"errors"
 	"net"
 	"net/http"
@@ -196,17 +195,15 @@ func (s *Server) applyDue() {
 	}
 }
 
-func (s *Server) plan(ms int64, id string) { s.scheduled.push(ms, id) }
-
 // reschedule rebuilds the queue of scheduled changes after the sandbox's data was loaded from the journal.
 func (s *Server) reschedule() {
 	for _, in := range s.data.order {
 		if in.inner.DueMs != 0 {
-			s.plan(in.inner.DueMs, in.ID)
+			s.scheduled.push(in.inner.DueMs, in.ID)
 		}
 		for _, r := range s.data.refundsOf[in.ID] {
 			if r.dueMs != 0 {
-				s.plan(r.dueMs, r.ID)
+				s.scheduled.push(r.dueMs, r.ID)
 			}
 		}
 	}
@@ -235,14 +232,11 @@ func (s *Server) run(ctx context.Context) {
 			wait = min(wait, time.Duration(s.deliveries.items[0].ms-now)*time.Millisecond)
 		}
 		s.mu.Unlock()
-		timer := time.NewTimer(max(wait, time.Millisecond))
 		select {
 		case <-ctx.Done():
-			timer.Stop()
 			return
 		case <-s.wake:
-			timer.Stop()
-		case <-timer.C:
+		case <-time.After(max(wait, time.Millisecond)):
 		}
 	}
 }
@@ -300,5 +294,3 @@ func (b *rateLimiter) allow(now time.Time) bool {
 	b.debtUs += int64(time.Second/time.Microsecond) / b.rate
 	return true
 }
-
-func secretText() string { return rand.Text() }

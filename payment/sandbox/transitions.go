@@ -20,8 +20,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError
 	if m.Type != "card" && in.CaptureMethod == "manual" {
 		return invalid("payment_intent_incompatible_payment_method", "payment_method", m.Type+" cannot be authorised without being captured")
 	}
-	id := m.ID
-	in.PaymentMethod, in.LastPaymentError, in.inner.Method, in.inner.ReturnURL = &id, nil, m.ID, returnURL
+	in.PaymentMethod, in.LastPaymentError, in.inner.Method, in.inner.ReturnURL = new(m.ID), nil, m.ID, returnURL
 	switch {
 	case m.action:
 		in.Status = needsAction
@@ -34,7 +33,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError
 		in.Status, in.inner.DueMs = processing, s.now().Add(s.cfg.LateAfter).UnixMilli()
 		s.save(in)
 		s.emit("payment_intent.processing", in)
-		s.plan(in.inner.DueMs, in.ID)
+		s.scheduled.push(in.inner.DueMs, in.ID)
 	default:
 		return s.applyBankAnswer(in, m)
 	}
@@ -66,8 +65,7 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.LatestCharge = c.ID
 	if m.code != "" {
 		refused := &apiError{Type: "card_error", Code: m.code, DeclineCode: m.decline, Message: "The payment was declined.", status: 402, stored: true}
-		code := m.code
-		c.Status, c.Paid, c.FailureCode = "failed", false, &code
+		c.Status, c.Paid, c.FailureCode = "failed", false, new(m.code)
 		in.Status, in.PaymentMethod, in.NextAction, in.LastPaymentError = needsMethod, nil, nil, refused
 		s.save(c, in)
 		s.emit("payment_intent.payment_failed", in)
@@ -80,15 +78,15 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 		s.captureCharge(in, c, m)
 		return nil
 	}
-	lasts := s.cfg.AuthorisedFor
+	lasts := authorisedFor
 	if m.short {
-		lasts = s.cfg.ShortFor
+		lasts = shortFor
 	}
 	in.Status, in.AmountCapturable, in.inner.DueMs = needsCapture, in.Amount, s.now().Add(lasts).UnixMilli()
 	c.PaymentMethodDetails["card"] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "capture_before": in.inner.DueMs / 1000}
 	s.save(c, in)
 	s.emit("payment_intent.amount_capturable_updated", in)
-	s.plan(in.inner.DueMs, in.ID)
+	s.scheduled.push(in.inner.DueMs, in.ID)
 	return nil
 }
 
@@ -97,7 +95,7 @@ func (s *Server) captureCharge(in *intent, c *charge, m Method) {
 	in.Status, in.AmountReceived, in.AmountCapturable, in.inner.DueMs = succeeded, in.Amount, 0, 0
 	if m.disputed {
 		in.inner.DueMs = s.now().Add(s.cfg.DisputeAfter).UnixMilli()
-		s.plan(in.inner.DueMs, in.ID)
+		s.scheduled.push(in.inner.DueMs, in.ID)
 	}
 	s.save(c, in)
 	s.emit("payment_intent.succeeded", in)
@@ -123,8 +121,8 @@ func (s *Server) cancel(in *intent, reason string) *apiError {
 	case succeeded, canceled, processing:
 		return unexpectedState(in, "canceled")
 	}
-	at := s.now().Unix()
-	in.Status, in.CanceledAt, in.AmountCapturable, in.NextAction, in.inner.DueMs = canceled, &at, 0, nil, 0
+	in.Status, in.CanceledAt = canceled, new(s.now().Unix())
+	in.AmountCapturable, in.NextAction, in.inner.DueMs = 0, nil, 0
 	if reason != "" {
 		in.CancellationReason = &reason
 	}
@@ -164,7 +162,7 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	}
 	if m.refund != refundAtOnce {
 		r.dueMs = s.now().Add(s.cfg.RefundAfter).UnixMilli()
-		s.plan(r.dueMs, r.ID)
+		s.scheduled.push(r.dueMs, r.ID)
 	}
 	c.AmountRefunded += amount
 	c.Refunded = c.AmountRefunded == c.AmountCaptured
@@ -235,9 +233,6 @@ func (s *Server) applyScheduled(id string, ms int64) {
 	m, _ := methodByID(in.inner.Method)
 	switch in.Status {
 	case processing:
-		if !m.lateDecline {
-			m.code = ""
-		}
 		s.applyBankAnswer(in, m)
 	case needsCapture:
 		s.cancel(in, "automatic")

@@ -81,7 +81,7 @@ func (s *Server) send(ctx context.Context, d *delivery) {
 		return
 	}
 	d.tries++
-	at := s.now().Add(min(time.Hour, s.cfg.Webhooks.RetryAfter<<min(d.tries-1, 20)))
+	at := s.now().Add(min(time.Hour, retryAfter<<min(d.tries-1, 20)))
 	if at.UnixMilli()-d.firstMs > retriesFor.Milliseconds() {
 		s.counts.WebhooksLost++
 		return
@@ -91,7 +91,7 @@ func (s *Server) send(ctx context.Context, d *delivery) {
 }
 
 func (s *Server) deliver(ctx context.Context, d *delivery) bool {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Webhooks.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, d.to.URL, bytes.NewReader(d.body))
 	if err != nil {

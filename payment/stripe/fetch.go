@@ -2,7 +2,6 @@ package stripe
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -163,8 +162,8 @@ func (c *Client) listRefunds(ctx context.Context, op string, ref payment.Ref) ([
 func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, error) {
 	params := &api.RefundParams{}
 	params.Context = ctx
-	got := &api.Refund{}
-	if err := c.refunds.B.Call(http.MethodGet, api.FormatURLPath("/v1/refunds/%s", ref), c.refunds.Key, params, got); err != nil {
+	got, err := c.refunds.Get(ref, params)
+	if err != nil {
 		return payment.Refund{}, c.convertError(ctx, op, err)
 	}
 	return refundOf(got), nil
