@@ -9,14 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// drain empties the budget, so that a test starts with no accumulated capacity.
-func drain(b *payment.RateBudget) {
-	b.ReportLimited()
-}
-
 func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	drain(b)
+	b.ReportLimited() // empties the budget
 	var want, got payment.Permits
 	for c := range want {
 		want[c] = 1000
@@ -45,7 +40,7 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 
 func TestUnusedShareGoesToOtherClasses(t *testing.T) {
 	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	drain(b)
+	b.ReportLimited()     // empties the budget
 	b.Refill(time.Minute) // fills the reserved shares and the burst
 	b.Grant(payment.Permits{payment.PriorityCapture: 1000})
 	var captured uint32

@@ -1,4 +1,4 @@
-package paymenttest_test
+package paymenttest
 
 import (
 	"context"
@@ -11,23 +11,20 @@ import (
 	"github.com/stripe/stripe-go/v76/paymentintent"
 
 	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/paymenttest"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
 // TestSandbox runs the conformance suite against the sandbox, over real HTTP connections.
 func TestSandbox(t *testing.T) {
-	paymenttest.Run(t, func(t *testing.T) paymenttest.Fixture {
-		s := startSandbox(t, sandbox.Config{})
+	Run(t, func(t *testing.T) Fixture {
+		s := startSandbox(t)
 		web := httptest.NewServer(s.Handler())
 		t.Cleanup(web.Close)
 		secret, _ := s.Keys()
 		client, err := stripe.New(stripe.Config{Key: secret, Backend: web.URL, Now: s.Now})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return paymenttest.Fixture{Provider: client, Pay: payer(secret, web.URL, nil), Now: s.Now}
+		must(t, err)
+		return Fixture{Provider: client, Pay: payer(secret, web.URL), Now: s.Now}
 	})
 }
 
@@ -38,28 +35,21 @@ func TestStripe(t *testing.T) {
 		t.Skip("HOLDFAST_STRIPE_TEST_KEY_FILE does not name a file with a key of Stripe's test mode")
 	}
 	secret, err := payment.ReadSecret(file, "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	client, err := stripe.New(stripe.Config{Key: secret})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if err := client.CheckPublishable("pk_test_"); err != nil {
 		t.Fatal("the key is not of test mode")
 	}
-	paymenttest.Run(t, func(*testing.T) paymenttest.Fixture {
-		return paymenttest.Fixture{Provider: client, Pay: payer(secret, api.APIURL, nil)}
+	Run(t, func(*testing.T) Fixture {
+		return Fixture{Provider: client, Pay: payer(secret, api.APIURL)}
 	})
 }
 
-func startSandbox(t testing.TB, cfg sandbox.Config) *sandbox.Server {
+func startSandbox(t *testing.T) *sandbox.Server {
 	t.Helper()
-	cfg.ReadsPerSecond, cfg.WritesPerSecond = max(cfg.ReadsPerSecond, 10_000), max(cfg.WritesPerSecond, 10_000)
-	s, err := sandbox.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s, err := sandbox.New(sandbox.Config{ReadsPerSecond: 10_000, WritesPerSecond: 10_000})
+	must(t, err)
 	t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			t.Error(err)
@@ -70,9 +60,9 @@ func startSandbox(t testing.TB, cfg sandbox.Config) *sandbox.Server {
 
 // payer returns a function that confirms a payment in place of the buyer's browser. It uses the secret key and a test
 // payment method, which Stripe allows in test mode.
-func payer(secret payment.Secret, url string, transport http.RoundTripper) func(context.Context, payment.Payment, string) error {
+func payer(secret payment.Secret, url string) func(context.Context, payment.Payment, string) error {
 	client := paymentintent.Client{Key: secret.Reveal(), B: api.GetBackendWithConfig(api.APIBackend, &api.BackendConfig{
-		URL: api.String(url), MaxNetworkRetries: api.Int64(0), HTTPClient: &http.Client{Transport: transport},
+		URL: api.String(url), MaxNetworkRetries: api.Int64(0), HTTPClient: &http.Client{},
 		LeveledLogger: &api.LeveledLogger{Level: api.LevelNull},
 	})}
 	return func(ctx context.Context, p payment.Payment, method string) error {

@@ -1,15 +1,16 @@
-package paymenttest_test
+package paymenttest
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,7 +18,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/paymenttest"
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
@@ -29,11 +29,9 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	}
 	heard, mock := &recorder{}, startMock(t)
 	client, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_123"), Backend: mock, Transport: heard})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, key, now := t.Context(), paymenttest.NewKey(), time.Now()
-	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: holdfast.Money{AmountMinor: 10_00, Currency: "eur"}, Effect: 3, FirstSentAt: now}
+	must(t, err)
+	ctx, key, now := t.Context(), NewKey(), time.Now()
+	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: eur(10_00), Effect: 3, FirstSentAt: now}
 	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 		_, _ = client.Create(ctx, payment.Intent{Key: key, Amount: act.Amount, Capture: capture, Since: now})
 	}
@@ -64,15 +62,11 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 
 	// Negative control: stripe-mock must refuse an invalid request.
 	wrong, err := http.NewRequestWithContext(ctx, http.MethodPost, mock+"/v1/payment_intents", strings.NewReader("amount=1000&currency=eur&capture_method=seashells"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	wrong.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	wrong.Header.Set("Authorization", "Bearer sk_test_123")
 	answer, err := http.DefaultTransport.RoundTrip(wrong)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	answer.Body.Close()
 	if answer.StatusCode != http.StatusBadRequest {
 		t.Errorf("stripe-mock accepted an invalid capture method: %d", answer.StatusCode)
@@ -86,7 +80,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 		"POST /v1/payment_intents ", "GET /v1/payment_intents/pi_3Mt?", "GET /v1/payment_intents?", "POST /v1/payment_intents/pi_3Mt/capture ",
 		"POST /v1/payment_intents/pi_3Mt/cancel ", "POST /v1/refunds ", "GET /v1/refunds?", "GET /v1/refunds/re_3Mt ", "GET /v1/disputes?", "GET /v1/account ",
 	} {
-		if !heard.has(want) {
+		if !slices.ContainsFunc(heard.calls, func(c call) bool { return strings.HasPrefix(c.what+" ", want) }) {
 			t.Errorf("stripe-mock got no request for %s", want)
 		}
 	}
@@ -104,15 +98,6 @@ type call struct {
 	status     int
 }
 
-func (r *recorder) has(prefix string) bool {
-	for _, c := range r.calls {
-		if strings.HasPrefix(c.what+" ", prefix) {
-			return true
-		}
-	}
-	return false
-}
-
 func (r *recorder) RoundTrip(in *http.Request) (*http.Response, error) {
 	out, err := http.DefaultTransport.RoundTrip(in)
 	if err != nil {
@@ -124,9 +109,7 @@ func (r *recorder) RoundTrip(in *http.Request) (*http.Response, error) {
 	if r.rewrite != nil {
 		var more http.Header
 		shown, more = r.rewrite(in, shown)
-		for k, v := range more {
-			out.Header[k] = v
-		}
+		maps.Copy(out.Header, more)
 	}
 	out.Body = io.NopCloser(strings.NewReader(shown))
 	r.mu.Lock()
@@ -142,20 +125,12 @@ func startMock(t *testing.T) string {
 	if out, err := exec.Command("go", "build", "-o", binary, "github.com/stripe/stripe-mock").CombinedOutput(); err != nil {
 		t.Fatalf("stripe-mock does not build: %v\n%s", err, out)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	mock := exec.CommandContext(ctx, binary, "-http-addr", "127.0.0.1:0")
+	mock := exec.CommandContext(t.Context(), binary, "-http-addr", "127.0.0.1:0")
 	mock.Stderr = os.Stderr
 	out, err := mock.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := mock.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		stop()
-		_ = mock.Wait() // an error is expected, since we killed it
-	})
+	must(t, err)
+	must(t, mock.Start())
+	t.Cleanup(func() { _ = mock.Wait() }) // an error is expected, because the end of the test kills it
 	said := regexp.MustCompile(`Listening for HTTP at address: (127\.0\.0\.1:\d+)`)
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {

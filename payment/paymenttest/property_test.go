@@ -1,4 +1,4 @@
-package paymenttest_test
+package paymenttest
 
 import (
 	"errors"

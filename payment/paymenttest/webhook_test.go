@@ -1,4 +1,4 @@
-package paymenttest_test
+package paymenttest
 
 import (
 	"io"
@@ -6,9 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/payment"
-	"github.com/holdfast-db/holdfast/payment/paymenttest"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
@@ -33,7 +31,7 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 		hints <- h
 	}))
 	defer shop.Close()
-	s := startSandbox(t, sandbox.Config{})
+	s := startSandbox(t)
 	bank := httptest.NewServer(s.Handler())
 	defer bank.Close()
 	secret, _ := s.Keys()
@@ -45,28 +43,21 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	if err := s.AddEndpoint(sandbox.Endpoint{URL: shop.URL + "/webhooks/stripe", Secret: payment.NewSecret(secretText)}); err != nil {
 		t.Fatal(err)
 	}
-	var provider payment.Provider = client
-	in := payment.Intent{Key: paymenttest.NewKey(), Amount: holdfast.Money{AmountMinor: 80_00, Currency: "eur"}, Since: s.Now()}
-	p, err := provider.Create(t.Context(), in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := payer(secret, bank.URL, nil)(t.Context(), p, "pm_card_visa"); err != nil {
-		t.Fatal(err)
-	}
+	in := payment.Intent{Key: NewKey(), Amount: eur(80_00), Since: s.Now()}
+	p, err := client.Create(t.Context(), in)
+	must(t, err)
+	must(t, payer(secret, bank.URL)(t.Context(), p, "pm_card_visa"))
 	for h := range hints {
 		if h.Kind != payment.WebhookPayment || h.Payment != p.Ref || h.Key != in.Key {
 			t.Fatalf("the event is %+v", h)
 		}
-		now, err := provider.Fetch(t.Context(), h.Payment)
-		if err != nil {
-			t.Fatal(err)
-		}
+		now, err := client.Fetch(t.Context(), h.Payment)
+		must(t, err)
 		if now.Status == payment.StatusAuthorised {
 			break
 		}
 	}
-	done, err := provider.Capture(t.Context(), payment.Operation{Payment: p.Ref, Key: in.Key, Amount: in.Amount, FirstSentAt: s.Now()})
+	done, err := client.Capture(t.Context(), payment.Operation{Payment: p.Ref, Key: in.Key, Amount: in.Amount, FirstSentAt: s.Now()})
 	if err != nil || done.Status != payment.StatusCaptured {
 		t.Fatalf("captured %+v, %v", done, err)
 	}

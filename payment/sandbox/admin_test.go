@@ -24,10 +24,9 @@ func TestAdminAPI(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	b := &bank{Server: s, t: t}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	b.must(err)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1) // buffered so that the sender never blocks
 	go func() { ended <- s.Serve(ctx, listener) }()
@@ -44,14 +43,10 @@ func TestAdminAPI(t *testing.T) {
 	ask := func(method, path, body string, want int) (object map[string]any) {
 		t.Helper()
 		r, err := http.NewRequestWithContext(t.Context(), method, address+path, bytes.NewBufferString(body))
-		if err != nil {
-			t.Fatal(err)
-		}
+		b.must(err)
 		r.SetBasicAuth(secret.Reveal(), "")
 		answer, err := transport.RoundTrip(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		b.must(err)
 		defer answer.Body.Close()
 		raw, err := io.ReadAll(answer.Body)
 		if err != nil || answer.StatusCode != want || json.Unmarshal(raw, &object) != nil {
@@ -59,7 +54,6 @@ func TestAdminAPI(t *testing.T) {
 		}
 		return object
 	}
-	b := &bank{Server: s, t: t}
 	if b.client, err = stripe.New(stripe.Config{Key: secret, Backend: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second}); err != nil {
 		t.Fatal(err)
 	}
@@ -115,13 +109,7 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 	confirm := func(method, accept, back string) (status int, location string) {
 		p := b.create(b.intent(100_00))
 		form := url.Values{"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}, "payment_method": {method}, "return_url": {back}}
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://sandbox/v1/payment_intents/"+string(p.Ref)+"/confirm", strings.NewReader(form.Encode()))
-		b.must(err)
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		r.Header.Set("Accept", accept)
-		answer, err := b.Transport().RoundTrip(r)
-		b.must(err)
-		defer answer.Body.Close()
+		answer, _ := b.send(http.MethodPost, actionURL(p, "confirm"), form, http.Header{"Accept": {accept}})
 		return answer.StatusCode, answer.Header.Get("Location")
 	}
 	const shop, browser = "https://shop.example/e/night/checkout", "text/html,application/xhtml+xml,*/*;q=0.8"

@@ -3,7 +3,6 @@ package sandbox_test
 import (
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
+	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
 // raw sends a plain HTTP request that creates a payment with the given idempotency key. It returns the status, whether
@@ -22,16 +22,9 @@ func (b *bank) raw(key, amount string) (status int, replayed bool, body string) 
 	b.t.Helper()
 	secret, _ := b.Keys()
 	form := url.Values{"amount": {amount}, "currency": {"eur"}}
-	r, err := http.NewRequestWithContext(context.Background(), http.MethodPost, "http://sandbox/v1/payment_intents", strings.NewReader(form.Encode()))
-	b.must(err)
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	r.Header.Set("Authorization", "Bearer "+secret.Reveal())
-	r.Header.Set("Idempotency-Key", key)
-	answer, err := b.Transport().RoundTrip(r)
-	b.must(err)
-	raw, err := io.ReadAll(answer.Body)
-	b.must(err)
-	return answer.StatusCode, answer.Header.Get("Idempotent-Replayed") == "true", string(raw)
+	header := http.Header{"Authorization": {"Bearer " + secret.Reveal()}, "Idempotency-Key": {key}}
+	answer, body := b.send(http.MethodPost, "http://sandbox/v1/payment_intents", form, header)
+	return answer.StatusCode, answer.Header.Get("Idempotent-Replayed") == "true", body
 }
 
 func TestIdempotencyKeysMatchStripe(t *testing.T) {
@@ -98,7 +91,6 @@ func TestIdempotencyKeyInUse(t *testing.T) {
 		if again := b.create(in); again.Ref != first.Ref || len(b.Payments()) != 1 {
 			t.Errorf("the key created %+v", b.Payments())
 		}
-		b.must(b.Close())
 	})
 }
 
@@ -132,7 +124,6 @@ func TestRateLimitsMatchStripe(t *testing.T) {
 		if c := b.Counts(); c.Limited != 150 {
 			t.Errorf("counted %+v", c)
 		}
-		b.must(b.Close())
 	})
 }
 
@@ -173,7 +164,6 @@ func TestRequestedFaults(t *testing.T) {
 			t.Errorf("the capture repeated: %+v, %v", got, err)
 		}
 		time.Sleep(time.Minute) // let the delayed request finish before closing the sandbox
-		b.must(b.Close())
 	})
 }
 
@@ -204,6 +194,51 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 || payments[0].Refunds != 1 || payments[1].Status != "canceled" {
 			t.Errorf("%s: the sandbox's payments are %+v", do, payments)
 		}
+	}
+}
+
+// gate holds back the responses to refund lookups until every worker has made one, so that all workers see the same
+// state.
+type gate struct {
+	http.RoundTripper
+	looked *sync.WaitGroup
+}
+
+func (g gate) RoundTrip(r *http.Request) (*http.Response, error) {
+	answer, err := g.RoundTripper.RoundTrip(r)
+	if r.Method == http.MethodGet && r.URL.Path == "/v1/refunds" {
+		g.looked.Done()
+		g.looked.Wait()
+	}
+	return answer, err
+}
+
+// Two workers can run the same refund at once, if the task was reassigned while the first was still working on it. Here
+// Stripe has stored an error under the refund's idempotency key, so both must switch to a new key, and both have seen
+// that no refund exists yet. They must pick the same new key, so that only one refund is made.
+func TestConcurrentWorkersUseSameKeys(t *testing.T) {
+	b := open(t, sandbox.Config{})
+	secret, _ := b.Keys()
+	act := b.refund(b.captured("pm_card_visa"), 1, 10_00)
+	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Op: "refund", Count: 1}))
+	if _, err := b.client.Refund(t.Context(), act); payment.KindOf(err) != payment.Unknown {
+		t.Fatalf("the error that is stored: %v", err)
+	}
+	var looked, workers sync.WaitGroup
+	looked.Add(2)
+	for range 2 {
+		cfg := stripe.Config{Key: secret, Backend: "http://sandbox", Transport: gate{b.Transport(), &looked}}
+		worker, err := stripe.New(cfg)
+		b.must(err)
+		workers.Go(func() {
+			if _, err := worker.Refund(t.Context(), act); err != nil && payment.KindOf(err) != payment.Busy {
+				t.Error(err)
+			}
+		})
+	}
+	workers.Wait()
+	if got := b.Payments()[0]; got.RefundedMinor != 10_00 || got.Refunds != 1 {
+		t.Errorf("refunds: %+v", got)
 	}
 }
 
@@ -265,7 +300,6 @@ func TestLatencyDistribution(t *testing.T) {
 		if mean := sum / 200; mean < 120*time.Millisecond || mean > 180*time.Millisecond || most < 300*time.Millisecond {
 			t.Errorf("the mean is %v, the longest %v", mean, most)
 		}
-		b.must(b.Close())
 	})
 }
 
@@ -277,16 +311,15 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 		var wait sync.WaitGroup
 		wait.Go(func() {
 			began := time.Now()
-			r := request(t, http.MethodPost, "http://sandbox/v1/payment_intents/"+string(p.Ref)+"/confirm", url.Values{"payment_method": {"pm_sandbox_hang"}})
-			r.Header.Set("Authorization", "Bearer "+secret.Reveal())
-			answer, err := b.Transport().RoundTrip(r)
-			if err != nil || answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
-				t.Errorf("answered after %v: %v", time.Since(began), err)
+			form := url.Values{"payment_method": {"pm_sandbox_hang"}}
+			header := http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
+			answer, body := b.send(http.MethodPost, actionURL(p, "confirm"), form, header)
+			if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
+				t.Errorf("answered after %v: %s", time.Since(began), body)
 			}
 		})
 		synctest.Wait()
 		b.is(p, payment.StatusAuthorised)
 		wait.Wait()
-		b.must(b.Close())
 	})
 }

@@ -1,9 +1,9 @@
 package sandbox_test
 
 import (
-	"context"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -112,6 +112,25 @@ func (b *bank) is(p payment.Payment, want payment.Status) payment.Payment {
 		b.t.Fatalf("%s is %s, want %s", p.Ref, p.Status, want)
 	}
 	return p
+}
+
+// send submits a form to the sandbox without the client, and returns the answer and its body.
+func (b *bank) send(method, address string, form url.Values, header http.Header) (*http.Response, string) {
+	b.t.Helper()
+	r, err := http.NewRequestWithContext(b.t.Context(), method, address, strings.NewReader(form.Encode()))
+	b.must(err)
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	maps.Copy(r.Header, header)
+	answer, err := b.Transport().RoundTrip(r)
+	b.must(err)
+	body, err := io.ReadAll(answer.Body)
+	b.must(err)
+	return answer, string(body)
+}
+
+// actionURL returns the API's address for an action on a payment, such as "confirm".
+func actionURL(p payment.Payment, action string) string {
+	return "http://sandbox/v1/payment_intents/" + string(p.Ref) + "/" + action
 }
 
 func TestPaymentMethods(t *testing.T) {
@@ -371,7 +390,6 @@ func TestScheduledChangesHappenWithoutRequests(t *testing.T) {
 		b.is(p, payment.StatusProcessing)
 		time.Sleep(time.Second)
 		b.is(p, payment.StatusAuthorised)
-		b.must(b.Close())
 	})
 }
 
@@ -379,18 +397,12 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	_, publishable := b.Keys()
 	p := b.create(b.intent(50_00))
+	fromShop := http.Header{"Origin": {"https://tickets.example"}}
 	post := func(form url.Values) (int, map[string]any, http.Header) {
 		t.Helper()
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://sandbox/v1/payment_intents/"+string(p.Ref)+"/confirm", strings.NewReader(form.Encode()))
-		b.must(err)
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		r.Header.Set("Origin", "https://tickets.example")
-		answer, err := b.Transport().RoundTrip(r)
-		b.must(err)
-		raw, err := io.ReadAll(answer.Body)
-		b.must(err)
+		answer, body := b.send(http.MethodPost, actionURL(p, "confirm"), form, fromShop)
 		var object map[string]any
-		b.must(json.Unmarshal(raw, &object))
+		b.must(json.Unmarshal([]byte(body), &object))
 		return answer.StatusCode, object, answer.Header
 	}
 	card := url.Values{
@@ -411,14 +423,10 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 		t.Fatalf("a card that needs action: %d %v", status, object)
 	}
 	bankPage := object["next_action"].(map[string]any)["redirect_to_url"].(map[string]any)["url"].(string)
-	answer, err := b.Transport().RoundTrip(request(t, http.MethodGet, bankPage, nil))
-	b.must(err)
-	page, _ := io.ReadAll(answer.Body)
-	if !strings.Contains(string(page), "Do you pay 5000 EUR") {
+	if _, page := b.send(http.MethodGet, bankPage, nil, nil); !strings.Contains(page, "Do you pay 5000 EUR") {
 		t.Errorf("the page of the bank is %s", page)
 	}
-	answer, err = b.Transport().RoundTrip(request(t, http.MethodPost, bankPage, url.Values{"answer": {"yes"}}))
-	b.must(err)
+	answer, _ := b.send(http.MethodPost, bankPage, url.Values{"answer": {"yes"}}, nil)
 	back, err := url.Parse(answer.Header.Get("Location"))
 	b.must(err)
 	if answer.StatusCode != http.StatusSeeOther || back.Host != "tickets.example" || back.Query().Get("redirect_status") != "succeeded" {
@@ -427,29 +435,15 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 	b.is(p, payment.StatusAuthorised)
 
 	for name, change := range map[string][2]string{"no client secret": {"client_secret", ""}, "another's": {"client_secret", "pi_x_secret_y"}, "another key": {"key", "pk_test_other"}} {
-		wrong := url.Values{}
-		for k, v := range card {
-			wrong[k] = v
-		}
+		wrong := maps.Clone(card)
 		wrong.Set(change[0], change[1])
 		if status, object, _ := post(wrong); status != http.StatusNotFound && status != http.StatusUnauthorized {
 			t.Errorf("%s: %d %v", name, status, object)
 		}
 	}
-	capture := request(t, http.MethodPost, "http://sandbox/v1/payment_intents/"+string(p.Ref)+"/capture", url.Values{"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}})
-	answer, err = b.Transport().RoundTrip(capture)
-	b.must(err)
+	capture := url.Values{"key": {publishable.Reveal()}, "client_secret": {p.ClientSecret.Reveal()}}
+	answer, _ = b.send(http.MethodPost, actionURL(p, "capture"), capture, nil)
 	if answer.StatusCode != http.StatusUnauthorized {
 		t.Errorf("a browser captured: %d", answer.StatusCode)
 	}
-}
-
-func request(t *testing.T, method, address string, form url.Values) *http.Request {
-	t.Helper()
-	r, err := http.NewRequestWithContext(context.Background(), method, address, strings.NewReader(form.Encode()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	return r
 }

@@ -114,7 +114,6 @@ func TestWebhooksReportChanges(t *testing.T) {
 				t.Errorf("%s was reported as %v", kind, seen[kind])
 			}
 		}
-		b.must(b.Close())
 	})
 }
 
@@ -139,7 +138,6 @@ func TestWebhooksAreRetriedUntilAccepted(t *testing.T) {
 		if c := b.Counts(); c.WebhooksLost != 1 || c.WebhooksWaiting != 0 {
 			t.Errorf("after three days the delivery must be given up: %+v", c)
 		}
-		b.must(b.Close())
 	})
 }
 
@@ -169,6 +167,5 @@ func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 		if twice < 5 || backwards < 5 || len(times) == made || len(times) < made/2 {
 			t.Errorf("%d of %d events arrived, %d twice, and %d times a later one came first", len(times), made, twice, backwards)
 		}
-		b.must(b.Close())
 	})
 }

@@ -22,10 +22,7 @@ func FuzzParseWebhook(f *testing.F) {
 		}
 		f.Add(body)
 	}
-	client, err := New(Config{Key: payment.NewSecret("sk_test_1"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}})
-	if err != nil {
-		f.Fatal(err)
-	}
+	client := newClient(f, nil)
 	f.Fuzz(func(t *testing.T, body []byte) {
 		h, err := client.ParseWebhook(body, signed(body, webhookSecret, time.Now()))
 		switch {

@@ -17,7 +17,7 @@ import (
 
 const webhookSecret = "whsec_of_the_test"
 
-func newClient(t *testing.T, change func(*Config)) *Client {
+func newClient(t testing.TB, change func(*Config)) *Client {
 	t.Helper()
 	cfg := Config{Key: payment.NewSecret("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}}
 	if change != nil {
@@ -75,6 +75,16 @@ func TestStripeWebhooksAreParsed(t *testing.T) {
 	}
 }
 
+// objectOf returns the object that a webhook fixture is about.
+func objectOf[T any](t *testing.T, name string) *T {
+	t.Helper()
+	var event struct{ Data struct{ Object T } }
+	if err := json.Unmarshal(fixture(t, name), &event); err != nil {
+		t.Fatal(err)
+	}
+	return &event.Data.Object
+}
+
 // The payment intents in the webhook fixtures have the same format as API responses, so they can test the conversion
 // that Fetch uses.
 func TestStripeObjectsAreParsed(t *testing.T) {
@@ -83,15 +93,7 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		"payment_intent.amount_capturable_updated": payment.StatusAuthorised, "payment_intent.succeeded": payment.StatusCaptured,
 		"payment_intent.payment_failed": payment.StatusOpen, "payment_intent.canceled": payment.StatusCancelled,
 	} {
-		var event api.Event
-		var intent api.PaymentIntent
-		if err := json.Unmarshal(fixture(t, name), &event); err != nil {
-			t.Fatal(err)
-		}
-		if err := json.Unmarshal(event.Data.Raw, &intent); err != nil {
-			t.Fatal(err)
-		}
-		p, err := c.paymentOf("test", &intent)
+		p, err := c.paymentOf("test", objectOf[api.PaymentIntent](t, name))
 		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) || p.Key.Event != 7 || p.Capture != holdfast.CaptureManual {
 			t.Errorf("%s: %+v, %v", name, p, err)
 		}
@@ -99,26 +101,13 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 			t.Errorf("%s failed with %+v", name, p.Failure)
 		}
 	}
-	var event api.Event
-	var charge api.Charge
-	if err := json.Unmarshal(fixture(t, "charge.refunded"), &event); err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(event.Data.Raw, &charge); err != nil {
-		t.Fatal(err)
-	}
-	p, err := c.paymentOf("test", &api.PaymentIntent{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: &charge})
+	charge := objectOf[api.Charge](t, "charge.refunded")
+	p, err := c.paymentOf("test", &api.PaymentIntent{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: charge})
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
-	var failed api.Refund
-	if err := json.Unmarshal(fixture(t, "charge.refund.updated"), &event); err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(event.Data.Raw, &failed); err != nil {
-		t.Fatal(err)
-	}
-	if r := refundOf(&failed); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.Failure == "" || r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
+	failed := objectOf[api.Refund](t, "charge.refund.updated")
+	if r := refundOf(failed); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.Failure == "" || r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
 		t.Errorf("the failed refund is %+v", r)
 	}
 }
