@@ -122,7 +122,7 @@ func TestDecodersRefuse(t *testing.T) {
 		{"selection of zero general admission units", hold(command.SeatSelection{Kind: command.SelectGeneral}).Append(nil), "wants"},
 		{"selection of zero named seats", hold(named(0)).Append(nil), "wants"},
 		{"selection without a kind", hold(command.SeatSelection{}).Append(nil), "wants"},
-		{"selection of an unknown kind", hold(command.SeatSelection{Kind: 4}).Append(nil), "wants"},
+		{"selection of an unknown kind", hold(command.SeatSelection{Kind: 99, Count: 1}).Append(nil), "wants"},
 		{"64 units", hold(best(64)).Append(nil), ""},
 		{"65 units", hold(best(65)).Append(nil), "wants"},
 		{"64 seats", hold(named(64)).Append(nil), ""},

@@ -81,7 +81,7 @@ func TestResultsHaveOneForm(t *testing.T) {
 		"shorter than the minimum":              "040001000000",
 		"longer than the input":                 "06000100000000",
 		"no outcome":                            "05000000000000",
-		"an unknown field bit":                  "05000100000200",
+		"an unknown field bit":                  "05000100000080",
 		"truncated field":                       "0600010001000000",
 		"extra bytes":                           "0600010000000000",
 		"a hold ID of zeros":                    "15000102000000" + "00000000000000000000000000000000",
