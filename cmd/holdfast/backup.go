@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/backup"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/archive"
 )
@@ -133,10 +134,8 @@ func (a *app) backUpRegularly(ctx context.Context, c *client.Client, to backup.L
 		} else if ctx.Err() == nil {
 			a.printError(err)
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, min(time.Minute, max(time.Until(next), time.Second))) {
 			return nil
-		case <-time.After(min(time.Minute, max(time.Until(next), time.Second))):
 		}
 	}
 }
@@ -213,10 +212,7 @@ func (a *app) verifyBackup(ctx context.Context, args []string, key string) error
 	if secret == nil {
 		a.Progress("%s: the checksums are right; with --key the content is checked too", m.Name)
 	}
-	if err := a.Print(out); err != nil || out.OK {
-		return err
-	}
-	return &console.CheckFailed{Message: "the backup is damaged or violates an invariant"}
+	return a.PrintCheck(out, out.OK, "the backup is damaged or violates an invariant")
 }
 
 func findBackup(ctx context.Context, args []string, at time.Time) (backup.Location, backup.Manifest, error) {
@@ -364,13 +360,7 @@ func (a *app) verifyArchives(path string) error {
 		}
 		out.Archives = append(out.Archives, one)
 	}
-	if err := a.Print(out); err != nil {
-		return err
-	}
-	if failed > 0 {
-		return &console.CheckFailed{Message: fmt.Sprintf("%d of %d archives are damaged or violate an invariant", failed, len(archives))}
-	}
-	return nil
+	return a.PrintCheck(out, out.OK, "%d of %d archives are damaged or violate an invariant", failed, len(archives))
 }
 
 type verifyOutput struct {

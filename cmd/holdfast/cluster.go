@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 )
 
 func (a *app) clusterCommand() *cobra.Command {
@@ -20,6 +21,11 @@ func (a *app) clusterCommand() *cobra.Command {
 	return c
 }
 
+// status asks all nodes for their status.
+func (a *app) status(cmd *cobra.Command, c *client.Client) clusterstatus.Status {
+	return clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
+}
+
 func (a *app) clusterStatus() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
@@ -27,17 +33,13 @@ func (a *app) clusterStatus() *cobra.Command {
 		Example: `  holdfast cluster status --endpoints 127.0.0.1:7401
   holdfast cluster status -o json`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			out := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			out := a.status(cmd, c)
 			if err := a.Print(out); err != nil {
 				return err
 			}
 			return out.CheckReachable()
-		},
+		}),
 	}
 }
 
@@ -49,12 +51,8 @@ func (a *app) clusterHealth() *cobra.Command {
 sells, but has problems; 6: a shard has no leader, so it does not sell.`,
 		Example: `  holdfast cluster health -o json`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			status := a.status(cmd, c)
 			out := clusterstatus.NewHealth(status)
 			if err := a.Print(out); err != nil {
 				return err
@@ -63,7 +61,7 @@ sells, but has problems; 6: a shard has no leader, so it does not sell.`,
 				return err
 			}
 			return out.ToError()
-		},
+		}),
 	}
 }
 
@@ -75,12 +73,8 @@ func (a *app) clusterVerify() *cobra.Command {
 hashes differ, or a node did not answer.`,
 		Example: `  holdfast cluster verify -o json`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			status := clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			status := a.status(cmd, c)
 			if err := status.CheckReachable(); err != nil {
 				return err
 			}
@@ -88,14 +82,8 @@ hashes differ, or a node did not answer.`,
 			if err != nil {
 				return err
 			}
-			if err := a.Print(out); err != nil {
-				return err
-			}
-			if !out.Equal {
-				return &console.CheckFailed{Message: "the nodes' states differ or could not all be read"}
-			}
-			return nil
-		},
+			return a.PrintCheck(out, out.Equal, "the nodes' states differ or could not all be read")
+		}),
 	}
 }
 
@@ -153,17 +141,13 @@ own. New events are created on the shard with the fewest events; event move move
 removed. All members must run the same version.`,
 		Example: `  holdfast cluster shards add -o json`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			shard, err := c.AddShard(cmd.Context())
 			if err != nil {
 				return err
 			}
 			return a.Print(shardOutput{shard})
-		},
+		}),
 	})
 	return c
 }
@@ -193,22 +177,18 @@ func (a *app) membersList() *cobra.Command {
 		Use:   "list",
 		Short: "List the members, with their part in the shards",
 		Args:  cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			return a.Print(clusterstatus.MembersOf(clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints))))
-		},
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			return a.Print(clusterstatus.MembersOf(a.status(cmd, c)))
+		}),
 	}
 }
 
 // findMember returns the member with the given name or id. Two members can have the same name while a node that lost
 // its data is being replaced. In that case voter=true selects the voting member, and voter=false the non-voting one. If
 // neither votes, findMember returns the one that responds.
-func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterstatus.Member, error) {
+func (a *app) findMember(cmd *cobra.Command, c *client.Client, name string, voter bool) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
-	status, err := a.surveyLeaders(cmd)
+	status, err := a.surveyLeaders(cmd, c)
 	if err != nil {
 		return found, err
 	}
@@ -225,13 +205,9 @@ func (a *app) findMember(cmd *cobra.Command, name string, voter bool) (clusterst
 
 // surveyLeaders returns the cluster's status once every shard has a leader, waiting up to a.Timeout. It needs the
 // leaders because only they report which members are voters.
-func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, err error) {
-	c, err := a.Connect()
-	if err != nil {
-		return status, err
-	}
+func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status clusterstatus.Status, err error) {
 	for deadline := time.Now().Add(a.Timeout); ; time.Sleep(200 * time.Millisecond) {
-		status, err = clusterstatus.New(clusterstatus.Survey(cmd.Context(), c, a.Endpoints)), nil
+		status, err = a.status(cmd, c), nil
 		for _, shard := range status.Shards {
 			if shard.Leader == "" {
 				err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members", Shard: shard.Shard, Message: "the shard has no leader now; nothing was changed: try again"}
@@ -243,30 +219,22 @@ func (a *app) surveyLeaders(cmd *cobra.Command) (status clusterstatus.Status, er
 	}
 }
 
-func (a *app) changeMember(cmd *cobra.Command, change client.MemberChange, m clusterstatus.Member) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	return c.ChangeMember(cmd.Context(), change, m.ID)
-}
-
 func (a *app) membersChange(verb, short string, change client.MemberChange) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " NAME",
 		Short: short,
 		Args:  cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := a.findMember(cmd, args[0], change == client.Demote)
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			m, err := a.findMember(cmd, c, args[0], change == client.Demote)
 			if err != nil {
 				return err
 			}
-			if err := a.changeMember(cmd, change, m); err != nil {
+			if err := c.ChangeMember(cmd.Context(), change, m.ID); err != nil {
 				return err
 			}
 			a.Progress("%s: done in all shards", m.Name)
 			return nil
-		},
+		}),
 	}
 }
 
@@ -278,9 +246,9 @@ func (a *app) membersAdd() *cobra.Command {
 		Long: `Wait until a new node has caught up, and make it a voter. First start the node with an empty data folder, with the addresses
 of the other nodes in --peers, and without --bootstrap-expect.`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.awaitPromotion(cmd, args[0], "", timeout)
-		},
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			return a.awaitPromotion(cmd, c, args[0], "", timeout)
+		}),
 	}
 	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait")
 	return c
@@ -288,16 +256,16 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 
 // awaitPromotion keeps trying to promote the named node to voter until it succeeds or times out. If the node replaces a
 // failed member, pass that member's id as `dead`, so that the two are not confused if they have the same name.
-func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, timeout time.Duration) error {
+func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, dead string, timeout time.Duration) error {
 	said := ""
 	for end := time.Now().Add(timeout); ; {
-		m, err := a.findMember(cmd, name, false)
+		m, err := a.findMember(cmd, c, name, false)
 		switch {
 		case err != nil:
 		case m.ID == dead:
 			err = &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name", Message: "the new node has not joined yet: start it with an empty data folder"}
 		default:
-			err = a.changeMember(cmd, client.Promote, m)
+			err = c.ChangeMember(cmd.Context(), client.Promote, m.ID)
 		}
 		if err == nil {
 			a.Progress("%s votes in all shards", name)
@@ -310,10 +278,7 @@ func (a *app) awaitPromotion(cmd *cobra.Command, name, dead string, timeout time
 			said = text
 			a.Progress("waiting: %s", text)
 		}
-		select {
-		case <-cmd.Context().Done():
-		case <-time.After(time.Second):
-		}
+		timing.Sleep(cmd.Context(), time.Second)
 	}
 }
 
@@ -324,27 +289,23 @@ func (a *app) membersRemove() *cobra.Command {
 		Long: `Remove a member, which can be dead. A running member is told to stay out: then stop it. A dead one must not come back with
 its data folder, or it is a learner again.`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := a.findMember(cmd, args[0], true)
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			m, err := a.findMember(cmd, c, args[0], true)
 			if err != nil {
 				return err
 			}
-			return a.removeMember(cmd, m)
-		},
+			return a.removeMember(cmd, c, m)
+		}),
 	}
 }
 
-func (a *app) removeMember(cmd *cobra.Command, m clusterstatus.Member) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
+func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus.Member) error {
 	if m.Reachable {
 		if err := c.Leave(cmd.Context(), m.ClientAddress); err != nil {
 			return err
 		}
 	}
-	if err := a.changeMember(cmd, client.Remove, m); err != nil {
+	if err := c.ChangeMember(cmd.Context(), client.Remove, m.ID); err != nil {
 		return err
 	}
 	a.Progress("%s (%s) is removed from all shards", m.Name, m.ID)
@@ -361,30 +322,26 @@ empty data folder. The command waits until the new node has caught up, makes it 
 		Example: `  holdfast cluster members replace n2
   holdfast cluster members replace n2 n4`,
 		Args: cobra.RangeArgs(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			dead, err := a.findMember(cmd, args[0], true)
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			dead, err := a.findMember(cmd, c, args[0], true)
 			if err != nil {
 				return err
 			}
 			if !dead.Voter || dead.Reachable && len(args) == 1 {
 				return &holdfast.Error{Kind: holdfast.Invalid, Op: "replace", Field: "name", Message: dead.Name + " is no dead voter; nothing was changed: see holdfast cluster members list"}
 			}
-			if err := a.awaitPromotion(cmd, args[len(args)-1], dead.ID, timeout); err != nil {
+			if err := a.awaitPromotion(cmd, c, args[len(args)-1], dead.ID, timeout); err != nil {
 				return err
 			}
-			return a.removeMember(cmd, dead)
-		},
+			return a.removeMember(cmd, c, dead)
+		}),
 	}
 	c.Flags().DurationVar(&timeout, "wait", 10*time.Minute, "how long to wait for the new node")
 	return c
 }
 
 func (a *app) clusterUpgrade() *cobra.Command {
-	show := func(cmd *cobra.Command, _ []string) error {
-		c, err := a.Connect()
-		if err != nil {
-			return err
-		}
+	show := func(cmd *cobra.Command, c *client.Client, _ []string) error {
 		members := clusterstatus.Survey(cmd.Context(), c, a.Endpoints)
 		if err := clusterstatus.New(members).CheckReachable(); err != nil {
 			return err
@@ -396,23 +353,19 @@ func (a *app) clusterUpgrade() *cobra.Command {
 		Use:   "status",
 		Short: "Show the members' builds, the cluster version, and the next step",
 		Args:  cobra.NoArgs,
-		RunE:  show,
+		RunE:  a.WithClient(show),
 	}, &cobra.Command{
 		Use:   "finalize",
 		Short: "Turn on what the new build adds; afterwards there is no rollback",
 		Long: `Turn on what the new build adds, by raising the cluster version. It is refused unless all members answer and run the new
 build. Upgrade the frontends first. Afterwards earlier builds cannot use the data; see docs/upgrades.md.`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			if err := c.FinalizeUpgrade(cmd.Context()); err != nil {
 				return err
 			}
-			return show(cmd, nil)
-		},
+			return show(cmd, c, nil)
+		}),
 	})
 	return c
 }

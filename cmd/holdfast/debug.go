@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/bundle"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
@@ -73,11 +72,10 @@ func (a *app) clusterTop() *cobra.Command {
 			if err := clusterstatus.New(before).CheckReachable(); err != nil {
 				return err
 			}
-			screen, _ := a.Out.(*os.File)
 			for shown := uint(0); (count == 0 || shown < count) && timing.Sleep(cmd.Context(), interval); shown++ {
 				now := clusterstatus.Survey(cmd.Context(), c, a.Endpoints)
-				if count == 0 && a.Format == console.FormatTable && term.IsTerminal(int(screen.Fd())) {
-					fmt.Fprint(screen, "\x1b[H\x1b[J")
+				if count == 0 && a.Format == console.FormatTable && a.IsTerminal() {
+					fmt.Fprint(a.Out, "\x1b[H\x1b[J")
 				}
 				if err := a.Print(clusterstatus.NewTop(before, now)); err != nil {
 					return err

@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/admin"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
 	"github.com/holdfast-db/holdfast/identity"
@@ -90,17 +91,13 @@ func (a *app) nodeDrain() *cobra.Command {
 		Use:   "drain NAME",
 		Short: "Make a node lead no shard, so that it can be stopped without a pause in sales",
 		Args:  cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := a.findMember(cmd, args[0], true)
-			if err != nil {
-				return err
-			}
-			c, err := a.Connect()
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			m, err := a.findMember(cmd, c, args[0], true)
 			if err != nil {
 				return err
 			}
 			return c.Drain(cmd.Context(), m.ClientAddress, end)
-		},
+		}),
 	}
 	c.Flags().BoolVar(&end, "end", false, "let the node lead again; a restart does the same")
 	return c

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -80,7 +81,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 		if err != nil {
 			return nil, err
 		}
-		mail, err := cli.ReadMail(cmd.InOrStdin())
+		mail, err := cli.ReadLine(cmd.InOrStdin())
 		if err != nil {
 			return nil, err
 		}
@@ -111,9 +112,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 // makes the data unreadable, and then deletes the encrypted data to save space.
 func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) error {
 	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
-	for rest := holds; len(rest) > 0; {
-		batch := rest[:min(len(rest), eraseBatchSize)]
-		rest = rest[len(batch):]
+	for batch := range slices.Chunk(holds, eraseBatchSize) {
 		f, err := c.ErasePersons(ctx, batch)
 		if err != nil {
 			return err
@@ -210,11 +209,7 @@ func (a *app) personStatus() *cobra.Command {
 		Long: `Show how many keys to personal data each node has, and whether all nodes have the same. Nodes synchronize within seconds;
 a node that still differs after that is not reachable for the others. Exit code 3: they differ.`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			all, err := c.PersonsSummaries(cmd.Context())
 			if err != nil {
 				return err
@@ -228,14 +223,8 @@ a node that still differs after that is not reachable for the others. Exit code 
 				out.Members = append(out.Members, one)
 				out.Agree = out.Agree && m.Err == nil && m.Digest == all[0].Digest
 			}
-			if err := a.Print(out); err != nil {
-				return err
-			}
-			if !out.Agree {
-				return &console.CheckFailed{Message: "the nodes do not have the same keys"}
-			}
-			return nil
-		},
+			return a.PrintCheck(out, out.Agree, "the nodes do not have the same keys")
+		}),
 	}
 }
 

@@ -43,33 +43,27 @@ func (a *app) queueShow() *cobra.Command {
 		Example: `  holdfast queue show harbour-arena-last-night
   holdfast queue show evt_1 -o json`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error { return a.showQueue(cmd.Context(), args[0]) },
+		RunE: a.WithClient(a.showQueue),
 	}
 }
 
-// showQueue prints the state of an event's queue.
-func (a *app) showQueue(ctx context.Context, event string) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	l, err := c.Queue(ctx, cli.ParseEventRef(event))
+// showQueue prints the state of the queue of the event args[0].
+func (a *app) showQueue(cmd *cobra.Command, c *client.Client, args []string) error {
+	l, err := c.Queue(cmd.Context(), cli.ParseEventRef(args[0]))
 	if err != nil {
 		return err
 	}
 	return a.Print(newQueueOutput(&l))
 }
 
-// changeQueue changes an event's queue and prints its new state.
-func (a *app) changeQueue(ctx context.Context, event string, do func(*client.Client, client.EventRef) error) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	if err := do(c, cli.ParseEventRef(event)); err != nil {
-		return err
-	}
-	return a.showQueue(ctx, event)
+// changeQueue returns a RunE that changes the queue of the event args[0] and prints its new state.
+func (a *app) changeQueue(change func(*cobra.Command, *client.Client, client.EventRef, []string) error) cli.RunFunc {
+	return a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+		if err := change(cmd, c, cli.ParseEventRef(args[0]), args); err != nil {
+			return err
+		}
+		return a.showQueue(cmd, c, args)
+	})
 }
 
 func (a *app) queueOpen() *cobra.Command {
@@ -81,18 +75,16 @@ the times and the random beacon of the queue cannot change. When the event file 
 by itself a minute before.`,
 		Example: "  holdfast queue open harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeQueue(cmd.Context(), args[0], func(c *client.Client, ref client.EventRef) error {
-				e, err := c.Event(cmd.Context(), ref)
-				if err == nil {
-					err = event.PublishDraft(cmd.Context(), c, &e)
-				}
-				if err != nil {
-					return err
-				}
-				return c.OpenQueue(cmd.Context(), ref)
-			})
-		},
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, ref client.EventRef, _ []string) error {
+			e, err := c.Event(cmd.Context(), ref)
+			if err == nil {
+				err = event.PublishDraft(cmd.Context(), c, &e)
+			}
+			if err != nil {
+				return err
+			}
+			return c.OpenQueue(cmd.Context(), ref)
+		}),
 	}
 }
 
@@ -102,10 +94,9 @@ func (a *app) queueMessage() *cobra.Command {
 		Short:   "Show a message to the visitors who wait; an empty text removes it",
 		Example: `  holdfast queue message harbour-arena-last-night "The floor is sold out. Seats are still available."`,
 		Args:    cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			set := func(c *client.Client, e client.EventRef) error { return c.SetQueueMessage(cmd.Context(), e, args[1]) }
-			return a.changeQueue(cmd.Context(), args[0], set)
-		},
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, args []string) error {
+			return c.SetQueueMessage(cmd.Context(), e, args[1])
+		}),
 	}
 }
 
@@ -118,11 +109,9 @@ file has a draw time, the draw happens by itself. When it has a random beacon, a
 this command works only after the fallback time.`,
 		Example: "  holdfast queue draw harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeQueue(cmd.Context(), args[0], func(c *client.Client, e client.EventRef) error {
-				return c.Draw(cmd.Context(), e, holdfast.BeaconRound{})
-			})
-		},
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, _ []string) error {
+			return c.Draw(cmd.Context(), e, holdfast.BeaconRound{})
+		}),
 	}
 }
 
@@ -132,9 +121,9 @@ func (a *app) queueChangeCommand(verb, short string, change command.QueueChange)
 		Short:   short,
 		Example: "  holdfast queue " + verb + " harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.changeQueue(cmd.Context(), args[0], func(c *client.Client, e client.EventRef) error { return c.SetQueue(cmd.Context(), e, change, 0) })
-		},
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, _ []string) error {
+			return c.SetQueue(cmd.Context(), e, change, 0)
+		}),
 	}
 }
 
@@ -144,15 +133,13 @@ func (a *app) queueLimitCommand(verb, short string, change command.QueueChange) 
 		Short:   short,
 		Example: "  holdfast queue " + verb + " harbour-arena-last-night 500",
 		Args:    cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e client.EventRef, args []string) error {
 			n, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil || n > command.CeilingMax {
 				return console.Usage(cmd, "%q is not a number up to %d", args[1], command.CeilingMax)
 			}
-			return a.changeQueue(cmd.Context(), args[0], func(c *client.Client, e client.EventRef) error {
-				return c.SetQueue(cmd.Context(), e, change, uint32(n))
-			})
-		},
+			return c.SetQueue(cmd.Context(), e, change, uint32(n))
+		}),
 	}
 }
 
@@ -221,13 +208,7 @@ prove that each person had only one entry; that depends on the event's identity 
 				return err
 			}
 			out := newDrawOutput(record)
-			if err := a.Print(out); err != nil {
-				return err
-			}
-			if !out.Valid {
-				return &console.CheckFailed{Message: "the draw is not valid: " + out.Error}
-			}
-			return nil
+			return a.PrintCheck(out, out.Valid, "the draw is not valid: %s", out.Error)
 		},
 	}
 }

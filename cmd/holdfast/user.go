@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"errors"
 	"io"
 	"io/fs"
@@ -12,12 +11,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/frontend"
 	"github.com/holdfast-db/holdfast/identity"
 )
+
+// This file has the commands for an organization's users, who sign in at a frontend instead of using a certificate.
 
 func (a *app) userCommand() *cobra.Command {
 	c := &cobra.Command{Use: "user", Short: "Manage the people who work for an organization"}
@@ -125,7 +127,7 @@ func (a *app) putUser(cmd *cobra.Command, u holdfast.User) error {
 	if err := c.PutUser(cmd.Context(), u); err != nil {
 		return err
 	}
-	return a.listUsers(cmd, u.Organization)
+	return a.listUsers(cmd, c, u.Organization)
 }
 
 func (a *app) userList() *cobra.Command {
@@ -134,25 +136,19 @@ func (a *app) userList() *cobra.Command {
 		Short:   "List users and their roles",
 		Example: "  holdfast user list acme",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.listUsers(cmd, strings.Join(args, ""))
-		},
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			return a.listUsers(cmd, c, strings.Join(args, ""))
+		}),
 	}
 }
 
-func (a *app) listUsers(cmd *cobra.Command, organization string) error {
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
+func (a *app) listUsers(cmd *cobra.Command, c *client.Client, organization string) error {
 	users, err := c.Users(cmd.Context(), organization)
 	if err != nil {
 		return err
 	}
 	return a.Print(userList{users})
 }
-
-// This file has the commands for an organization's users, who sign in at a frontend instead of using a certificate.
 
 func (a *app) loginCommand() *cobra.Command {
 	var mail, organization string
@@ -215,11 +211,11 @@ func (a *app) signIn(cmd *cobra.Command, site login.Site, mail string) (login.Se
 			return login.Session{}, err
 		}
 		a.Progress("If %s works for an organization here, it gets a code now. Enter the code:", mail)
-		code, err := bufio.NewReader(io.LimitReader(cmd.InOrStdin(), 1<<10)).ReadString('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
+		code, err := cli.ReadLine(cmd.InOrStdin())
+		if err != nil {
 			return login.Session{}, err
 		}
-		return site.FinishMail(ctx, state, strings.TrimSpace(code))
+		return site.FinishMail(ctx, state, code)
 	}
 	device, err := site.BeginDevice(ctx)
 	if err != nil {

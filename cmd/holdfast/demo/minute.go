@@ -114,13 +114,7 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 		}
 		report.compare(other, f.ratioMax)
 	}
-	if err := out.Print(report); err != nil {
-		return err
-	}
-	if !report.OK {
-		return &console.CheckFailed{Message: "checks failed: " + report.failedChecks()}
-	}
-	return nil
+	return out.PrintCheck(report, report.OK, "checks failed: %s", report.failedChecks())
 }
 
 // minuteSpec returns the benchmark's event: a hall with sections of 500 seats, plus standing room. It avoids recent

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
@@ -55,6 +57,20 @@ func (a *App) Connect() (*client.Client, error) {
 	}
 	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
 	return a.Client, err
+}
+
+// RunFunc is the type of cobra.Command.RunE.
+type RunFunc = func(cmd *cobra.Command, args []string) error
+
+// WithClient returns a RunE that connects to the cluster and then calls run.
+func (a *App) WithClient(run func(cmd *cobra.Command, c *client.Client, args []string) error) RunFunc {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		return run(cmd, c, args)
+	}
 }
 
 // ConnectEvent is like Connect, and also reads the event that an argument names: see ParseEventRef.

@@ -19,13 +19,14 @@ import (
 // MasterKeysEnv is the environment variable with the default of --master-keys-file.
 const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
 
-// ReadMail reads an email address from standard input. Passing it as an argument would expose it in the process list.
-func ReadMail(in io.Reader) (string, error) {
-	mail, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
+// ReadLine reads a line of standard input, such as an email address, which as an argument would show in the process
+// list.
+func ReadLine(in io.Reader) (string, error) {
+	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", err
 	}
-	return strings.TrimSpace(mail), nil
+	return strings.TrimSpace(line), nil
 }
 
 // ParseEventRef parses an event's name, or its id in the form evt_7.

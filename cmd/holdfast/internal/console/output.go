@@ -71,6 +71,15 @@ func (c *Console) Print(v Answer) error {
 	return w.Flush()
 }
 
+// PrintCheck prints the answer of a command that checks something. Unless ok is true, it then returns a CheckFailed
+// with the formatted message.
+func (c *Console) PrintCheck(v Answer, ok bool, format string, args ...any) error {
+	if err := c.Print(v); err != nil || ok {
+		return err
+	}
+	return &CheckFailed{Message: fmt.Sprintf(format, args...)}
+}
+
 // Progress prints a progress message to stderr, so that stdout contains only the command's result.
 func (c *Console) Progress(format string, args ...any) {
 	fmt.Fprintf(c.Err, format+"\n", args...)

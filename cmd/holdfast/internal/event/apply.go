@@ -54,10 +54,7 @@ describe the events as they are, and 3 if there are changes, or if a change woul
 				changes++
 			}
 		}
-		if err := a.Print(out); err != nil || changes == 0 {
-			return err
-		}
-		return &console.CheckFailed{Message: fmt.Sprintf("%d of %d events differ from their files", changes, len(plans))}
+		return a.PrintCheck(out, changes == 0, "%d of %d events differ from their files", changes, len(plans))
 	}
 	return c
 }
@@ -308,11 +305,7 @@ func (a *app) eventPublish() *cobra.Command {
 a title, a date and a venue. Other problems that "event check" finds are printed as warnings.`,
 		Example: "  holdfast event publish hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			ref := cli.ParseEventRef(args[0])
 			e, err := c.Event(cmd.Context(), ref)
 			if err == nil {
@@ -334,7 +327,7 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 				fmt.Fprintln(a.Err, `Visitors see the event now. Its sale opens by its schedule, or with "event open".`)
 			}
 			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
-		},
+		}),
 	}
 }
 
@@ -360,13 +353,8 @@ opens, and mail problems to the event's contact.`,
 				}
 			}
 			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), sender, time.Now())}
-			if err := a.Print(out); err != nil {
-				return err
-			}
-			if problems := eventcheck.Problems(out.Checks); len(problems) > 0 {
-				return &console.CheckFailed{Message: fmt.Sprintf("%d of %d checks found a problem", len(problems), len(out.Checks))}
-			}
-			return nil
+			problems := len(eventcheck.Problems(out.Checks))
+			return a.PrintCheck(out, problems == 0, "%d of %d checks found a problem", problems, len(out.Checks))
 		},
 	}
 	check.Flags().StringVar(&mailConfig, "mail-config", "", "the frontends' mail settings, to test that the mail server accepts them")

@@ -75,11 +75,7 @@ func (a *app) eventList() *cobra.Command {
 		Short:   "List all events",
 		Example: `  holdfast event list -o json`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
 			events, err := c.Events(cmd.Context())
 			if err != nil {
 				return err
@@ -89,7 +85,7 @@ func (a *app) eventList() *cobra.Command {
 				out.Items = append(out.Items, eventListItem{Event: e.ID.String(), Name: e.Name, Title: e.Title, Shard: e.Shard})
 			}
 			return a.Print(out)
-		},
+		}),
 	}
 }
 
@@ -186,8 +182,7 @@ func utc(t command.LocalTime) *time.Time {
 	if !t.IsSet() {
 		return nil
 	}
-	at := time.UnixMilli(t.UnixMs).UTC()
-	return &at
+	return new(time.UnixMilli(t.UnixMs).UTC())
 }
 
 func newEventOutput(e client.Event) eventOutput {
@@ -280,8 +275,7 @@ func phaseOutputs(spec *command.EventSpec, now time.Time) []phaseOutput {
 		p := &spec.Phases[i]
 		out := phaseOutput{Name: p.Name, OpensAt: time.UnixMilli(p.Opens.UnixMs).UTC(), Audience: audienceNames[p.Audience], Open: i == current && p.Opens.UnixMs <= now.UnixMilli()}
 		if end := spec.PhaseEndMs(i); end != 0 {
-			at := time.UnixMilli(end).UTC()
-			out.ClosesAt = &at
+			out.ClosesAt = new(time.UnixMilli(end).UTC())
 		}
 		phases = append(phases, out)
 	}
@@ -313,11 +307,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 		Short:   short,
 		Example: "  holdfast event " + verb + " harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			ref := cli.ParseEventRef(args[0])
 			if verb == "open" {
 				e, err := c.Event(cmd.Context(), ref)
@@ -339,7 +329,7 @@ func (a *app) eventSale(verb, short string, set func(*client.Client, context.Con
 				return err
 			}
 			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
-		},
+		}),
 	}
 }
 

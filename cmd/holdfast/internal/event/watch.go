@@ -33,11 +33,7 @@ new states; as a table there is one line per second in which something changed.`
 		Example: `  holdfast event watch harbour-arena-last-night
   holdfast event watch evt_1 -o json --from 4711`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			if once || a.Format == console.FormatTable && !cmd.Flags().Changed("from") {
 				return a.watchFigures(cmd.Context(), c, cli.ParseEventRef(args[0]), once)
 			}
@@ -54,7 +50,7 @@ new states; as a table there is one line per second in which something changed.`
 				}
 			}
 			return nil
-		},
+		}),
 	}
 	c.Flags().BoolVar(&once, "once", false, "print the figures one time")
 	c.Flags().Uint64Var(&from, "from", 0, "first revision to print; 0 begins with the state of all seats")
@@ -103,9 +99,8 @@ func (w *watchPrinter) print(c client.Changes) error {
 	}
 	w.changed += len(c.Seats)
 	if len(w.states) > 0 {
-		n := console.CountsOf(client.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
-			Sold: w.counts[holdfast.Sold], Blocked: w.counts[holdfast.Blocked]})
-		out.Counts = &n
+		out.Counts = new(console.CountsOf(client.Counts{Free: w.counts[holdfast.Free], Held: w.counts[holdfast.Held], Paying: w.counts[holdfast.Paying],
+			Sold: w.counts[holdfast.Sold], Blocked: w.counts[holdfast.Blocked]}))
 	}
 	if w.app.Format == console.FormatJSON {
 		return console.PrintLine(w.app.Out, out)

@@ -87,7 +87,7 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 	if r.Vault == nil && r.session == nil {
 		return "", console.Usage(r.cmd, "names and addresses need --master-keys-file, or holdfast login")
 	}
-	text, err := cli.ReadMail(r.cmd.InOrStdin())
+	text, err := cli.ReadLine(r.cmd.InOrStdin())
 	if _, invalid := person.Clean(person.Person{Mail: text}); err == nil && mail && invalid != nil {
 		return "", console.Usage(r.cmd, "--mail: standard input does not begin with a mail address")
 	}

@@ -61,14 +61,11 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 				return err
 			}
 		}
-		if r.Client, err = a.Connect(); err != nil {
-			return err
-		}
-		e, err := r.Client.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+		cluster, e, err := a.ConnectEvent(cmd.Context(), args[0])
 		if err != nil {
 			return err
 		}
-		r.Reader, r.Event, a.Layout = r.Client, &e, e.Layout
+		r.Client, r.Reader, r.Event, a.Layout = cluster, cluster, &e, e.Layout
 		if r.session, err = a.Session(); err != nil {
 			return err
 		}

@@ -38,11 +38,7 @@ Exit code 3: some work is dead-lettered. It is not tried again before "payments 
 other means, and then be completed with "payments mark-refunded".`,
 		Example: `  holdfast payments status
   holdfast payments status harbour-arena-last-night -o json`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			events, err := resolveEvents(cmd, c, args)
 			if err != nil {
 				return err
@@ -60,7 +56,7 @@ other means, and then be completed with "payments mark-refunded".`,
 				}
 			}
 			return nil
-		},
+		}),
 	}
 }
 
@@ -203,11 +199,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 		Short: "List pending payment work: captures, voids, refunds, receipts, notifications",
 		Example: `  holdfast payments effects --dead-lettered
   holdfast payments effects harbour-arena-last-night --kind capture -o json`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			if err := checkEffectKind(cmd, kind); err != nil {
 				return err
 			}
@@ -228,7 +220,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 				}
 			}
 			return a.Print(out)
-		},
+		}),
 	}
 	c.Flags().BoolVar(&deadLettered, "dead-lettered", false, "only work that failed for good")
 	c.Flags().StringVar(&kind, "kind", "", "only this kind: check_status, capture, void, refund, receipt or notify")

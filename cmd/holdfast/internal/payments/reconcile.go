@@ -48,13 +48,9 @@ counted separately. Exit code 3: there are differences.`,
 			if err != nil {
 				return err
 			}
-			if err := a.Print(newReconcileOutput(report)); err != nil {
-				return err
-			}
-			if n := len(report.Differences); n > 0 {
-				return &console.CheckFailed{Message: fmt.Sprintf("%d differences between the payment provider and the orders", n)}
-			}
-			return nil
+			n := len(report.Differences)
+			return a.PrintCheck(newReconcileOutput(report), n == 0,
+				"%d differences between the payment provider and the orders", n)
 		},
 	}
 	provider.Add(c)
