@@ -48,16 +48,9 @@ func newMailingShop(t *testing.T, places int) *mailingShop {
 	}
 	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
-	var err error
-	s.local, err = localcluster.Start(s.dir, 1, 1)
-	s.ok(err)
-	t.Cleanup(func() { s.http.CloseIdleConnections(); _ = s.local.Stop() })
+	s.local, s.client = startCluster(t, s.dir, 1)
+	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
-	s.client, err = client.New(s.local.Endpoints())
-	s.ok(err)
-	t.Cleanup(func() { s.client.Close() })
-	_, err = s.local.Ready(t.Context(), s.client)
-	s.ok(err)
 	event, mail := filepath.Join(s.dir, "gig.yaml"), filepath.Join(s.dir, "mail.yaml")
 	s.ok(os.WriteFile(event, fmt.Appendf(nil, `%sname: gig
 title: Gig
@@ -68,6 +61,7 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 	s.ok(os.WriteFile(mail, fmt.Appendf(nil, "host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port), 0o600))
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
+	var err error
 	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
 	s.ok(err)
 	t.Cleanup(func() { _ = s.Shop.Close() })

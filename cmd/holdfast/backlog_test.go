@@ -32,19 +32,7 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 // large backlog of captures, and while a worker drains that backlog at realistic provider rate limits.
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
-	cluster, err := localcluster.Start(b.TempDir(), 3, 1)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer func() { _ = cluster.Stop() }()
-	c, err := client.New(cluster.Endpoints())
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
-	if _, err := cluster.Ready(b.Context(), c); err != nil {
-		b.Fatal(err)
-	}
+	_, c := startCluster(b, b.TempDir(), 3)
 	spec := command.EventSpec{Name: "backlog", Currency: "eur", Tiers: []command.Tier{{Name: "a", PriceMinor: 4900}},
 		Sections: []command.Section{{Name: "floor", Capacity: places}}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
 	applied, err := c.ApplyEvent(b.Context(), spec)

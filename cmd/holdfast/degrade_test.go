@@ -39,23 +39,8 @@ func newSale(t *testing.T) *sale {
 		t.Skip("starts processes, and takes some seconds")
 	}
 	dir := t.TempDir()
-	cluster, err := localcluster.Start(dir, 3, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &sale{t: t, cluster: cluster, endpoints: strings.Join(cluster.Endpoints(), ",")}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	if s.client, err = client.New(cluster.Endpoints()); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = s.client.Close() })
-	if _, err := cluster.Ready(t.Context(), s.client); err != nil {
-		t.Fatal(err)
-	}
+	cluster, c := startCluster(t, dir, 3)
+	s := &sale{t: t, cluster: cluster, client: c, endpoints: strings.Join(cluster.Endpoints(), ",")}
 	ports, err := localcluster.FreePorts(2)
 	if err != nil {
 		t.Fatal(err)

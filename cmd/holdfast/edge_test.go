@@ -105,17 +105,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 	}
 
-	own, err := identity.Load(filepath.Join(s.dir, "ca", "operator"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer own.Close()
-	c, err := client.New(s.cluster.Endpoints(), client.WithCredentials(own.ClientCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if e, err := c.Event(ctx, client.Named("hall")); err != nil || e.Total.Sold != 2 {
+	if e, err := s.client.Event(ctx, client.Named("hall")); err != nil || e.Total.Sold != 2 {
 		t.Errorf("the event has %+v, %v", e.Total, err)
 	}
 }

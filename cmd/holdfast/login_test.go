@@ -37,6 +37,7 @@ type site struct {
 	address   string // the frontend's base URL
 	authority *authority.Authority
 	cluster   *localcluster.Cluster
+	client    *client.Client // has the rights of an operator
 	mails     *mailtest.Server
 }
 
@@ -45,20 +46,13 @@ func newSite(t *testing.T) *site {
 		t.Skip("starts processes, and takes some seconds")
 	}
 	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
-	cluster, own, err := localcluster.StartWithTLS(s.dir, 1, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.cluster = cluster
-	t.Cleanup(func() { own.Close(); _ = cluster.Stop() })
-	c, err := client.New(cluster.Endpoints(), client.WithCredentials(own.ClientCredentials()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if _, err := cluster.Ready(t.Context(), c); err != nil {
-		t.Fatal(err)
-	}
+	var err error
+	s.cluster, err = localcluster.StartWithTLS(s.dir, 1)
+	must(t, err)
+	t.Cleanup(func() { _ = s.cluster.Stop() })
+	s.client, err = s.cluster.Connect(t.Context())
+	must(t, err)
+	t.Cleanup(func() { s.client.Close() })
 	if s.authority, err = authority.Open(filepath.Join(s.dir, "ca")); err != nil {
 		t.Fatal(err)
 	}

@@ -193,12 +193,3 @@ func TestBoxOfficeAsksTheQuestions(t *testing.T) {
 	hold = field(t, s.must("hold", "create", "gala", "--best", "2", "-o", "json"), "hold")
 	s.must("order", "invoice", "gala", hold, "--skip-questions")
 }
-
-func tempFile(t *testing.T, text string) string {
-	t.Helper()
-	name := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
-}

@@ -33,14 +33,7 @@ var (
 // The baseline is their latency in the five seconds before and after the report.
 func BenchmarkClaimsDuringReports(b *testing.B) {
 	keys := secretFile(b, 0o600)
-	cluster, err := localcluster.Start(b.TempDir(), 3, 1)
-	succeed(b, err)
-	defer func() { _ = cluster.Stop() }()
-	c, err := client.New(cluster.Endpoints(), client.WithTimeout(time.Minute))
-	succeed(b, err)
-	defer c.Close()
-	_, err = cluster.Ready(b.Context(), c)
-	succeed(b, err)
+	cluster, c := startCluster(b, b.TempDir(), 3, client.WithTimeout(time.Minute))
 	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
 	f.sellMany(b, cluster, keys)
 	idle := func() error { time.Sleep(5 * time.Second); return nil }

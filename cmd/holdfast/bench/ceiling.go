@@ -72,16 +72,10 @@ func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) 
 
 // measureIdle returns the CPU time that all members together use without requests, in milliseconds per second.
 func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
-	total := func() (sum time.Duration) {
-		for _, m := range cluster.Members {
-			sum += m.CPUTime()
-		}
-		return sum
-	}
 	timing.Sleep(ctx, 500*time.Millisecond) // give the followers time to catch up and become idle
-	before, began := total(), time.Now()
+	before, began := localcluster.TotalCPUTime(cluster.Members), time.Now()
 	timing.Sleep(ctx, time.Second)
-	return 1000 * (total() - before).Seconds() / time.Since(began).Seconds()
+	return 1000 * (localcluster.TotalCPUTime(cluster.Members) - before).Seconds() / time.Since(began).Seconds()
 }
 
 // raftMember is one process of the plain Raft group.

@@ -17,14 +17,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/identity"
 )
 
 func Command(out *console.Console) *cobra.Command {
@@ -162,29 +160,21 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 
 // measure runs the load on a new cluster and checks what was sold.
 func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport, err error) {
-	var options []client.Option
 	var cluster *localcluster.Cluster
 	if f.tls {
-		var own *identity.Identity
-		if cluster, own, err = localcluster.StartWithTLS(dir, f.nodes, 1); err == nil {
-			defer own.Close()
-			options = append(options, client.WithCredentials(own.ClientCredentials()))
-		}
+		cluster, err = localcluster.StartWithTLS(dir, f.nodes)
 	} else {
-		cluster, err = localcluster.Start(dir, f.nodes, 1)
+		cluster, err = localcluster.Start(dir, f.nodes)
 	}
 	if err != nil {
 		return out, err
 	}
 	defer func() { err = errors.Join(err, cluster.Stop()) }()
-	c, err := client.New(cluster.Endpoints(), options...)
+	c, err := cluster.Connect(ctx)
 	if err != nil {
 		return out, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	if _, err := cluster.Ready(ctx, c); err != nil {
-		return out, err
-	}
 	var idleMs float64
 	if !f.noCeiling {
 		idleMs = measureIdle(ctx, cluster)
@@ -220,23 +210,17 @@ type resourceUsage struct {
 // commands, because every node applies the same ones.
 func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Cluster) (t resourceUsage) {
 	for _, m := range clusterstatus.Survey(ctx, b.client, cluster.Endpoints()) {
-		for _, s := range m.Status.GetShards() {
-			if holdfast.ShardID(s.GetShard()) == b.events[0].ref.Shard {
-				t.syncs += s.GetSyncs()
-				t.entries, t.commands = max(t.entries, s.GetEntries()), max(t.commands, s.GetCommands())
-			}
-		}
+		s := shardStatus(m.Status, b.events[0].ref.Shard)
+		t.syncs += s.GetSyncs()
+		t.entries, t.commands = max(t.entries, s.GetEntries()), max(t.commands, s.GetCommands())
 	}
-	t.client = localcluster.CPUTime(os.Getpid())
-	for _, m := range cluster.Members {
-		t.members += localcluster.CPUTime(m.PID())
-	}
+	t.client, t.members = localcluster.CPUTime(os.Getpid()), localcluster.TotalCPUTime(cluster.Members)
 	return t
 }
 
 // bytesPerCommand returns the mean size of the commands that were sent.
 func (b *claimsLoad) bytesPerCommand() float64 {
-	hold := len((&command.Hold{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}}}).Append(nil))
+	hold := len((&command.Hold{Selections: selectSeat(1)}).Append(nil))
 	begin := len((&command.BeginPayment{}).Append(nil))
 	sell := len((&command.Sell{}).Append(nil))
 	if b.pay {

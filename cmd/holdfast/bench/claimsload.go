@@ -85,12 +85,21 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 		return err
 	}
 	b.events = append(b.events, &benchEvent{ref: applied.EventRef, owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax)})
-	b.seats = make([]uint32, holdfast.UnitsPerEventMax)
-	for i := range b.seats {
-		b.seats[i] = uint32(i)
-	}
-	b.rng.Shuffle(len(b.seats), func(i, j int) { b.seats[i], b.seats[j] = b.seats[j], b.seats[i] })
+	b.seats = shuffledSeats(holdfast.UnitsPerEventMax, b.rng)
 	return nil
+}
+
+func shuffledSeats(n int, rng *rand.Rand) []uint32 {
+	seats := make([]uint32, n)
+	for i := range seats {
+		seats[i] = uint32(i)
+	}
+	rng.Shuffle(n, func(i, j int) { seats[i], seats[j] = seats[j], seats[i] })
+	return seats
+}
+
+func selectSeat(seat uint32) []command.SeatSelection {
+	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}}}
 }
 
 // nextBatch returns the seats that a caller should try to hold next, without duplicates. Each seat is for a new buyer;
@@ -151,7 +160,7 @@ type caller struct {
 func newCaller(b *claimsLoad, r *callerResult) *caller {
 	c := &caller{claimsLoad: b, callerResult: r, holds: make([]command.Hold, b.batch), begins: make([]command.BeginPayment, b.batch), sells: make([]command.Sell, b.batch)}
 	for i := range c.holds {
-		c.holds[i].Selections = []command.SeatSelection{{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, 1)}}
+		c.holds[i].Selections = selectSeat(0)
 	}
 	return c
 }

@@ -109,7 +109,7 @@ func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) 
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := localcluster.Start(dir, snapshotMembers, 1, "--snapshot-entries", strconv.Itoa(f.entries))
+	cluster, err := localcluster.Start(dir, snapshotMembers, "--snapshot-entries", strconv.Itoa(f.entries))
 	if err != nil {
 		return err
 	}
@@ -146,14 +146,11 @@ func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) 
 // measureHolds creates f.holds long-lived holds, and then measures the latency of further holds. It returns the event
 // and its shuffled seats, of which the first f.holds remain held.
 func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cluster *localcluster.Cluster, out *SnapshotsReport) (event client.EventRef, seats []uint32, err error) {
-	c, err := client.New(cluster.Endpoints())
+	c, err := cluster.Connect(ctx)
 	if err != nil {
 		return event, nil, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	if _, err := cluster.Ready(ctx, c); err != nil {
-		return event, nil, err
-	}
 	s := &steadyLoad{snapshotFlags: f, client: c}
 	con.Progress("holding %d of %d seats", f.holds, f.seats)
 	if err := s.fill(ctx); err != nil {

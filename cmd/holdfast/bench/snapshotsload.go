@@ -58,12 +58,7 @@ func (s *steadyLoad) fill(ctx context.Context) error {
 	if err := s.client.OpenSale(ctx, s.event); err != nil {
 		return err
 	}
-	s.seats = make([]uint32, s.snapshotFlags.seats)
-	for i := range s.seats {
-		s.seats[i] = uint32(i)
-	}
-	rng := rand.New(rand.NewPCG(1, 1))
-	rng.Shuffle(len(s.seats), func(i, j int) { s.seats[i], s.seats[j] = s.seats[j], s.seats[i] })
+	s.seats = shuffledSeats(s.snapshotFlags.seats, rand.New(rand.NewPCG(1, 1)))
 	batches := make(chan []uint32)
 	failed := make([]error, fillCallers)
 	var wg sync.WaitGroup
@@ -98,10 +93,6 @@ func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 		}
 	}
 	return nil
-}
-
-func selectSeat(seat uint32) []command.SeatSelection {
-	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}}}
 }
 
 // run lets the callers hold and release seats until the time is up.

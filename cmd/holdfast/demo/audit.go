@@ -181,7 +181,7 @@ func (v *auditReport) checkMoney(e evidence) {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
 	v.check("money taken equals the value of seats sold", v.CapturedMinor == v.SoldMinor, "the provider took %s, the orders total %s",
-		console.Money(holdfast.Money{AmountMinor: v.CapturedMinor, Currency: currency}), console.Money(holdfast.Money{AmountMinor: v.SoldMinor, Currency: currency}))
+		console.Minor(v.CapturedMinor, currency), console.Minor(v.SoldMinor, currency))
 	v.check("payments match the provider's records", v.Differences == 0 && e.reconciliation.InProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
 		v.Differences, e.reconciliation.InShard, e.reconciliation.InProgress, v.Voided, example)
 }
@@ -246,7 +246,7 @@ func (v *auditReport) checkConfirmedSales(e evidence) {
 	v.check("every order belongs to a known buyer", v.Unexplained == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", v.Unexplained, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
 	v.check("order totals match what buyers were told", toldMinor == ordersMinor, "buyers were told %s, their orders total %s",
-		console.Money(holdfast.Money{AmountMinor: toldMinor, Currency: currency}), console.Money(holdfast.Money{AmountMinor: ordersMinor, Currency: currency}))
+		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))
 }
 
 func firstExample(all []string) string {
@@ -257,10 +257,7 @@ func firstExample(all []string) string {
 }
 
 func sameSeats(a, b []holdfast.SeatIndex) bool {
-	a, b = slices.Clone(a), slices.Clone(b)
-	slices.Sort(a)
-	slices.Sort(b)
-	return slices.Equal(a, b)
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 // checkSections compares the sales of each section with its capacity and with the cluster's counters.

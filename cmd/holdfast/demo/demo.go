@@ -151,7 +151,6 @@ type demoReport struct {
 type demonstration struct {
 	demoFlags
 	console *console.Console
-	dir     string
 	keepDir bool // set when a process fails, so that its log is not deleted
 	cluster *localcluster.Cluster
 	shop    *localcluster.Shop
@@ -222,7 +221,10 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	}
 	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
-		return withDefaultQueue(spec), nil
+		if !spec.Queue.Enabled {
+			spec.Queue = command.QueueRules{Enabled: true, CeilingMax: demoCeiling}
+		}
+		return spec, nil
 	}
 	if f.file == "" {
 		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
@@ -239,8 +241,7 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 // createDir creates a temporary data folder and returns a function that deletes it. If --data-dir is set, it uses that
 // folder instead, and the returned function does nothing.
 func (d *demonstration) createDir() (cleanUp func() error, err error) {
-	if d.demoFlags.dir != "" {
-		d.dir = d.demoFlags.dir
+	if d.dir != "" {
 		return func() error { return nil }, os.MkdirAll(d.dir, 0o755)
 	}
 	d.dir, err = os.MkdirTemp("", "holdfast-demo-")
@@ -255,13 +256,10 @@ func (d *demonstration) createDir() (cleanUp func() error, err error) {
 // open starts the cluster, creates the event, and starts the frontends and the test payment provider.
 func (d *demonstration) open(ctx context.Context) (err error) {
 	d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
-	if d.cluster, err = localcluster.Start(d.dir, d.nodes, 1); err != nil {
+	if d.cluster, err = localcluster.Start(d.dir, d.nodes); err != nil {
 		return err
 	}
-	if d.client, err = client.New(d.cluster.Endpoints()); err != nil {
-		return err
-	}
-	if _, err := d.cluster.Ready(ctx, d.client); err != nil {
+	if d.client, err = d.cluster.Connect(ctx); err != nil {
 		return err
 	}
 	d.screen.log("the cluster is ready after %v", time.Since(d.started).Round(time.Millisecond))

@@ -43,7 +43,8 @@ func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	}
 	s := &faultySale{t: t}
 	s.demonstration = &demonstration{demoFlags: demoFlags{exit: true, noKill: true, buyers: buyers, seats: buyers * 2, arrivalWindow: rush, nodes: 3, seed: 1},
-		console: &console.Console{Out: &s.errs, Err: &s.errs, Format: console.FormatJSON}, dir: t.TempDir(), started: time.Now()}
+		console: &console.Console{Out: &s.errs, Err: &s.errs, Format: console.FormatJSON}, started: time.Now()}
+	s.dir = t.TempDir()
 	var err error
 	if s.spec, err = s.demoFlags.spec(); err != nil {
 		t.Fatal(err)
@@ -79,16 +80,8 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 		return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err, wrongIf(e.Total.Held+e.Total.Paying > 0))
 	})
 	s.await("all payment work is finished", timeout, func() (string, error) {
-		owed := 0
-		for effect, err := range s.client.Effects(ctx, s.event.Shard) {
-			if err != nil {
-				return "", err
-			}
-			if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
-				owed++
-			}
-		}
-		return fmt.Sprintf("%d effects are pending", owed), wrongIf(owed > 0)
+		pending, err := s.pendingPayments(ctx)
+		return fmt.Sprintf("%d effects are pending", pending), errors.Join(err, wrongIf(pending > 0))
 	})
 	s.judge()
 }

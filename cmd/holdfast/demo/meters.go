@@ -5,8 +5,6 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -50,8 +48,9 @@ type meters struct {
 func (m meters) product() time.Duration { return m.nodes + m.frontends }
 
 func (d *demonstration) readMeters() meters {
-	return meters{nodes: cpuTime(d.cluster.Members), frontends: cpuTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
-		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
+	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), frontends: localcluster.TotalCPUTime(d.shop.Frontends),
+		generator: localcluster.CPUTime(os.Getpid()), joined: d.crowd.Record().QueueNumbers,
+		requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
 }
 
 // watchBusyPart takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
@@ -63,7 +62,7 @@ func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
 	defer stop()
 	probing.Go(func() {
 		m.emptyRequests = crowd.Probe(ctx, func() error {
-			_, err := download(ctx, d.shop.Addresses[0]+"/livez")
+			_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
 			return err
 		})
 	})
@@ -73,13 +72,6 @@ func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
 			return
 		}
 	}
-}
-
-func cpuTime(processes []*localcluster.Member) (sum time.Duration) {
-	for _, p := range processes {
-		sum += p.CPUTime()
-	}
-	return sum
 }
 
 // memory holds memory usage in bytes.
@@ -99,7 +91,7 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
 		// freed.
 		for range 3 {
-			if text, err = download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
+			if text, err = localcluster.Download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
 				return m, err
 			}
 		}
@@ -195,7 +187,7 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 	b.IdleMs = per(ms(d.readMeters().product()-idle), time.Since(began).Seconds())
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
 	b.RequestMs = each(func(m meters) time.Duration { return m.frontends }, func() error {
-		_, err := download(ctx, d.shop.Addresses[0]+"/livez")
+		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
 		return err
 	})
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
@@ -207,7 +199,7 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 	for _, address := range d.shop.Addresses {
 		for _, below := range []string{"", "/queue"} {
 			if err == nil {
-				_, err = download(ctx, address+"/e/"+d.spec.Name+below)
+				_, err = localcluster.Download(ctx, address+"/e/"+d.spec.Name+below)
 			}
 		}
 	}
@@ -224,7 +216,8 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 	errs := make([]error, len(d.cluster.Processes()))
 	for i, p := range d.cluster.Processes() {
 		wg.Go(func() {
-			data, err := download(ctx, fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.Admin, max(length/time.Second, 1)))
+			url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.Admin, max(length/time.Second, 1))
+			data, err := localcluster.Download(ctx, url)
 			if err != nil {
 				d.screen.log("no profile of %s: %v", p.Name, err)
 				return
@@ -233,20 +226,4 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 		})
 	}
 	return func() error { wg.Wait(); return errors.Join(errs...) }
-}
-
-func download(ctx context.Context, address string) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return nil, err
-	}
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s: %s", address, res.Status)
-	}
-	return io.ReadAll(res.Body)
 }

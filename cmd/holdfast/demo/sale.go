@@ -125,15 +125,9 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		pending := 0
-		for effect, err := range d.client.Effects(ctx, d.event.Shard) {
-			if err != nil {
-				return err
-			}
-			// Do not wait for emails and webhooks, which do not affect the audit.
-			if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
-				pending++
-			}
+		pending, err := d.pendingPayments(ctx)
+		if err != nil {
+			return err
 		}
 		if e.Total.Held+e.Total.Paying == 0 && pending == 0 {
 			return nil
@@ -142,6 +136,19 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 			return fmt.Errorf("%d seats are still held, %d in payment, and %d payment effects pending: %w", e.Total.Held, e.Total.Paying, pending, ctx.Err())
 		}
 	}
+}
+
+// pendingPayments counts the pending effects, except for emails and webhooks, which do not affect the audit.
+func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err error) {
+	for effect, err := range d.client.Effects(ctx, d.event.Shard) {
+		if err != nil {
+			return 0, err
+		}
+		if effect.Kind != holdfast.EffectReceipt && effect.Kind != holdfast.EffectNotify {
+			pending++
+		}
+	}
+	return pending, nil
 }
 
 func (d *demonstration) audit(ctx context.Context) error {

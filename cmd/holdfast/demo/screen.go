@@ -178,7 +178,7 @@ func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, r
 
 // paid returns the formatted total of all purchases that were confirmed to buyers.
 func (d *demonstration) paid() string {
-	return console.Money(holdfast.Money{AmountMinor: d.crowd.Live.PaidMinor.Load(), Currency: d.spec.Currency})
+	return console.Minor(d.crowd.Live.PaidMinor.Load(), d.spec.Currency)
 }
 
 // soldValue is the value of all sold seats at the prices of their tiers.
@@ -187,7 +187,7 @@ func soldValue(e client.Event) string {
 	for i, n := range e.Tiers {
 		total += int64(n.Sold) * e.Spec.Tiers[i].PriceMinor
 	}
-	return console.Money(holdfast.Money{AmountMinor: total, Currency: e.Spec.Currency})
+	return console.Minor(total, e.Spec.Currency)
 }
 
 // bar draws the shares of sold, held and free seats.

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
-	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 // This file implements "demo --no-crowd", which runs the cluster, frontends and payment sandbox without simulated
@@ -49,14 +48,6 @@ func (o shopOutput) Table(w io.Writer) {
 
 // Table prints nothing, because the demo's live display already reports restarts to the user.
 func (processOutput) Table(io.Writer) {}
-
-// withDefaultQueue enables a queue for an event that has none, and leaves the rest of spec unchanged.
-func withDefaultQueue(spec command.EventSpec) command.EventSpec {
-	if !spec.Queue.Enabled {
-		spec.Queue = command.QueueRules{Enabled: true, CeilingMax: demoCeiling}
-	}
-	return spec
-}
 
 // serveVisitors opens the sale for real visitors, and restarts any process that exits, until ctx is cancelled.
 func (d *demonstration) serveVisitors(ctx context.Context) error {

@@ -80,13 +80,10 @@ func (b *buyer) end(how outcome) {
 // recordRetry counts a request that is repeated.
 func (w *Crowd) recordRetry(err error) {
 	code := "unreachable"
-	var p *visitor.APIError
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*visitor.APIError](err); ok {
 		code = p.Code
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.record.Retried[code]++
+	w.note(func(r *Record) { r.Retried[code]++ })
 }
 
 func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }
@@ -138,8 +135,7 @@ func (b *buyer) shop(ctx context.Context) outcome {
 // outcomeOfError decides how a visit ends after a failed request. It returns the argument `refused` if a frontend
 // responded with an error, and the outcome `unanswered` if there was no response.
 func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
-	var p *visitor.APIError
-	if errors.As(err, &p) {
+	if _, ok := errors.AsType[*visitor.APIError](err); ok {
 		return refused
 	}
 	return unanswered
@@ -165,9 +161,7 @@ func (b *buyer) releaseHold(ctx context.Context, hold buyerHold) outcome {
 }
 
 func (b *buyer) reportBrokenPromise(format string, args ...any) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.record.BrokenPromises = append(b.record.BrokenPromises, fmt.Sprintf(format, args...))
+	b.note(func(r *Record) { r.BrokenPromises = append(r.BrokenPromises, fmt.Sprintf(format, args...)) })
 }
 
 // request sends a request, with retries, and counts its answer.
@@ -179,9 +173,7 @@ func (b *buyer) request(ctx context.Context, send func(context.Context) error) e
 		b.Live.Answers.Add(1)
 	case errors.As(err, &p):
 		b.Live.Answers.Add(1)
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.record.Refused[p.Code]++
+		b.note(func(r *Record) { r.Refused[p.Code]++ })
 	}
 	return err
 }
@@ -192,9 +184,7 @@ func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) err
 	sent := time.Now()
 	err := b.request(ctx, send)
 	if err == nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.record.acks = append(b.record.acks, sampleSince(sent))
+		b.note(func(r *Record) { r.acks = append(r.acks, sampleSince(sent)) })
 	}
 	return err
 }

@@ -96,9 +96,7 @@ func (b *buyer) cards() []string {
 // then accepts an order for this hold, even though no buyer saw it confirmed.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.record.Unconfirmed[id] = true
+		b.note(func(r *Record) { r.Unconfirmed[id] = true })
 	}
 	return how
 }
@@ -144,9 +142,7 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	for _, s := range hold.Seats {
 		t.Seats = append(t.Seats, holdfast.SeatIndex(s.Index))
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.record.Confirmed = append(b.record.Confirmed, t)
+	b.note(func(r *Record) { r.Confirmed = append(r.Confirmed, t) })
 	b.Live.Orders.Add(1)
 	b.Live.PaidMinor.Add(t.Amount.AmountMinor)
 	return bought

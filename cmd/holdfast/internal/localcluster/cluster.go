@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
@@ -26,8 +28,9 @@ import (
 // Cluster is a set of holdfast child processes that listen on loopback, each with its own data folder. On Linux they
 // exit when the parent does.
 type Cluster struct {
-	Members []*Member
-	Others  []*Member // processes that are not nodes, such as frontends
+	Members  []*Member
+	Others   []*Member          // processes that are not nodes, such as frontends
+	operator *identity.Identity // set by StartWithTLS
 	// spawn passes functions to the single OS thread that starts all child processes. Stop closes it.
 	spawn   chan func()
 	threads sync.WaitGroup
@@ -64,18 +67,19 @@ type MemberConfig struct {
 	Peers  []string // Raft addresses of all nodes
 }
 
-// Start starts a cluster with its data folders and logs in dir. The extra flags are passed to "node run".
-func Start(dir string, nodes, shards int, extra ...string) (*Cluster, error) {
-	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(shards), extra...) })
+// Start starts a cluster of one shard, with its data folders and logs in dir. The extra flags are passed to
+// "node run".
+func Start(dir string, nodes int, extra ...string) (*Cluster, error) {
+	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(), extra...) })
 }
 
-// StartWithTLS is like Start, but enables TLS. It also returns an operator's identity for clients to connect with,
-// which the caller must close.
-func StartWithTLS(dir string, nodes, shards int) (c *Cluster, own *identity.Identity, err error) {
+// StartWithTLS is like Start, but enables TLS. The authority is in dir/ca, and an operator's identity, which Connect
+// uses, in dir/ca/operator.
+func StartWithTLS(dir string, nodes int) (*Cluster, error) {
 	const validFor = 24 * time.Hour
 	ca, err := authority.Create(filepath.Join(dir, "ca"), "local")
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	issue := func(role identity.Role, name string) string {
 		folder := filepath.Join(dir, "ca", name)
@@ -83,22 +87,20 @@ func StartWithTLS(dir string, nodes, shards int) (c *Cluster, own *identity.Iden
 		err = errors.Join(err, failed)
 		return folder
 	}
-	if operator := issue(identity.Operator, "operator"); err == nil {
-		own, err = identity.Load(operator, nil)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
+	operator := issue(identity.Operator, "operator")
 	c, failed := StartProcesses(dir, nodes, func(f MemberConfig) []string {
-		return append(f.nodeRun(shards), "--identity", issue(identity.Member, f.name))
+		return append(f.nodeRun(), "--identity", issue(identity.Member, f.name))
 	})
-	return c, own, errors.Join(err, failed)
+	if err = errors.Join(err, failed); err == nil {
+		c.operator, err = identity.Load(operator, nil)
+	}
+	return c, err
 }
 
 // nodeRun returns the command line of a node.
-func (f MemberConfig) nodeRun(shards int) []string {
+func (f MemberConfig) nodeRun() []string {
 	return []string{"node", "run", "--name", f.name, "--data-dir", f.Dir, "--listen-raft", f.Raft, "--listen-client", f.client,
-		"--peers", strings.Join(f.Peers, ","), "--bootstrap-expect", strconv.Itoa(len(f.Peers)), "--shards", strconv.Itoa(shards), "--log-level", "warn",
+		"--peers", strings.Join(f.Peers, ","), "--bootstrap-expect", strconv.Itoa(len(f.Peers)), "--shards", "1", "--log-level", "warn",
 		"--listen-admin", f.admin, "--orders-per-second", "0"}
 }
 
@@ -250,6 +252,14 @@ func (m *Member) CPUTime() time.Duration {
 	return m.usedCPU + CPUTime(m.process.Process.Pid)
 }
 
+// TotalCPUTime returns the sum of the members' CPU times.
+func TotalCPUTime(members []*Member) (sum time.Duration) {
+	for _, m := range members {
+		sum += m.CPUTime()
+	}
+	return sum
+}
+
 // Running reports whether the process is running.
 func (m *Member) Running() bool {
 	m.mu.Lock()
@@ -283,25 +293,33 @@ func (m *Member) LogTail() string {
 	return strings.Join(lines[max(0, len(lines)-5):], "\n")
 }
 
-// member returns the node with this name, or nil.
-func (c *Cluster) member(name string) *Member {
-	for _, m := range c.Members {
-		if m.Name == name {
-			return m
-		}
-	}
-	return nil
-}
-
 // Stop kills all processes and waits for them. They need not end cleanly, because their data is not used afterwards.
 func (c *Cluster) Stop() error {
 	var errs []error
 	for _, m := range c.Processes() {
 		errs = append(errs, m.Kill())
 	}
+	if c.operator != nil {
+		errs = append(errs, c.operator.Close())
+	}
 	close(c.spawn)
 	c.threads.Wait()
 	return errors.Join(errs...)
+}
+
+// Connect returns a client as soon as the cluster is ready. The caller must close it.
+func (c *Cluster) Connect(ctx context.Context, options ...client.Option) (*client.Client, error) {
+	if c.operator != nil {
+		options = append(options, client.WithCredentials(c.operator.ClientCredentials()))
+	}
+	cl, err := client.New(c.Endpoints(), options...)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := c.Ready(ctx, cl); err != nil {
+		return nil, errors.Join(err, cl.Close())
+	}
+	return cl, nil
 }
 
 // Ready waits until every node is ready and every shard has a leader.
@@ -318,19 +336,15 @@ func (c *Cluster) Ready(ctx context.Context, cl *client.Client) (clusterstatus.S
 		if err := c.CheckRunning(); err != nil {
 			return status, err
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, 20*time.Millisecond) {
 			return status, &holdfast.Error{Kind: holdfast.Unavailable, Op: "start", Err: ctx.Err(),
 				Message: "the cluster did not start: " + strings.Join(health.Problems, "; ")}
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
 // Processes returns all processes, nodes included.
-func (c *Cluster) Processes() []*Member {
-	return append(c.Others[:len(c.Others):len(c.Others)], c.Members...)
-}
+func (c *Cluster) Processes() []*Member { return slices.Concat(c.Others, c.Members) }
 
 // WriteTargets writes a Prometheus service discovery file that lists all processes. It does nothing if path is empty.
 func (c *Cluster) WriteTargets(path string) error {
@@ -357,8 +371,9 @@ func (c *Cluster) CheckRunning() error {
 // Leader returns the node that leads a shard.
 func (c *Cluster) Leader(ctx context.Context, cl *client.Client, shard holdfast.ShardID) (*Member, error) {
 	for _, s := range clusterstatus.New(clusterstatus.Survey(ctx, cl, c.Endpoints())).Shards {
-		if s.Shard == shard && s.Leader != "" {
-			return c.member(s.Leader), nil
+		leader := slices.IndexFunc(c.Members, func(m *Member) bool { return m.Name == s.Leader })
+		if s.Shard == shard && leader >= 0 {
+			return c.Members[leader], nil
 		}
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: "leader", Shard: shard, Message: "no leader is known"}

@@ -78,7 +78,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 			err = errors.Join(err, s.Close())
 		}
 	}()
-	keys := shopKeys{secret: "sk_test_" + RandomHex(), publishable: "pk_test_" + RandomHex(), webhook: "whsec_" + RandomHex()}
+	keys := shopKeys{secret: "sk_test_" + randomHex(), publishable: "pk_test_" + randomHex(), webhook: "whsec_" + randomHex()}
 	for i := range ports {
 		s.Addresses = append(s.Addresses, "http://"+Loopback(ports[i]))
 	}
@@ -109,7 +109,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 	return s, s.Ready(ctx, event)
 }
 
-func RandomHex() string {
+func randomHex() string {
 	var b [16]byte
 	rand.Read(b[:])
 	return hex.EncodeToString(b[:])
@@ -124,7 +124,7 @@ func (k shopKeys) write(dir string) (flags []string, err error) {
 		return nil, err
 	}
 	for _, f := range []struct{ flag, name, text string }{
-		{"--secret-file", "fleet", RandomHex() + RandomHex()}, {"--payments-key-file", "key", k.secret},
+		{"--secret-file", "fleet", randomHex() + randomHex()}, {"--payments-key-file", "key", k.secret},
 		{"--payments-webhook-file", "webhook", k.webhook}, {"--settings", "settings.yaml", shopSettings},
 	} {
 		path := filepath.Join(dir, f.name)
@@ -197,17 +197,25 @@ func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) err
 
 // RespondsOK reports whether url answers with status 200.
 func RespondsOK(ctx context.Context, url string) bool {
+	_, err := Download(ctx, url)
+	return err == nil
+}
+
+// Download returns the content of url. It fails unless the status is 200.
+func Download(ctx context.Context, url string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return false
+		return nil, err
 	}
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return false
+		return nil, err
 	}
 	defer res.Body.Close()
-	_, _ = io.Copy(io.Discard, res.Body)
-	return res.StatusCode == http.StatusOK
+	if res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", url, res.Status)
+	}
+	return io.ReadAll(res.Body)
 }
 
 // Reconcile compares the sandbox's payments of an event with the cluster's.

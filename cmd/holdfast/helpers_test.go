@@ -1,0 +1,92 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// await polls until condition is true, and fails the test if that takes longer than within.
+func await(t testing.TB, what string, within time.Duration, condition func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(within); !condition(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited %v in vain: %s", within, what)
+		}
+	}
+}
+
+// mustContain checks that a text contains all wanted parts.
+func mustContain(t testing.TB, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing in\n%s", part, text)
+		}
+	}
+}
+
+func readFile(t testing.TB, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	must(t, err)
+	return string(text)
+}
+
+// writeFile writes a file that only its owner can read, and returns its path.
+func writeFile(t testing.TB, dir, name, text string) string {
+	t.Helper()
+	path := filepath.Join(dir, name)
+	must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// tempFile writes a file in a new folder, and returns its path.
+func tempFile(t testing.TB, text string) string { return writeFile(t, t.TempDir(), "file", text) }
+
+// execute runs a holdfast command in this process, and returns its exit code, stdout and stderr.
+func execute(t testing.TB, args ...string) (code int, out, errs string) {
+	var o, e bytes.Buffer
+	code = run(t.Context(), args, &o, &e)
+	return code, o.String(), e.String()
+}
+
+func skipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts processes, and takes some seconds")
+	}
+}
+
+func freeAddresses(t testing.TB, n int) (addresses []string) {
+	ports, err := localcluster.FreePorts(n)
+	must(t, err)
+	for _, port := range ports {
+		addresses = append(addresses, localcluster.Loopback(port))
+	}
+	return addresses
+}
+
+// startCluster starts nodes as processes that run until the test ends, and connects to them.
+func startCluster(t testing.TB, dir string, nodes int, options ...client.Option) (*localcluster.Cluster, *client.Client) {
+	cluster, err := localcluster.Start(dir, nodes)
+	must(t, err)
+	t.Cleanup(func() { must(t, cluster.Stop()) })
+	c, err := cluster.Connect(t.Context(), options...)
+	must(t, err)
+	t.Cleanup(func() { c.Close() })
+	return cluster, c
+}
