@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -95,10 +96,7 @@ func (i *Identity) reloadLoop() {
 // certificate alone does not close a connection, because peers renew their certificates without reconnecting.
 func (i *Identity) closeUntrusted(now *files) {
 	i.mu.Lock()
-	open := make([]*conn, 0, len(i.conns))
-	for c := range i.conns {
-		open = append(open, c)
-	}
+	open := slices.Collect(maps.Keys(i.conns))
 	i.mu.Unlock()
 	for _, c := range open {
 		if _, err := now.verify(c.peer, c.since); err != nil {

@@ -326,12 +326,9 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 // openMailOutbox returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
 // if that sender really delivers mail.
 func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) {
-	way := f.mailMode
-	switch {
-	case way == "" && f.mailConfig != "":
-		way = mail.BySMTP
-	case way == "":
-		way = mail.ByNone
+	way := cmp.Or(f.mailMode, mail.ByNone)
+	if f.mailConfig != "" {
+		way = cmp.Or(f.mailMode, mail.BySMTP)
 	}
 	if (way == mail.BySMTP) != (f.mailConfig != "") {
 		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.BySMTP)

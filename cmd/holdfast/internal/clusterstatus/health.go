@@ -1,6 +1,7 @@
 package clusterstatus
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -44,10 +45,7 @@ func NewHealth(s Status) Health {
 	out := Health{Serving: len(s.Shards) > 0, Members: len(s.Members), Shards: []shardHealth{}, Problems: []string{}}
 	problem := func(format string, args ...any) { out.Problems = append(out.Problems, fmt.Sprintf(format, args...)) }
 	for _, m := range s.Members {
-		name := m.Name
-		if name == "" {
-			name = m.ClientAddress
-		}
+		name := cmp.Or(m.Name, m.ClientAddress)
 		if !m.Reachable {
 			problem("%s does not answer", name)
 			continue
@@ -169,11 +167,7 @@ func (o Health) Table(w io.Writer) {
 	console.Row(w)
 	console.Row(w, "SHARD", "LEADER", "VOTERS", "HEALTHY", "FAILURE TOLERANCE")
 	for _, s := range o.Shards {
-		leader := s.Leader
-		if leader == "" {
-			leader = "none"
-		}
-		console.Row(w, s.Shard, leader, s.Voters, s.HealthyVoters, s.FailureTolerance)
+		console.Row(w, s.Shard, cmp.Or(s.Leader, "none"), s.Voters, s.HealthyVoters, s.FailureTolerance)
 	}
 	for _, p := range o.Problems {
 		console.Row(w, "! "+p)

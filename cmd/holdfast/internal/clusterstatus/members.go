@@ -2,8 +2,8 @@ package clusterstatus
 
 import (
 	"io"
+	"maps"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
@@ -28,10 +28,9 @@ type MemberList struct {
 // MembersOf collects the members from the status of a cluster.
 func MembersOf(s Status) MemberList {
 	byID := map[string]*Member{}
-	var ids []string
 	add := func(m Member) *Member {
 		if byID[m.ID] == nil {
-			byID[m.ID], ids = &m, append(ids, m.ID)
+			byID[m.ID] = &m
 		}
 		return byID[m.ID]
 	}
@@ -48,10 +47,9 @@ func MembersOf(s Status) MemberList {
 		}
 	}
 	list := MemberList{Items: []Member{}}
-	for _, id := range ids {
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		list.Items = append(list.Items, *byID[id])
 	}
-	slices.SortFunc(list.Items, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
 	return list
 }
 

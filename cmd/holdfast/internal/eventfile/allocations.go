@@ -3,6 +3,7 @@ package eventfile
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
@@ -75,13 +76,17 @@ func (f *reader) readSpans(in *allocationSeatsFile, field string) (spans []comma
 }
 
 // ranges parses comma-separated number ranges, such as "1-4, 9". It returns nil for empty text.
-func (f *reader) ranges(text, field string) []numberRange {
+func (f *reader) ranges(text, field string) (ranges []numberRange) {
 	if text == "" {
 		return nil
 	}
-	ranges, err := parseRanges(text)
-	if err != nil {
-		f.addError(field, "%v", err)
+	for part := range strings.SplitSeq(text, ",") {
+		r, err := parseRange(strings.TrimSpace(part))
+		if err != nil {
+			f.addError(field, "%v", err)
+			return nil
+		}
+		ranges = append(ranges, r)
 	}
 	return ranges
 }

@@ -176,19 +176,6 @@ func parseRange(text string) (numberRange, error) {
 	return numberRange{uint32(a), uint32(b)}, nil
 }
 
-// parseRanges reads ranges separated by commas.
-func parseRanges(text string) ([]numberRange, error) {
-	var ranges []numberRange
-	for part := range strings.SplitSeq(text, ",") {
-		r, err := parseRange(strings.TrimSpace(part))
-		if err != nil {
-			return nil, err
-		}
-		ranges = append(ranges, r)
-	}
-	return ranges, nil
-}
-
 func (r numberRange) String() string {
 	if r.From == r.To {
 		return strconv.FormatUint(uint64(r.From), 10)

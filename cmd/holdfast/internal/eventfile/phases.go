@@ -122,11 +122,7 @@ func formatPhases(s *command.EventSpec) (out []phaseFile) {
 			file.Audience = append(file.Audience, a.String())
 		}
 		for _, a := range p.Allocations {
-			name := publicAllocation
-			if a != holdfast.Public {
-				name = s.Allocations[a-1].Name
-			}
-			file.Allocations = append(file.Allocations, name)
+			file.Allocations = append(file.Allocations, s.AllocationName(a))
 		}
 		out = append(out, file)
 	}

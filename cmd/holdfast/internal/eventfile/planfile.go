@@ -36,11 +36,12 @@ func (d Details) MarshalYAML() (any, error) {
 	return &n, err
 }
 
+// planFile holds the top-level fields of a plan file. Empty fields are omitted, so the file can be written piecemeal.
 type planFile struct {
 	Name     string             `yaml:"name,omitempty"`
-	Sections []sectionFile      `yaml:"sections"`
+	Sections []sectionFile      `yaml:"sections,omitempty"`
 	Shapes   []shapeFile        `yaml:"shapes,omitempty"`
-	Tiers    []string           `yaml:"tiers"`
+	Tiers    []string           `yaml:"tiers,omitempty,flow"`
 	Pretix   map[string]Details `yaml:"pretix,omitempty"`
 }
 
@@ -125,7 +126,7 @@ func (p *PlanWriter) Tier(name string) (holdfast.TierIndex, error) {
 // WriteSection writes the next section.
 func (p *PlanWriter) WriteSection(s command.Section) error {
 	p.spec.Sections = []command.Section{s}
-	out := planParts{Sections: formatSections(&p.spec)}
+	out := planFile{Sections: formatSections(&p.spec)}
 	if p.started {
 		return p.encode(out.Sections)
 	}
@@ -133,21 +134,12 @@ func (p *PlanWriter) WriteSection(s command.Section) error {
 	return p.encode(out)
 }
 
-// planParts holds the top-level fields of a plan file. Empty fields are omitted, so the file can be written piecemeal.
-type planParts struct {
-	Name     string             `yaml:"name,omitempty"`
-	Sections []sectionFile      `yaml:"sections,omitempty"`
-	Shapes   []shapeFile        `yaml:"shapes,omitempty"`
-	Tiers    []string           `yaml:"tiers,omitempty,flow"`
-	Pretix   map[string]Details `yaml:"pretix,omitempty"`
-}
-
 // Close finishes the file by writing everything except the sections, which WriteSection has already written.
 func (p *PlanWriter) Close(plan *Plan) error {
 	if !p.started {
 		return errors.New("the plan has no seats")
 	}
-	out := planParts{Name: plan.Name, Shapes: formatShapes(plan.Spec.Shapes), Pretix: plan.Pretix}
+	out := planFile{Name: plan.Name, Shapes: formatShapes(plan.Spec.Shapes), Pretix: plan.Pretix}
 	for _, t := range p.spec.Tiers {
 		out.Tiers = append(out.Tiers, t.Name)
 	}

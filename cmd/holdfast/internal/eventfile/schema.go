@@ -2,6 +2,7 @@ package eventfile
 
 import (
 	"bytes"
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"fmt"
@@ -121,10 +122,7 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 	add := func(field, format string, args ...any) {
 		f.errs = append(f.errs, &fieldError{f.name, line, field, fmt.Sprintf(format, args...)})
 	}
-	at := field
-	if at == "" {
-		at = "event"
-	}
+	at := cmp.Or(field, "event")
 	switch k := e.ErrorKind.(type) {
 	case *kind.AdditionalProperties:
 		known := slices.Sorted(maps.Keys(schemaAt(e.SchemaURL).Properties))

@@ -38,11 +38,11 @@ row. Places without numbers have neither row nor seat.`,
   holdfast venue import --format csv arena.csv > arena.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			in, closeInput, err := openInput(args[0], cmd.InOrStdin())
+			in, err := openInput(args[0], cmd.InOrStdin())
 			if err != nil {
 				return invalidPlan(err)
 			}
-			defer closeInput()
+			defer in.Close()
 			// Write to a temporary file first, so that nothing is printed if the input turns out to be invalid.
 			scratch, err := os.CreateTemp("", "holdfast-plan-")
 			if err != nil {
@@ -92,11 +92,11 @@ func exportCommand(a *console.Console) *cobra.Command {
 			if format != "pretix" && format != "csv" {
 				return console.Usage(cmd, "--format is pretix or csv, not %q", format)
 			}
-			in, closeInput, err := openInput(args[0], cmd.InOrStdin())
+			in, err := openInput(args[0], cmd.InOrStdin())
 			if err != nil {
 				return invalidPlan(err)
 			}
-			defer closeInput()
+			defer in.Close()
 			text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
 			if err == nil && len(text) > eventfile.PlanBytesMax {
 				err = errors.New("the plan is too large")
@@ -127,13 +127,9 @@ func invalidPlan(err error) error {
 }
 
 // openInput opens the named file, or returns stdin if name is "-".
-func openInput(name string, stdin io.Reader) (in io.Reader, closeInput func(), err error) {
+func openInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	if name == "-" {
-		return stdin, func() {}, nil
+		return io.NopCloser(stdin), nil
 	}
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, nil, err
-	}
-	return file, func() { file.Close() }, nil
+	return os.Open(name)
 }

@@ -3,6 +3,7 @@ package venue
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -109,11 +110,7 @@ func (c *csvImport) seat(record []string) error {
 	if section == "" || (row == "") != (label == "") {
 		return errors.New("a seat needs a section, a row and a label; a place of general admission only a section")
 	}
-	tierName := c.text(record, "tier")
-	if tierName == "" {
-		tierName = standardTier
-	}
-	tier, err := c.out.Tier(tierName)
+	tier, err := c.out.Tier(cmp.Or(c.text(record, "tier"), standardTier))
 	if err != nil {
 		return err
 	}

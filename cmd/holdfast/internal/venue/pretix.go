@@ -401,9 +401,7 @@ func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err er
 }
 
 func merge(to object, details map[string]any) object {
-	for name, value := range details {
-		to[name] = value
-	}
+	maps.Copy(to, details)
 	return to
 }
 
