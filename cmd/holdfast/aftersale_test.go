@@ -30,6 +30,9 @@ import (
 
 var cancelledOrders = flag.Int("cancelled-orders", 1000, "orders in TestCancellationSurvivesAKilledFrontend")
 
+// patience is how long these tests wait for a page, a mail or a refund.
+const patience = 3 * time.Minute
+
 // mailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
 // plus a payment sandbox and a mail server.
 type mailingShop struct {
@@ -43,46 +46,28 @@ type mailingShop struct {
 }
 
 func newMailingShop(t *testing.T, places int) *mailingShop {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	skipIfShort(t)
 	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	s.local, s.client = startCluster(t, s.dir, 1)
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
-	event, mail := filepath.Join(s.dir, "gig.yaml"), filepath.Join(s.dir, "mail.yaml")
-	s.ok(os.WriteFile(event, fmt.Appendf(nil, `%sname: gig
+	event := writeFile(t, s.dir, "gig.yaml", fmt.Sprintf(`%sname: gig
 title: Gig
 currency: eur
 checkout: {mode: test, account: %s}
 tiers: [{name: all, price: 20}]
-sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, places), 0o600))
-	s.ok(os.WriteFile(mail, fmt.Appendf(nil, "host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port), 0o600))
+sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAccount, places))
+	mail := writeFile(t, s.dir, "mail.yaml",
+		fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port))
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
 	var err error
 	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", localcluster.SandboxConfig(1, 1000), mail)
-	s.ok(err)
+	must(t, err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
 	t.Setenv(cli.MasterKeysEnv, filepath.Join(s.dir, "shop", "fleet"))
 	return s
-}
-
-func (s *mailingShop) ok(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func awaitCondition(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
 }
 
 // buy buys one ticket as buyer number n, whose email address is zorblax<n>@example.org.
@@ -112,7 +97,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 		s.t.Errorf("reconciliation: %+v, %v", report.Differences, err)
 	}
 	seen := map[string]string{"audit log": s.must("audit", "list", "gig")}
-	s.ok(filepath.WalkDir(s.dir, func(path string, _ os.DirEntry, _ error) error {
+	must(s.t, filepath.WalkDir(s.dir, func(path string, _ os.DirEntry, _ error) error {
 		text, _ := os.ReadFile(path) // the error is expected for folders, which have no text to search
 		seen[path] = string(text)
 		return nil
@@ -123,9 +108,9 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 		}
 	}
 	event, err := s.client.Event(s.t.Context(), client.Named("gig"))
-	s.ok(err)
+	must(s.t, err)
 	for changes, err := range s.client.Watch(s.t.Context(), event.EventRef, 1) {
-		s.ok(err)
+		must(s.t, err)
 		if seen["feed"] += fmt.Sprintf("%+v", changes); changes.Revision >= event.Revision {
 			break
 		}
@@ -151,19 +136,17 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		})
 	}
 	buying.Wait()
-	s.ok(errors.Join(failures...))
+	must(t, errors.Join(failures...))
 
-	if code, _, _ := s.run("event", "cancel", "gig"); code != exitUsage {
-		t.Fatalf("without --yes: exit %d", code)
-	}
+	s.exits(exitUsage, "event", "cancel", "gig") // without --yes
 	began, limited := time.Now(), s.Bank.Counts().Limited
 	s.must("event", "cancel", "gig", "--yes")
 	var p holdfast.Progress
-	awaitCondition(t, "the first refunds", func() bool {
+	await(t, "the first refunds", patience, func() bool {
 		p, _ = s.client.Progress(t.Context(), client.Named("gig"))
 		return p.Refunded > int64(orders/10)
 	})
-	s.ok(s.Frontends[1].Kill())
+	must(t, s.Frontends[1].Kill())
 	if p.Refunded == p.Orders {
 		t.Fatal("the frontend was killed too late")
 	}
@@ -203,9 +186,7 @@ func newDevice(t *testing.T, site string) *device {
 }
 
 func (d *device) read(r *http.Response, err error) {
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must(d.t, err)
 	defer r.Body.Close()
 	text, _ := io.ReadAll(r.Body)
 	d.page = html.UnescapeString(string(text))
@@ -214,7 +195,10 @@ func (d *device) read(r *http.Response, err error) {
 // open reloads a page until it contains want.
 func (d *device) open(path, want string) string {
 	d.t.Helper()
-	awaitCondition(d.t, want+" on "+path, func() bool { d.read(d.http.Get(d.site + path)); return strings.Contains(d.page, want) })
+	await(d.t, want+" on "+path, patience, func() bool {
+		d.read(d.http.Get(d.site + path))
+		return strings.Contains(d.page, want)
+	})
 	return d.page
 }
 
@@ -239,7 +223,7 @@ func (d *device) submit(action string, fields url.Values, want string) {
 // it.
 func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text, link string) {
 	t.Helper()
-	awaitCondition(t, "the mail "+subject, func() bool {
+	await(t, "the mail "+subject, patience, func() bool {
 		for _, mail := range server.Mails() {
 			m := mail.Message(t)
 			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to && strings.Contains(got, subject) {
@@ -257,7 +241,7 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 // bank rejects the refund.
 func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s := newMailingShop(t, 1)
-	s.ok(s.buy(0, "pm_card_refundFail"))
+	must(t, s.buy(0, "pm_card_refundFail"))
 	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	laptop, phone, buyer := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1]), newDevice(t, s.Addresses[0])
 	laptop.open("/e/gig/waitlist", "Sold out")
@@ -267,9 +251,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--wait")
 	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
-	if !strings.Contains(text, "18 September 2098, 20:00 instead of") || !strings.Contains(text, "17 September 2098") {
-		t.Errorf("the mail lacks the new date or the deadline:\n%s", text)
-	}
+	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
 	if code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml")); code == exitOK || !strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
 	}
@@ -286,12 +268,8 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 
 	buyer.open(order, "Your bank did not accept the refund")
 	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
-	if out := s.must("order", "find", "gig", effect); !strings.Contains(out, "refund failed") || !strings.Contains(out, "Zoë") {
-		t.Errorf("the order of %s: %s", effect, out)
-	}
-	if code, _, _ := s.run("event", "progress", "gig", "--wait"); code != exitUnhealthy {
-		t.Errorf("with a failed refund: exit %d", code)
-	}
+	mustContain(t, s.must("order", "find", "gig", effect), "refund failed", "Zoë")
+	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // because of the failed refund
 	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
 	s.must("event", "progress", "gig", "--wait", "-o", "csv")
 	s.checkBooksAndPrivacy()
@@ -299,7 +277,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 
 func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	s := newMailingShop(t, 1)
-	s.ok(s.buy(0, "pm_card_visa"))
+	must(t, s.buy(0, "pm_card_visa"))
 	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	buyer, stranger := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1])
 	buyer.open(old, "<svg")
@@ -322,10 +300,8 @@ func TestSupportHelpsThroughTheSite(t *testing.T) {
 	s := newSite(t)
 	run := func(who, input, args, want string) string {
 		t.Helper()
-		cmd := s.person(who, strings.Fields(args)...)
-		if cmd.Stdin = strings.NewReader(input); who == "operator" {
-			cmd.Args = append(cmd.Args, "--identity", filepath.Join(s.dir, "ca", "operator"), "--endpoints", s.cluster.Endpoints()[0])
-		}
+		cmd := s.command(who, strings.Fields(args)...)
+		cmd.Stdin = strings.NewReader(input)
 		out, _ := cmd.CombinedOutput()
 		found := regexp.MustCompile(want).Find(out)
 		if found == nil {
@@ -344,9 +320,7 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("operator", "", "user set acme sam@example.org support", "support")
 	hold := run("operator", "", "hold create hall --general 2 --section Floor", `hold_\w+`)
 	order := run("operator", "", "order invoice hall "+hold, `ord_\w+`)
-	if err := s.login("sam", "sam@example.org"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.login("sam", "sam@example.org"))
 
 	run("sam", "ann\nAnn", "order change hall --mail --name "+order, "not an email address")
 	run("sam", "ann@example.org\nAnn Müller", "order change hall --mail --name "+order, "Ann Müller")
@@ -368,13 +342,13 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 // Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.
 func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
 	s := newMailingShop(t, 2)
-	s.ok(s.buy(0, "pm_card_visa"))
+	must(t, s.buy(0, "pm_card_visa"))
 	_, order := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	s.must("cluster", "shards", "add")
 	s.must("event", "pause", "gig")
 	s.must("event", "move", "gig", "--shard", "2")
 	s.must("event", "open", "gig")
-	s.ok(s.buy(1, "pm_card_visa"))
+	must(t, s.buy(1, "pm_card_visa"))
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
 	newDevice(t, s.Addresses[1]).open(order, "Your order was refunded")

@@ -94,14 +94,14 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 // startPrometheus starts Prometheus and returns a function that runs a query. Each result is a string with the labels
 // of a series followed by its value.
 func (s *liveSale) startPrometheus(config string) (query func(string) []string) {
-	address := s.addresses(1)[0]
+	address := freeAddresses(s, 1)[0]
 	s.write("prometheus.yaml", config)
 	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml",
 		"--storage.tsdb.path=tsdb", "--web.listen-address="+address)
 	s.await("Prometheus runs", func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") })
 	return func(query string) (results []string) {
 		res, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
-		s.must(err)
+		must(s, err)
 		defer res.Body.Close()
 		var answer struct {
 			Error string
@@ -112,7 +112,7 @@ func (s *liveSale) startPrometheus(config string) (query func(string) []string) 
 				}
 			}
 		}
-		if s.must(json.NewDecoder(res.Body).Decode(&answer)); answer.Error != "" {
+		if must(s, json.NewDecoder(res.Body).Decode(&answer)); answer.Error != "" {
 			s.Fatalf("%s: %s", query, answer.Error)
 		}
 		for _, r := range answer.Data.Result {
@@ -136,7 +136,7 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 			Panels     []struct{ Targets []struct{ Expr string } }
 			Templating struct{ List []struct{ Query string } }
 		}
-		s.must(json.Unmarshal([]byte(variables.Replace(s.read(file))), &dashboard))
+		must(t, json.Unmarshal([]byte(variables.Replace(readFile(t, file))), &dashboard))
 		for _, panel := range dashboard.Panels {
 			for _, target := range panel.Targets {
 				empty = append(empty, target.Expr)
@@ -154,7 +154,7 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	defer func() {
 		if t.Failed() {
-			log := s.read(s.dir + "/data/f1.log")
+			log := readFile(t, s.dir+"/data/f1.log")
 			t.Log("without data:", empty, log[:min(len(log), 3000)])
 		}
 	}()
@@ -216,7 +216,7 @@ func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 		}
 	})
 	for _, name := range faults {
-		d.must(os.Remove(filepath.Join(d.dir, name)))
+		must(d, os.Remove(filepath.Join(d.dir, name)))
 	}
 }
 
@@ -227,7 +227,7 @@ func TestAlerts(t *testing.T) {
 	d := &alertDrill{liveSale: newLiveFolder(t)}
 	d.env = append(d.env, faultsEnv+"=1")
 	d.open(*previousBuild, "", "")
-	rules, changes := d.read("../../deploy/prometheus/alerts.yaml"),
+	rules, changes := readFile(t, "../../deploy/prometheus/alerts.yaml"),
 		[]string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
 	for _, p := range slices.Concat(d.nodes, d.frontends) {
 		changes = append(changes, p.name+":7500", p.admin)
@@ -235,7 +235,7 @@ func TestAlerts(t *testing.T) {
 	rules = strings.Replace(rules, "waiting_seconds) > 7200", "waiting_seconds) > 8", 1)
 	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
 	d.do("ca issue monitor prometheus")
-	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(d.read("../../deploy/prometheus/prometheus.yaml")))
+	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(readFile(t, "../../deploy/prometheus/prometheus.yaml")))
 	d.expect("UpgradeNotFinalized", func() {
 		for _, p := range slices.Concat(d.nodes, d.frontends) {
 			if d.stop(p); p.address != "" {
@@ -248,8 +248,8 @@ func TestAlerts(t *testing.T) {
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
 	// This comes first, because the other faults leave unfinished payments behind.
-	d.expect("PaymentHangs", func() { d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"})) })
-	d.must(d.bank.SetFaults())
+	d.expect("PaymentHangs", func() { must(t, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"})) })
+	must(t, d.bank.SetFaults())
 	d.machineFaults()
 	d.paymentFaults()
 	d.outages()
@@ -278,16 +278,16 @@ func (d *alertDrill) normalSale() {
 			d.Fatalf("alerts in a normal sale: %v", fired)
 		}
 	}
-	d.must(stop())
+	must(d, stop())
 }
 
 func (d *alertDrill) machineFaults() {
 	d.expect("CertificateExpires FileDescriptorsLow", func() {
 		d.do("ca issue member n1 --days 2")
-		d.must(unix.Prlimit(d.frontends[1].cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
+		must(d, unix.Prlimit(d.frontends[1].cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
 		for range 800 {
 			idle, err := net.Dial("tcp", d.frontends[1].address)
-			d.must(err)
+			must(d, err)
 			fmt.Fprint(idle, "GET /livez HTTP/1.1\r\nHost: shop\r\n\r\n")
 			d.Cleanup(func() { idle.Close() })
 		}
@@ -311,20 +311,20 @@ func (d *alertDrill) paymentFaults() {
 	d.expect("PaymentsDiffer", func() {
 		payments := d.bank.Payments()
 		paid := slices.IndexFunc(payments, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
-		d.must(d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
+		must(d, d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
 	})
 	d.expect("ProviderFails", func() {
-		d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
+		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
 		d.await("a capture is pending", func() bool {
 			return strings.Contains(d.do("payments effects --kind capture"),
 				"unknown")
 		})
-		d.must(d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
+		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
 	})
 	// Simulate a restore from backup by starting a new restore epoch, which suspends sales.
 	d.expect("EffectsDeadLettered SalesSuspended", func() {
-		d.must(d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
-		d.must(d.bank.SetFaults())
+		must(d, d.connect().SetRestoreEpoch(d.Context(), 1, 7, false))
+		must(d, d.bank.SetFaults())
 	})
 	d.expect("PaymentKeysRefused NotReconciled", func() { d.keyRevoked.Store(true) })
 	d.keyRevoked.Store(false)
@@ -344,7 +344,7 @@ func (d *alertDrill) outages() {
 	// Make n3 a follower before damaging its log. As leader it would replicate the damaged entry to all nodes.
 	d.do("node drain n3")
 	d.expectWhile("ShardHalted NoFailureTolerance", "n3.damaged")
-	kill := func(p *liveProcess) { d.must(p.cmd.Process.Signal(syscall.SIGKILL)) }
+	kill := func(p *liveProcess) { must(d, p.cmd.Process.Signal(syscall.SIGKILL)) }
 	d.expect("NoLeader ProcessDown RequestsFail", func() { kill(d.nodes[1]); kill(d.nodes[2]) })
 	d.expect("MetricsMissing", func() { kill(d.nodes[0]) })
 }

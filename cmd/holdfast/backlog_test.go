@@ -36,12 +36,8 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	spec := command.EventSpec{Name: "backlog", Currency: "eur", Tiers: []command.Tier{{Name: "a", PriceMinor: 4900}},
 		Sections: []command.Section{{Name: "floor", Capacity: places}}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount}}
 	applied, err := c.ApplyEvent(b.Context(), spec)
-	if err == nil {
-		err = c.OpenSale(b.Context(), applied.EventRef)
-	}
-	if err != nil {
-		b.Fatal(err)
-	}
+	must(b, err)
+	must(b, c.OpenSale(b.Context(), applied.EventRef))
 	event := applied.EventRef
 	measureHolds(b, c, event, "nothing", 0)
 	for n := 0; n < backlog; n += 1000 {
@@ -54,9 +50,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		ctx, cancel := context.WithCancel(b.Context())
 		w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
 			Limits: payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate}})
-		if err != nil {
-			b.Fatal(err)
-		}
+		must(b, err)
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.Run(ctx) })
 		measureHolds(b, c, event, "draining", rate)
@@ -72,9 +66,7 @@ func createPendingCaptures(b *testing.B, c *client.Client, event client.EventRef
 	b.Helper()
 	do := func(cmds []command.Command) []client.Result {
 		results, err := c.Do(b.Context(), event, cmds, nil)
-		if err != nil {
-			b.Fatal(err)
-		}
+		must(b, err)
 		for _, r := range results {
 			if r.Outcome != holdfast.OK {
 				b.Fatal(r.Outcome)

@@ -6,11 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
@@ -31,12 +29,13 @@ func TestMain(m *testing.M) {
 		os.Exit(buyAsChild())
 	}
 	if os.Getenv(localcluster.ChildEnv) != "" {
-		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-		defer stop()
-		os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+		main()
 	}
 	os.Exit(m.Run())
 }
+
+// clubFile is a small event file.
+const clubFile = "testdata/club.yaml"
 
 // shell runs holdfast commands against an in-memory cluster.
 type shell struct {
@@ -50,18 +49,9 @@ func newShell(t *testing.T) *shell {
 	return &shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")}
 }
 
-// run runs a holdfast command and returns its exit code, stdout and stderr. The argument "FILE" is replaced by the path
-// of a small event file.
+// run runs a holdfast command and returns its exit code, stdout and stderr.
 func (s *shell) run(args ...string) (code int, out, errs string) {
-	s.t.Helper()
-	for i := range args {
-		if args[i] == "FILE" {
-			args[i] = filepath.Join("testdata", "club.yaml")
-		}
-	}
-	var o, e bytes.Buffer
-	code = run(s.t.Context(), append([]string{"--endpoints", s.endpoints}, args...), &o, &e)
-	return code, o.String(), e.String()
+	return execute(s.t, append([]string{"--endpoints", s.endpoints}, args...)...)
 }
 
 // must runs a command line that must succeed.
@@ -72,6 +62,20 @@ func (s *shell) must(args ...string) string {
 		s.t.Fatalf("holdfast %s: exit code %d\n%s%s", strings.Join(args, " "), code, out, errs)
 	}
 	return out
+}
+
+// prints runs a command, and checks its exit code and that its output contains text.
+func (s *shell) prints(want int, text string, args ...string) {
+	s.t.Helper()
+	if code, out, errs := s.run(args...); code != want || !strings.Contains(out+errs, text) {
+		s.t.Errorf("%v: exit code %d, %s%s\nwant %d, %s", args, code, out, errs, want, text)
+	}
+}
+
+// exits runs a command and checks its exit code.
+func (s *shell) exits(want int, args ...string) {
+	s.t.Helper()
+	s.prints(want, "", args...)
 }
 
 // field returns one field of a JSON answer.
@@ -87,8 +91,8 @@ func field(t *testing.T, document, name string) string {
 
 func TestEventHoldAndOrderCommands(t *testing.T) {
 	s := newShell(t)
-	compareGolden(t, "apply", s.must("event", "apply", "-f", "FILE", "-o", "json"))
-	compareGolden(t, "apply-again", s.must("event", "apply", "-f", "FILE"))
+	compareGolden(t, "apply", s.must("event", "apply", "-f", clubFile, "-o", "json"))
+	compareGolden(t, "apply-again", s.must("event", "apply", "-f", clubFile))
 	compareGolden(t, "open", s.must("event", "open", "club", "-o", "json"))
 	hold := s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2", "--seat", "Stalls/A/3", "--general", "1", "--section", "Floor", "-o", "json")
 	compareGolden(t, "hold", hold)
@@ -104,14 +108,10 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 	// Create a hold, and sell it through the client library.
 	hold = s.must("hold", "create", "club", "--buyer", "bob", "--best", "2", "--tier", "gold", "-o", "json")
 	holdID, err := holdfast.ParseHoldID(field(t, hold, "hold"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	c := s.cluster.Client()
 	held, err := c.GetHold(t.Context(), client.Named("club"), holdID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := c.Sell(t.Context(), client.SellRequest{Event: held.Event, Hold: holdID, SaleKind: 3, Amount: held.Amount, Payment: "invoice 7"}); err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ func (l lines) Write(b []byte) (int, error) {
 
 func TestEventWatchPrintsChanges(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
+	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	ctx, stop := context.WithCancel(t.Context())
 	printed, ended := make(lines, 16), make(chan int, 1)
@@ -165,12 +165,9 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 
 func TestClusterStatusAndHealthPrintTables(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
-	for _, verb := range []string{"status", "health"} {
-		if out := s.must("cluster", verb); !strings.Contains(out, "SHARD") {
-			t.Errorf("cluster %s prints no table:\n%s", verb, out)
-		}
-	}
+	s.must("event", "apply", "-f", clubFile)
+	mustContain(t, s.must("cluster", "status"), "SHARD")
+	mustContain(t, s.must("cluster", "health"), "SHARD")
 }
 
 func TestClusterTransfer(t *testing.T) {
@@ -185,7 +182,7 @@ func TestClusterTransfer(t *testing.T) {
 
 func TestExitCodesAndErrors(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
+	s.must("event", "apply", "-f", clubFile)
 	const nobody = "hold_00000000000000000000000000000001"
 	for _, c := range []struct {
 		name string
@@ -228,37 +225,26 @@ func TestExitCodesAndErrors(t *testing.T) {
 
 func TestRefusedHoldNamesAlternatives(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
+	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	hold := s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2", "-o", "json")
-	code, _, errs := s.run("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/A/2", "-o", "json")
-	if code != exitConflict {
-		t.Errorf("a held seat: exit code %d", code)
+	for name, format := range map[string]string{"error-held": "json", "error-held-table": "table"} {
+		code, _, errs := s.run("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/A/2", "-o", format)
+		if code != exitConflict {
+			t.Errorf("a held seat: exit code %d", code)
+		}
+		compareGolden(t, name, errs)
 	}
-	compareGolden(t, "error-held", errs)
-	code, _, errs = s.run("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/A/2")
-	if code != exitConflict {
-		t.Errorf("a held seat: exit code %d", code)
-	}
-	compareGolden(t, "error-held-table", errs)
-	if code, _, errs = s.run("hold", "release", "club", field(t, hold, "hold"), "--buyer", "bob"); code != exitDenied {
-		t.Errorf("the hold of another buyer: exit code %d: %s", code, errs)
-	}
-	if code, _, errs = s.run("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/B/1"); code != exitDenied {
-		t.Errorf("a seat of the sponsor's allocation: exit code %d: %s", code, errs)
-	}
-	if out := s.must("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/B/1", "--allocation", "sponsor"); !strings.Contains(out, "row B, seat 1") {
-		t.Errorf("a sponsor's seat with the sponsor's allocation: %s", out)
-	}
+	s.exits(exitDenied, "hold", "release", "club", field(t, hold, "hold"), "--buyer", "bob") // the hold is Ada's
+	s.exits(exitDenied, "hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/B/1")  // a sponsor's seat
+	out := s.must("hold", "create", "club", "--buyer", "bob", "--seat", "Stalls/B/1", "--allocation", "sponsor")
+	mustContain(t, out, "row B, seat 1")
 }
 
 func TestUnreachableClusterExitCode(t *testing.T) {
+	s := &shell{t: t, endpoints: "127.0.0.1:1"}
 	for _, args := range [][]string{{"cluster", "status"}, {"cluster", "health"}, {"cluster", "verify"}, {"event", "list"}} {
-		var out, errs bytes.Buffer
-		code := run(t.Context(), append(args, "--endpoints", "127.0.0.1:1", "--timeout", "300ms"), &out, &errs)
-		if code != exitUnavailable {
-			t.Errorf("holdfast %s: exit code %d: %s", strings.Join(args, " "), code, errs.String())
-		}
+		s.exits(exitUnavailable, append(args, "--timeout", "300ms")...)
 	}
 }
 
@@ -293,14 +279,13 @@ func TestArchiveVerifyReportsEveryArchive(t *testing.T) {
 	dir := t.TempDir()
 	for _, shard := range []string{"shard-1", "shard-2"} {
 		archive := filepath.Join(dir, shard, "archive")
-		if err := errors.Join(os.MkdirAll(archive, 0o755), os.WriteFile(filepath.Join(archive, "00000000000000000000.seg"), []byte("no"), 0o644)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.MkdirAll(archive, 0o755))
+		writeFile(t, archive, "00000000000000000000.seg", "no")
 	}
-	for _, format := range []string{console.FormatTable, console.FormatJSON} {
-		var out, errs bytes.Buffer
-		if code := run(t.Context(), []string{"archive", "verify", dir, "-o", format}, &out, &errs); code != exitUnhealthy || strings.Count(out.String(), map[string]string{console.FormatTable: "INVALID: ", console.FormatJSON: `"error": `}[format]) != 2 {
-			t.Errorf("exit code %d, %s%s", code, out.String(), errs.String())
+	for format, failure := range map[string]string{console.FormatTable: "INVALID: ", console.FormatJSON: `"error": `} {
+		code, out, errs := execute(t, "archive", "verify", dir, "-o", format)
+		if code != exitUnhealthy || strings.Count(out, failure) != 2 {
+			t.Errorf("exit code %d, %s%s", code, out, errs)
 		}
 	}
 }
@@ -322,20 +307,13 @@ func compareGolden(t *testing.T, name, got string) {
 
 func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
+	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
-	if out := s.must("event", "block", "club", "Stalls/A", "Stalls/B/4", "-o", "json"); !strings.Contains(out, `"changed": 11`) || !strings.Contains(out, `"blocked": 11`) {
-		t.Errorf("a row of ten seats and one more: %s", out)
-	}
-	if code, _, errs := s.run("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2"); code == exitOK {
-		t.Errorf("a blocked seat was held: %s", errs)
-	}
+	out := s.must("event", "block", "club", "Stalls/A", "Stalls/B/4", "-o", "json") // a row of ten seats and one more
+	mustContain(t, out, `"changed": 11`, `"blocked": 11`)
+	s.exits(exitConflict, "hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	s.must("event", "unblock", "club", "Stalls/A/2")
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
-	if code, _, errs := s.run("event", "block", "club", "Stalls/A"); code == exitOK || !strings.Contains(errs, "row A, seat 2") {
-		t.Errorf("a held seat was blocked, or the refusal does not name it: exit %d, %s", code, errs)
-	}
-	if code, _, errs := s.run("event", "block", "club", "Stalls/Z"); code != exitUsage || !strings.Contains(errs, "Stalls/Z") {
-		t.Errorf("an unknown row: exit %d, %s", code, errs)
-	}
+	s.prints(exitConflict, "row A, seat 2", "event", "block", "club", "Stalls/A")
+	s.prints(exitUsage, "Stalls/Z", "event", "block", "club", "Stalls/Z")
 }

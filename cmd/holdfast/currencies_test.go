@@ -10,8 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/cookiejar"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -37,20 +35,14 @@ func newBrowserShell(t *testing.T) *browserShell {
 	s := &browserShell{paidShell: newPaidShell(t)}
 	_, publishable := s.bank.Keys()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	s.site = "http://" + listener.Addr().String()
 	public := checkout.Provider{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
 	f, err := frontend.New(frontend.Config{Name: "f1", Client: s.cluster.Client(), Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}),
 		Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
 		Payments: checkout.NewSettlement(s.cluster.Client(), s.pay, s.worker, public)})
-	if err == nil {
-		err = f.Open(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, f.Open(t.Context()))
 	t.Cleanup(func() { _ = f.Close() })
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -69,20 +61,14 @@ func (s *browserShell) ask(method, path string, body any) string {
 	var sent io.Reader
 	if body != nil {
 		raw, err := json.Marshal(body)
-		if err != nil {
-			s.t.Fatal(err)
-		}
+		must(s.t, err)
 		sent = bytes.NewReader(raw)
 	}
 	r, err := http.NewRequestWithContext(s.t.Context(), method, s.site+path, sent)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	r.Header.Set("Content-Type", "application/json")
 	answer, err := s.http.Do(r)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
 	if err != nil || answer.StatusCode >= 300 {
@@ -101,16 +87,6 @@ func (s *browserShell) settled() {
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
 			owed = slices.ContainsFunc(m.Effects(1, 1000), func(e fsm.EffectView) bool { return e.Kind <= holdfast.EffectRefund })
 		})
-	}
-}
-
-// mustContain checks that a text contains all wanted parts.
-func (s *browserShell) mustContain(where, text string, want ...string) {
-	s.t.Helper()
-	for _, w := range want {
-		if !strings.Contains(text, w) {
-			s.t.Errorf("%s lacks %q:\n%s", where, w, text)
-		}
 	}
 }
 
@@ -157,29 +133,23 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 		t.Run(c.currency, func(t *testing.T) {
 			s.t, s.paidShell.shell.t = t, t
 			name := fmt.Sprint("in-", c.currency, c.bank)
-			file := filepath.Join(t.TempDir(), "event.yaml")
 			text := fmt.Sprintf(dated+"name: %s\ntitle: Evening\ncurrency: %s\ntiers: [{name: stalls, price: %q}]\nsections: [{name: Hall, tier: stalls, rows: \"A x 10\"}]\n"+
 				"checkout: {mode: test, account: acct_sandbox, fees: {per_seat: %q}}\n", name, c.currency, c.price, c.fee)
-			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			s.must("event", "apply", "-f", file)
+			s.must("event", "apply", "-f", tempFile(t, text))
 			s.must("event", "open", name)
-			s.mustContain("event show", s.must("event", "show", name, "-o", "table"), c.price+" "+strings.ToUpper(c.currency))
-			s.mustContain("the event's page", s.ask("GET", "/e/"+name, nil), c.pagePrice)
+			mustContain(t, s.must("event", "show", name, "-o", "table"), c.price+" "+strings.ToUpper(c.currency))
+			mustContain(t, s.ask("GET", "/e/"+name, nil), c.pagePrice)
 			hold := field(t, s.ask("POST", "/api/v1/events/"+name+"/holds", map[string]any{"seats": []int{1, 2}}), "id")
 			page := s.ask("GET", "/e/"+name+"/checkout", nil)
 			// data-amount must equal the payment's amount in Stripe's units, or Stripe rejects the payment form.
-			s.mustContain("the checkout", page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
+			mustContain(t, page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
 			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{"mail": "ann@example.org", "name": "Ann"})
 			entries := s.bank.Payments()
 			entry := entries[len(entries)-1]
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
 				t.Fatalf("the provider was asked for %d %s, want %d", entry.AmountMinor, entry.Currency, c.bank)
 			}
-			if err := s.bank.Act(payment.Ref(entry.Payment), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, s.bank.Act(payment.Ref(entry.Payment), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
 			order := field(t, s.ask("POST", "/api/v1/holds/"+hold+"/confirm", nil), "order")[:len("ord_")+32]
 			s.settled()
 			s.must("order", "refund", name, order, "--seat", "Hall/A/3", "--reason", "organizer")
@@ -189,8 +159,8 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 					t.Errorf("the provider captured %d and refunded %d, want %d and %d", e.CapturedMinor, e.RefundedMinor, c.bank, c.back)
 				}
 			}
-			s.mustContain("order show", s.must("order", "show", name, order, "-o", "table"), c.reportTotal, c.reportOne)
-			s.mustContain("payments status", s.must("payments", "status", name, "-o", "table"), c.reportTotal, c.reportOne)
+			mustContain(t, s.must("order", "show", name, order, "-o", "table"), c.reportTotal, c.reportOne)
+			mustContain(t, s.must("payments", "status", name, "-o", "table"), c.reportTotal, c.reportOne)
 			s.must("payments", "reconcile", name, "--payments", "sandbox", "--sandbox", s.url)
 		})
 	}

@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,39 +24,30 @@ const reportedWithin = 2*time.Second + 500*time.Millisecond
 
 // sale is a test fixture that runs a cluster and two frontends as real processes. Its tickets are free.
 type sale struct {
-	t         *testing.T
+	*shell
 	cluster   *localcluster.Cluster
 	client    *client.Client
 	frontends []string
-	endpoints string
 }
 
 func newSale(t *testing.T) *sale {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
+	skipIfShort(t)
 	dir := t.TempDir()
 	cluster, c := startCluster(t, dir, 3)
-	s := &sale{t: t, cluster: cluster, client: c, endpoints: strings.Join(cluster.Endpoints(), ",")}
-	ports, err := localcluster.FreePorts(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	secret, settings := secretFile(t, 0o600), filepath.Join(dir, "settings.yaml")
-	if err := os.WriteFile(settings, []byte("limits: {address_per_second: 100000, address_burst: 100000}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for i, port := range ports {
+	s := &sale{shell: &shell{t: t, endpoints: strings.Join(cluster.Endpoints(), ",")}, cluster: cluster, client: c}
+	secret := secretFile(t, 0o600)
+	settings := writeFile(t, dir, "settings.yaml", "limits: {address_per_second: 100000, address_burst: 100000}\n")
+	for i, address := range freeAddresses(t, 2) {
 		name := fmt.Sprintf("f%d", i+1)
-		if _, err := cluster.StartProcess(name, filepath.Join(dir, name), "frontend", "run", "--name", name, "--listen", localcluster.Loopback(port), "--secret-file", secret, "--settings", settings,
+		if _, err := cluster.StartProcess(name, filepath.Join(dir, name), "frontend", "run", "--name", name, "--listen", address, "--secret-file", secret, "--settings", settings,
 			"--payments", "none", "--endpoints", s.endpoints, "--log-level", "warn"); err != nil {
 			t.Fatal(err)
 		}
-		s.frontends = append(s.frontends, "http://"+localcluster.Loopback(port))
+		s.frontends = append(s.frontends, "http://"+address)
 	}
 	for _, f := range s.frontends {
-		s.until("a frontend is ready", localcluster.StartTimeout, func() bool { return localcluster.RespondsOK(t.Context(), f) })
+		await(t, "a frontend is ready", localcluster.StartTimeout, func() bool { return localcluster.RespondsOK(t.Context(), f) })
 	}
 	return s
 }
@@ -66,46 +55,15 @@ func newSale(t *testing.T) *sale {
 // event creates an event with one row of seats and a queue, and opens its sale.
 func (s *sale) event(name string, seats int) {
 	s.t.Helper()
-	file := filepath.Join(s.t.TempDir(), name+".yaml")
 	text := fmt.Sprintf(dated+"name: %s\ntitle: Free\ncurrency: eur\ntiers: [{name: A, price: 0}]\nsections: [{name: Stalls, tier: A, rows: [{row: A, seats: 1-%d}]}]\nqueue: {}\n", name, seats)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-	s.must("event", "apply", "-f", file)
+	s.must("event", "apply", "-f", tempFile(s.t, text))
 	s.must("queue", "open", name)
 	s.must("event", "open", name)
 	for _, f := range s.frontends {
-		s.until("the frontends know the event", 10*time.Second, func() bool {
-			a, err := http.Get(f + "/api/v1/events/" + name)
-			if err != nil {
-				return false
-			}
-			a.Body.Close()
-			return a.StatusCode == http.StatusOK
+		await(s.t, "the frontends know the event", 10*time.Second, func() bool {
+			return localcluster.RespondsOK(s.t.Context(), f+"/api/v1/events/"+name)
 		})
 	}
-}
-
-func (s *sale) must(args ...string) string {
-	s.t.Helper()
-	var out, errs bytes.Buffer
-	if code := run(s.t.Context(), append([]string{"--endpoints", s.endpoints}, args...), &out, &errs); code != exitOK {
-		s.t.Fatalf("holdfast %s: exit code %d\n%s%s", strings.Join(args, " "), code, out.String(), errs.String())
-	}
-	return out.String()
-}
-
-// until waits for a condition and returns how long it took.
-func (s *sale) until(what string, most time.Duration, ok func() bool) time.Duration {
-	s.t.Helper()
-	began := time.Now()
-	for !ok() {
-		if time.Since(began) > most {
-			s.t.Fatalf("waited %v until %s", most, what)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	return time.Since(began)
 }
 
 // entryStatus is the part of a queue entry that these tests check.
@@ -121,14 +79,10 @@ type entryStatus struct {
 func (s *sale) ask(frontend, event, token string) entryStatus {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, frontend+"/api/v1/events/"+event+"/queue/entry", nil)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	r.Header.Set("Authorization", "Queue "+token)
 	a, err := http.DefaultClient.Do(r)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	defer a.Body.Close()
 	var p entryStatus
 	if err := json.NewDecoder(a.Body).Decode(&p); err != nil || a.StatusCode != http.StatusOK {
@@ -143,7 +97,7 @@ func (s *sale) awaitAtAllFrontends(what, event, token string, ok func(entryStatu
 	s.t.Helper()
 	began := time.Now()
 	for _, f := range s.frontends {
-		s.until(what+" is said at "+f, 10*time.Second, func() bool { return ok(s.ask(f, event, token)) })
+		await(s.t, what+" is said at "+f, 10*time.Second, func() bool { return ok(s.ask(f, event, token)) })
 	}
 	took := time.Since(began)
 	s.t.Logf("both frontends reported %s after %v", what, took.Round(10*time.Millisecond))
@@ -212,9 +166,7 @@ func TestTwoFrontendsShareOneQueue(t *testing.T) {
 		t.Errorf("%d queue entries exist, %v", l.Joined, err)
 	}
 	s.must("queue", "draw", "evening")
-	if out := s.must("queue", "verify-draw", "evening"); !strings.Contains(out, "the draw is valid") {
-		t.Error(out)
-	}
+	s.prints(exitOK, "the draw is valid", "queue", "verify-draw", "evening")
 }
 
 // Waiting visitors must quickly be told about a paused queue, a paused sale, a cluster without a leader, a closed queue
@@ -251,15 +203,10 @@ func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 func (s *sale) loseLeader(event, token string, number uint32) {
 	s.t.Helper()
 	leader, err := s.cluster.Leader(s.t.Context(), s.client, 1)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	other := s.cluster.Members[(slices.Index(s.cluster.Members, leader)+1)%3]
-	for _, m := range []*localcluster.Member{other, leader} {
-		if err := m.Kill(); err != nil {
-			s.t.Fatal(err)
-		}
-	}
+	must(s.t, other.Kill())
+	must(s.t, leader.Kill())
 	s.awaitAtAllFrontends("a lost leader", event, token, func(p entryStatus) bool { return p.Leaderless && p.Number == number })
 	late := visitor.New(visitor.Config{Frontends: s.frontends[:1], Event: event})
 	ctx, cancel := context.WithTimeout(s.t.Context(), 12*time.Second)
@@ -272,13 +219,10 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 			s.t.Errorf("%s is not ready, although a member answers", f)
 		}
 	}
-	for _, m := range []*localcluster.Member{other, leader} {
-		if err := s.cluster.Start(m); err != nil {
-			s.t.Fatal(err)
-		}
-	}
+	must(s.t, s.cluster.Start(other))
+	must(s.t, s.cluster.Start(leader))
 	for _, f := range s.frontends {
-		s.until("a new leader is elected", localcluster.StartTimeout, func() bool { p := s.ask(f, event, token); return !p.Leaderless && p.Number == number })
+		await(s.t, "a new leader is elected", localcluster.StartTimeout, func() bool { p := s.ask(f, event, token); return !p.Leaderless && p.Number == number })
 	}
 }
 
@@ -288,7 +232,7 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	first := -1
-	s.until("a visitor is admitted", time.Minute, func() bool {
+	await(s.t, "a visitor is admitted", time.Minute, func() bool {
 		first = slices.IndexFunc(people, func(v *visitor.Visitor) bool {
 			p, err := v.QueueEntry(ctx)
 			return err == nil && p.State == "admitted"
@@ -298,9 +242,7 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	waits := s.token(people[(first+1)%len(people)])
 	buyer := people[first]
 	h, err := buyer.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 4}})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	if p := s.ask(s.frontends[1], event, waits); p.Page == "sold_out" {
 		s.t.Error("the event is reported as sold out while seats are only held")
 	}
@@ -310,7 +252,7 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	// A visitor who is still waiting cannot see the seat map, so the waiting room itself must say "sold out".
 	outside := visitor.New(visitor.Config{Frontends: s.frontends, Event: event})
 	s.awaitAtAllFrontends("sold out", event, s.token(outside), func(p entryStatus) bool { return p.Page == "sold_out" })
-	s.until("the buyer's entry shows the purchase", 10*time.Second, func() bool {
+	await(s.t, "the buyer's entry shows the purchase", 10*time.Second, func() bool {
 		p, err := buyer.QueueEntry(ctx)
 		return err == nil && p.State == "finished"
 	})

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,21 +15,9 @@ import (
 // TestDocumentedCommandsExist parses every holdfast command line of the README and the docs, from code blocks and from
 // inline code, and checks that the command and its flags exist. Nothing is executed.
 func TestDocumentedCommandsExist(t *testing.T) {
-	pages := []string{"../../README.md"}
-	for _, pattern := range []string{"../../docs/*.md", "../../docs/*/*.md"} {
-		found, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages = append(pages, found...)
-	}
 	checked := 0
-	for _, page := range pages {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, line := range documentedCommands(string(text)) {
+	for page, text := range docPages(t) {
+		for _, line := range documentedCommands(text) {
 			checked++
 			if err := checkCommandLine(line); err != nil {
 				t.Errorf("%s: %q: %v", page, strings.Join(line, " "), err)
@@ -40,6 +27,19 @@ func TestDocumentedCommandsExist(t *testing.T) {
 	if checked < 100 {
 		t.Errorf("only %d command lines were found", checked)
 	}
+}
+
+// docPages returns the texts of the README and the docs by their paths.
+func docPages(t *testing.T) map[string]string {
+	pages := map[string]string{}
+	for _, pattern := range []string{"../../README.md", "../../docs/*.md", "../../docs/*/*.md"} {
+		paths, err := filepath.Glob(pattern)
+		must(t, err)
+		for _, path := range paths {
+			pages[path] = readFile(t, path)
+		}
+	}
+	return pages
 }
 
 // TestWrongCommandLinesAreFound shows that checkCommandLine rejects each kind of mistake.

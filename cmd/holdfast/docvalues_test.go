@@ -92,14 +92,8 @@ type documentedEnum struct {
 
 // documentedEnums returns every enum of openapi.yaml with the name of its field.
 func documentedEnums(t *testing.T) (all []documentedEnum) {
-	text, err := os.ReadFile("../../frontend/openapi.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var root yaml.Node
-	if err := yaml.Unmarshal(text, &root); err != nil {
-		t.Fatal(err)
-	}
+	must(t, yaml.Unmarshal([]byte(readFile(t, "../../frontend/openapi.yaml")), &root))
 	var walk func(field string, n *yaml.Node)
 	walk = func(field string, n *yaml.Node) {
 		for i, child := range n.Content {
@@ -139,35 +133,25 @@ func TestDocumentedWordsExist(t *testing.T) {
 		known[word] = true
 	}
 	checked := 0
-	for _, pattern := range []string{"../../README.md", "../../docs/*.md", "../../docs/*/*.md"} {
-		pages, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
+	for file, text := range docPages(t) {
+		examples := map[string]bool{} // words in the page's code blocks
+		parts := strings.Split(text, "```")
+		for i := 1; i < len(parts); i += 2 {
+			for _, word := range words.FindAllString(parts[i], -1) {
+				examples[word] = true
+			}
 		}
-		for _, file := range pages {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			examples := map[string]bool{} // words in the page's code blocks
-			parts := strings.Split(string(text), "```")
-			for i := 1; i < len(parts); i += 2 {
-				for _, word := range words.FindAllString(parts[i], -1) {
-					examples[word] = true
+		for i := 0; i < len(parts); i += 2 {
+			for _, word := range codeWord.FindAllStringSubmatch(parts[i], -1) {
+				// Skip words that occur in the page's own code blocks. Also skip very long words, which are sample
+				// ids, unless they have the prefix of a metric name.
+				if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") {
+					continue
 				}
-			}
-			for i := 0; i < len(parts); i += 2 {
-				for _, word := range codeWord.FindAllStringSubmatch(parts[i], -1) {
-					// Skip words that occur in the page's own code blocks. Also skip very long words, which are sample
-					// ids, unless they have the prefix of a metric name.
-					if examples[word[1]] || len(word[1]) > 32 && !strings.HasPrefix(word[1], "holdfast_") {
-						continue
-					}
-					checked++
-					metric := strings.TrimPrefix(strings.TrimPrefix(word[1], "holdfast_frontend_"), "holdfast_settlement_")
-					if !known[word[1]] && !known[metric] {
-						t.Errorf("%s: nothing in the program is called %q", file, word[1])
-					}
+				checked++
+				metric := strings.TrimPrefix(strings.TrimPrefix(word[1], "holdfast_frontend_"), "holdfast_settlement_")
+				if !known[word[1]] && !known[metric] {
+					t.Errorf("%s: nothing in the program is called %q", file, word[1])
 				}
 			}
 		}
@@ -259,22 +243,13 @@ func eachSource(t *testing.T, do func(path string, text []byte)) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 }
 
 // TestEveryAlarmHasAnAction checks that docs/actions.md tells operators what to do about every alert, every problem
 // that "cluster health" reports, and every kind of mismatch with the payment provider's records.
 func TestEveryAlarmHasAnAction(t *testing.T) {
-	read := func(path string) string {
-		text, err := os.ReadFile("../../" + path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
-	}
-	page := read("docs/actions.md")
+	page := readFile(t, "../../docs/actions.md")
 	rows := map[string]bool{} // first cell of each table row
 	for line := range strings.SplitSeq(page, "\n") {
 		if cell, _, ok := strings.Cut(strings.TrimPrefix(line, "| "), " | "); ok {
@@ -290,7 +265,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
 		{"cmd/holdfast/internal/clusterstatus/health.go", `problem\("([^":]*)`, 8, false},
 	} {
-		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(read(source.path), -1)
+		found := regexp.MustCompile(source.pattern).FindAllStringSubmatch(readFile(t, "../../"+source.path), -1)
 		if len(found) < source.least {
 			t.Errorf("%s has only %d alarms", source.path, len(found))
 		}

@@ -21,20 +21,13 @@ import (
 func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s := newSite(t)
 	const secret, publishable, webhook = "sk_test_0123456789abcdef", "pk_test_0123456789abcdef", "whsec_0123456789abcdef"
-	ports, err := localcluster.FreePorts(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	settlement, edge := localcluster.Loopback(ports[0]), localcluster.Loopback(ports[1])
+	free := freeAddresses(t, 2)
+	settlement, edge := free[0], free[1]
 	bank, err := sandbox.New(sandbox.Config{Account: localcluster.ShopAccount, SecretKey: payment.NewSecret(secret), PublishableKey: payment.NewSecret(publishable),
 		Endpoints: []sandbox.Endpoint{{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	ctx, stop := context.WithCancel(context.Background())
 	served := make(chan error, 1)
 	go func() { served <- bank.Serve(ctx, l) }()
@@ -52,9 +45,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		args = append([]string{"frontend", "run", "--name", name, "--listen", address, "--identity", folder, "--endpoints", strings.Join(s.cluster.Endpoints(), ","),
 			"--secret-file", s.file("secret"), "--payments", "sandbox", "--sandbox", provider, "--publishable-key", publishable, "--log-level", "warn"}, args...)
 		f, err := s.cluster.StartProcess(name, filepath.Join(s.dir, name), args...)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		t.Cleanup(func() {
 			if t.Failed() {
 				t.Logf("%s: %s", name, f.LogTail())
@@ -64,38 +55,25 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	start("money", settlement, identity.Settlement, "--payments-key-file", s.file("key"), "--payments-webhook-file", s.file("webhook"))
 	start("edge", edge, identity.Edge, "--settlement", "http://"+settlement)
 
-	operator := []string{"--identity", filepath.Join(s.dir, "ca", "operator"), "--endpoints", strings.Join(s.cluster.Endpoints(), ",")}
 	s.write("event.yaml", dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n")
-	for _, args := range [][]string{{"event", "apply", "-f", s.file("event.yaml")}, {"event", "open", "hall"}} {
-		if out, err := s.person("operator", append(args, operator...)...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	}
-	for deadline := time.Now().Add(localcluster.StartTimeout); !localcluster.RespondsOK(t.Context(), "http://"+edge+"/api/v1/events/hall") || !localcluster.RespondsOK(t.Context(), "http://"+settlement+"/readyz"); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the frontends do not start")
-		}
-	}
+	s.prints("operator", "event apply -f "+s.file("event.yaml"), exitOK, "")
+	s.prints("operator", "event open hall", exitOK, "")
+	await(t, "the frontends start", localcluster.StartTimeout, func() bool {
+		return localcluster.RespondsOK(t.Context(), "http://"+edge+"/api/v1/events/hall") &&
+			localcluster.RespondsOK(t.Context(), "http://"+settlement+"/readyz")
+	})
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: []string{"http://" + edge}, Event: "hall"})
 	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 2}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	bought, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: "a@example.org", Name: "A"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := v.Pay(ctx, provider, bought, "pm_card_visa"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, v.Pay(ctx, provider, bought, "pm_card_visa"))
 	for {
 		c, err := v.Confirm(ctx, h.ID)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if c.Order != "" {
 			if o, err := v.Order(ctx, c.Order); err != nil || o.Amount.AmountMinor != 4000 {
 				t.Errorf("the order is %+v, %v", o, err)

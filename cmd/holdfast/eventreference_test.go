@@ -3,7 +3,7 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,9 +15,7 @@ import (
 func TestEventFileReferenceIsCurrent(t *testing.T) {
 	// Parse the JSON schema as YAML, because yaml.Node preserves the order of the fields.
 	var doc yaml.Node
-	if err := yaml.Unmarshal(eventfile.Schema, &doc); err != nil {
-		t.Fatal(err)
-	}
+	must(t, yaml.Unmarshal(eventfile.Schema, &doc))
 	page := schemaPage{root: doc.Content[0]}
 	page.WriteString(`# Event files
 
@@ -32,11 +30,7 @@ have their offset from UTC, like ` + "`2026-12-15T10:00:00-07:00`" + `. Labels c
 ## Event
 `)
 	page.fields("", page.root)
-	plan, err := os.ReadFile("internal/eventfile/testdata/stadttheater.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	fmt.Fprintf(&page, planText, plan)
+	fmt.Fprintf(&page, planText, readFile(t, "internal/eventfile/testdata/stadttheater.yaml"))
 	current(t, "../../docs/events.md", page.Bytes())
 }
 
@@ -79,10 +73,8 @@ func (p *schemaPage) fields(at string, object *yaml.Node) {
 	for i := 0; i < len(properties); i += 2 {
 		name, value := properties[i].Value, properties[i+1]
 		about := memberText(value, "description")
-		for _, r := range required {
-			if r == name {
-				about = strings.TrimSpace("**Required.** " + about)
-			}
+		if slices.Contains(required, name) {
+			about = strings.TrimSpace("**Required.** " + about)
 		}
 		if byDefault := memberText(value, "default"); byDefault != "" && byDefault != "false" {
 			about += " Default: " + byDefault + "."

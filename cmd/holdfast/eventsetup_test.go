@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,21 +11,13 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// apply applies an event file and returns the exit code and what was printed on stderr.
-func (s *shell) apply(text string) (code int, errs string) {
+// applies applies an event file, and checks the exit code and that stderr contains text, or is empty if text is.
+func (s *shell) applies(file string, want int, text string) {
 	s.t.Helper()
-	code, _, errs = s.run("event", "apply", "-f", writeTemp(s.t, "event.yaml", text))
-	return code, errs
-}
-
-// writeTemp writes a file in a new folder, and returns its path.
-func writeTemp(t testing.TB, name, text string) string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+	code, _, errs := s.run("event", "apply", "-f", tempFile(s.t, file))
+	if code != want || !strings.Contains(errs, text) || text == "" && errs != "" {
+		s.t.Errorf("exit code %d, %s\nwant %d, %s", code, errs, want, text)
 	}
-	return file
 }
 
 // work asks the shard for pending payment tasks, as a frontend would. The shard then assumes that a frontend is
@@ -53,71 +44,47 @@ sections: [{name: Hall, tier: a, rows: "A-E x 44"}]
 func TestEventThatNobodyCanPayIsNotOpened(t *testing.T) {
 	s := newShell(t)
 	s.work()
-	if code, errs := s.apply(string(eventfile.Example)); code != exitOK || errs != "" {
-		t.Errorf("the example gives exit code %d, %s", code, errs)
-	}
+	s.applies(string(eventfile.Example), exitOK, "")
 	s.must("event", "open", "harbour-arena-last-night")
 
-	if code, errs := s.apply(paidEvent); code != exitOK || !strings.Contains(errs, "checkout.account: is main in mode test, but the frontends take money for account acct_sandbox in mode test") {
-		t.Errorf("a draft with a wrong account gives exit code %d, %s", code, errs)
-	}
-	if code, _, errs := s.run("event", "open", "gala"); code != exitUsage || !strings.Contains(errs, "checkout.account") {
-		t.Errorf("opening it gives exit code %d, %s", code, errs)
-	}
+	s.applies(paidEvent, exitOK,
+		"checkout.account: is main in mode test, but the frontends take money for account acct_sandbox in mode test")
+	s.prints(exitUsage, "checkout.account", "event", "open", "gala")
 	missing := strings.Replace(paidEvent, "checkout: {mode: test, account: main}\n", "", 1)
-	s.apply(missing)
-	if code, _, errs := s.run("event", "open", "gala"); code != exitUsage || !strings.Contains(errs, "checkout: is missing") {
-		t.Errorf("opening an event without payment rules gives exit code %d, %s", code, errs)
-	}
+	s.must("event", "apply", "-f", tempFile(t, missing))
+	s.prints(exitUsage, "checkout: is missing", "event", "open", "gala")
 	right := strings.Replace(paidEvent, "main", "acct_sandbox", 1)
-	if code, errs := s.apply(right); code != exitOK || errs != "" {
-		t.Errorf("the right account gives exit code %d, %s", code, errs)
-	}
+	s.applies(right, exitOK, "")
 	s.must("event", "open", "gala")
-	if code, errs := s.apply(paidEvent); code != exitUsage || !strings.Contains(errs, "checkout.account") {
-		t.Errorf("the wrong account in an open sale gives exit code %d, %s", code, errs)
-	}
-	s.prints(exitUnhealthy, "checkout.account cannot change", "event", "plan", "-f", writeTemp(t, "gala.yaml", paidEvent))
+	s.applies(paidEvent, exitUsage, "checkout.account")
+	s.prints(exitUnhealthy, "checkout.account cannot change", "event", "plan", "-f", tempFile(t, paidEvent))
 }
 
 // A wrong payment account goes unnoticed if the sale opens before any frontend runs. It must still be possible to
 // correct the account until the first payment.
 func TestAccountOfAnOpenSaleCanBeCorrected(t *testing.T) {
 	s := newShell(t)
-	s.apply(paidEvent)
+	s.applies(paidEvent, exitOK, "")
 	s.must("event", "open", "gala")
 	s.must("hold", "create", "gala", "--buyer", "ada", "--best", "2")
 	s.work()
-	if code, errs := s.apply(strings.Replace(paidEvent, "main", "acct_sandbox", 1)); code != exitOK || errs != "" {
-		t.Errorf("exit code %d, %s", code, errs)
-	}
+	s.applies(strings.Replace(paidEvent, "main", "acct_sandbox", 1), exitOK, "")
 }
 
 // While an event is a draft, the organizer can remove rows and change the currency. Once seats are on sale, a change
 // that would harm buyers is refused, and the error names the field or the seats concerned.
 func TestMistakeInADraftIsCorrected(t *testing.T) {
 	s := newShell(t)
-	s.apply(paidEvent)
+	s.applies(paidEvent, exitOK, "")
 	right := strings.NewReplacer("A-E", "A-C", "eur", "gbp").Replace(paidEvent)
-	if code, errs := s.apply(right); code != exitOK {
-		t.Fatalf("exit code %d, %s", code, errs)
-	}
-	if out := s.must("event", "show", "gala"); !strings.Contains(out, "132") {
-		t.Errorf("not 132 seats:\n%s", out)
-	}
+	s.applies(right, exitOK, "")
+	s.prints(exitOK, "132", "event", "show", "gala") // the number of seats
 	s.must("event", "open", "gala")
 	s.must("hold", "create", "gala", "--buyer", "ada", "--seat", "Hall/C/7")
-	for from, want := range map[string]string{
-		"gbp":            "currency cannot change: the prices are in gbp",
-		"A-C":            "Hall, row C, seat 7",
-		"{name: a, pric": "tiers[0].name cannot change",
-	} {
-		to := map[string]string{"gbp": "eur", "A-C": "A-B", "{name: a, pric": "{name: b, pric"}[from]
-		changed := strings.Replace(strings.Replace(right, from, to, 1), "tier: a", "tier: "+map[bool]string{true: "b", false: "a"}[strings.HasPrefix(to, "{name: b")], 1)
-		if code, errs := s.apply(changed); code != exitConflict || !strings.Contains(errs, want) {
-			t.Errorf("exit code %d, %s\nwant %s", code, errs, want)
-		}
-	}
+	s.applies(strings.Replace(right, "gbp", "eur", 1), exitConflict, "currency cannot change: the prices are in gbp")
+	s.applies(strings.Replace(right, "A-C", "A-B", 1), exitConflict, "Hall, row C, seat 7")
+	renamed := strings.NewReplacer("{name: a, pric", "{name: b, pric", "tier: a", "tier: b").Replace(right)
+	s.applies(renamed, exitConflict, "tiers[0].name cannot change")
 }
 
 const season = `title: Hamlet
@@ -133,12 +100,7 @@ sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
 // This test runs "event plan", "event apply" and "event publish" for a folder that contains several event files.
 func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	s, folder := newShell(t), t.TempDir()
-	write := func(name, text string) {
-		t.Helper()
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	write := func(name, text string) { writeFile(t, folder, name, text) }
 	write("hamlet.md", "The *Danish* play.\r\n")
 	write("1.yaml", "name: hamlet-1\n"+season)
 	write("2.yaml", "name: hamlet-2\n"+season)
@@ -146,11 +108,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	plan := func(want int, texts ...string) {
 		t.Helper()
 		code, out, errs := s.run("event", "plan", "-f", folder)
-		for _, text := range texts {
-			if !strings.Contains(out, text) {
-				t.Errorf("the plan lacks %q: %s", text, out)
-			}
-		}
+		mustContain(t, out, texts...)
 		if code != want {
 			t.Errorf("plan has exit code %d, want %d: %s", code, want, errs)
 		}
@@ -174,27 +132,9 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("1.yaml", "name: hamlet-1\n"+strings.Replace(season, "eur", "gbp", 1))
 	plan(exitUnhealthy, "hamlet-1  refuse", "hamlet-2  create", "currency  eur  gbp", "hamlet-1: currency cannot change")
-	if code, _, errs := s.run("event", "apply", "-f", folder); code != exitConflict || !strings.Contains(errs, "hamlet-1") {
-		t.Errorf("apply has exit code %d: %s", code, errs)
-	}
+	s.prints(exitConflict, "hamlet-1", "event", "apply", "-f", folder)
 	if events, err := s.cluster.Client().Events(t.Context()); err != nil || len(events) != 1 {
 		t.Errorf("events after a refusal: %+v, %v", events, err)
-	}
-}
-
-// prints runs a command, and checks its exit code and that its output contains text.
-func (s *shell) prints(want int, text string, args ...string) {
-	s.t.Helper()
-	if code, out, errs := s.run(args...); code != want || !strings.Contains(out+errs, text) {
-		s.t.Errorf("%v: exit code %d, %s%s\nwant %d, %s", args, code, out, errs, want, text)
-	}
-}
-
-// applies applies an event file, and checks the exit code and that stderr contains text.
-func (s *shell) applies(file string, want int, text string) {
-	s.t.Helper()
-	if code, errs := s.apply(file); code != want || !strings.Contains(errs, text) || text == "" && errs != "" {
-		s.t.Errorf("exit code %d, %s\nwant %d, %s", code, errs, want, text)
 	}
 }
 
@@ -309,10 +249,9 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 	s := newShell(t)
 	s.applies(s.must("event", "example", "theatre"), exitOK, "")
 	s.applies(s.must("event", "show", "the-keeper", "-o", "yaml"), exitOK, "")
-	for _, want := range []string{`"version": 1,`, `"starts_at": "2027-12-10T18:30:00Z"`, `"opens_at": "2027-09-14T08:00:00Z"`,
-		`"closes_at": "2027-09-16T20:00:00Z"`, `"capacity": 1200`} {
-		s.prints(exitOK, want, "event", "show", "the-keeper", "-o", "json")
-	}
+	mustContain(t, s.must("event", "show", "the-keeper", "-o", "json"), `"version": 1,`, `"capacity": 1200`,
+		`"starts_at": "2027-12-10T18:30:00Z"`, `"opens_at": "2027-09-14T08:00:00Z"`,
+		`"closes_at": "2027-09-16T20:00:00Z"`)
 }
 
 // Two real venues, a handball arena and a theatre with Roman row numbers, are loaded from files. Held seats must get
@@ -369,10 +308,7 @@ func TestImportedHallSellsWithItsLabels(t *testing.T) {
 	s := newShell(t)
 	plan := tempFile(t, s.must("venue", "import", "--format", "csv", tempFile(t, list)))
 	head, _, _ := strings.Cut(strings.Replace(paidEvent, "venue: {", "venue: {plan: file, ", 1), "sections:")
-	file := filepath.Join(filepath.Dir(plan), "event.yaml")
-	if err := os.WriteFile(file, []byte(head), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := writeFile(t, filepath.Dir(plan), "event.yaml", head)
 	s.prints(exitOK, `"capacity": 740`, "event", "apply", "-f", file, "-o", "json")
 	s.must("event", "open", "gala")
 	s.prints(exitOK, "Stalls, row A, seat 1\n", "hold", "create", "gala", "--wheelchair", "1")
@@ -406,14 +342,34 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 		"Access code;Name\r\nABC123;Lovelace, Ada\r\n\"DEF456\";Bob\r\n",
 		"code\tname\nabc-123\tAda\nDEF456\tBob\n",
 	} {
-		s.prints(exitOK, `"codes": 2`, "code", "import", "gala", "-f", writeTemp(t, "members.csv", text), "-o", "json")
+		s.prints(exitOK, `"codes": 2`, "code", "import", "gala", "-f", tempFile(t, text), "-o", "json")
 	}
 	s.prints(exitOK, `"codes": 2`, "code", "list", "gala", "-o", "json") // all files have the same two codes
 
-	list := writeTemp(t, "members.csv", "ABC123\nDEF456\nGHI789\n")
+	list := tempFile(t, "ABC123\nDEF456\nGHI789\n")
 	s.must("code", "revoke", "gala", "abc123")
 	s.prints(exitOK, "codes that stay revoked: 1", "code", "import", "gala", "-f", list)
-	for _, want := range []string{"ABC123,revoked", "DEF456,valid", "GHI789,valid"} {
-		s.prints(exitOK, want, "code", "export", "gala", "--codes", list)
-	}
+	mustContain(t, s.must("code", "export", "gala", "--codes", list), "ABC123,revoked", "DEF456,valid", "GHI789,valid")
+}
+
+func TestHoldPriceSellsChildTickets(t *testing.T) {
+	s := newShell(t)
+	s.applies(`name: family
+title: Family concert
+venue: {name: Club 27, time_zone: Europe/Berlin}
+starts: 2030-03-12 20:00
+currency: eur
+price_types: [{name: adult}, {name: child, per_order: 2}]
+tiers:
+  - {name: Stalls, price: 20, prices: {child: 12}}
+sections:
+  - {name: Stalls, tier: Stalls, rows: "A x 10"}
+`, exitOK, "")
+	s.must("event", "open", "family")
+	hold := field(t, s.must("hold", "create", "family", "--buyer", "ada", "--best", "3", "-o", "json"), "hold")
+	out := s.must("hold", "price", "family", hold, "child", "--buyer", "ada", "--seat", "Stalls/A/5", "--seat", "Stalls/A/6")
+	mustContain(t, out, "44.00 EUR", "Stalls, row A, seat 4 (adult)", "Stalls, row A, seat 5 (child)",
+		"Stalls, row A, seat 6 (child)")
+	s.prints(exitConflict, "more tickets at this price", "hold", "price", "family", hold, "child", "--buyer", "ada")
+	s.prints(exitUsage, `did you mean "child"`, "hold", "price", "family", hold, "chld", "--buyer", "ada")
 }

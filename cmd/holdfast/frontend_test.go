@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
 )
@@ -42,9 +41,7 @@ func (w *syncBuffer) String() string {
 func secretFile(t testing.TB, mode os.FileMode) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fleet")
-	if err := os.WriteFile(path, []byte(strings.Repeat("ab", 32)+"\n"), mode); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(path, []byte(strings.Repeat("ab", 32)+"\n"), mode))
 	return path
 }
 
@@ -101,14 +98,10 @@ func (f *runningFrontend) get(path string) int {
 func (f *runningFrontend) read(path string) (status int, body string) {
 	f.t.Helper()
 	resp, err := http.Get(f.address + path)
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	must(f.t, err)
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	must(f.t, err)
 	return resp.StatusCode, string(text)
 }
 
@@ -148,18 +141,13 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	}))
 	defer web.Close()
 	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
-	ports, err := localcluster.FreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	monitoring := &runningFrontend{t: t, address: "http://" + localcluster.Loopback(ports[0])}
-	f := startFrontend(t, s.endpoints, "--payments", "sandbox", "--sandbox", web.URL, "--publishable-key", "pk_test_x", "--listen-admin", localcluster.Loopback(ports[0]))
+	admin := freeAddresses(t, 1)[0]
+	monitoring := &runningFrontend{t: t, address: "http://" + admin}
+	f := startFrontend(t, s.endpoints, "--payments", "sandbox", "--sandbox", web.URL, "--publishable-key", "pk_test_x", "--listen-admin", admin)
 	if f.get("/readyz") != http.StatusOK || f.get("/api/v1/events/paid") != http.StatusOK || f.get("/metrics") != http.StatusNotFound {
 		t.Error("the frontend does not serve without the payment provider")
 	}
-	if !strings.Contains(f.said.String(), "payment provider does not") || !strings.Contains(f.said.String(), "no mails are sent") {
-		t.Errorf("the log does not name what is missing: %s", f.said.String())
-	}
+	mustContain(t, f.said.String(), "payment provider does not", "no mails are sent")
 	if owed() != 1 {
 		t.Error("payment work was done without the provider")
 	}
@@ -179,26 +167,25 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 func TestFrontendRunRefusesWrongFlags(t *testing.T) {
 	t.Setenv(payments.StripeKeyEnv, "sk_test_0123456789")
 	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
-	for what, c := range map[string]struct {
-		args []string
-		code int
-		says string
-	}{
-		"no secret":                           {nil, exitUsage, "--secret-file"},
-		"a secret file that others can read":  {[]string{"--secret-file", secretFile(t, 0o644), "--payments", "none"}, exitUsage, "chmod 600"},
-		"no payment provider":                 {[]string{"--secret-file", secretFile(t, 0o600)}, exitUsage, "--payments"},
-		"a public address without TLS":        {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--listen", "0.0.0.0:0"}, exitUsage, "--tls-cert"},
-		"keys of two modes":                   {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "stripe", "--publishable-key", "pk_live_1"}, exitUsage, "--publishable-key: "},
-		"a method that confirms after days":   {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "stripe", "--payment-methods", "card,sepa_debit"}, exitUsage, "after days"},
-		"an invalid network":                  {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--trusted-proxies", "10.0.0"}, exitUsage, "10.0.0"},
-		"a certificate without its key":       {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--tls-cert", "x"}, exitUsage, "--tls-key"},
-		"an unknown way to send mails":        {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--mail", "pigeon"}, exitUsage, "pigeon"},
-		"SMTP without a configuration":        {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--mail", "smtp"}, exitUsage, "--mail-config"},
-		"a settings file that does not exist": {[]string{"--secret-file", secretFile(t, 0o600), "--payments", "none", "--settings", "/nowhere"}, exitUsage, "settings"},
+	const start = "frontend run --name f1 --listen 127.0.0.1:0 "
+	secret := "--secret-file " + secretFile(t, 0o600) + " "
+	free := secret + "--payments none "
+	for _, c := range []struct{ flags, says string }{
+		{"", "--secret-file"},
+		{"--payments none --secret-file " + secretFile(t, 0o644), "chmod 600"},
+		{secret, "--payments"},
+		{secret + "--payments stripe --publishable-key pk_live_1", "--publishable-key: "}, // keys of two modes
+		{secret + "--payments stripe --payment-methods card,sepa_debit", "after days"},
+		{free + "--listen 0.0.0.0:0", "--tls-cert"},
+		{free + "--trusted-proxies 10.0.0", "10.0.0"},
+		{free + "--tls-cert x", "--tls-key"},
+		{free + "--mail pigeon", "pigeon"},
+		{free + "--mail smtp", "--mail-config"},
+		{free + "--settings /nowhere", "settings"},
 	} {
-		var out, output bytes.Buffer
-		if got := run(t.Context(), append([]string{"frontend", "run", "--name", "f1", "--listen", "127.0.0.1:0"}, c.args...), &out, &output); got != c.code || !strings.Contains(output.String(), c.says) {
-			t.Errorf("%s: code %d, %s", what, got, output.String())
+		code, _, errs := execute(t, strings.Fields(start+c.flags)...)
+		if code != exitUsage || !strings.Contains(errs, c.says) {
+			t.Errorf("%s: code %d, %s", c.flags, code, errs)
 		}
 	}
 }

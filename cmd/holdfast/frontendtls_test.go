@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math/big"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,53 +18,40 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// writeCertificate writes a new certificate with its key.
-func writeCertificate(t *testing.T, serial int64, cert, key string) {
+// selfSigned returns a new certificate and its key in PEM form.
+func selfSigned(t *testing.T, template *x509.Certificate) (cert, key []byte) {
 	t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := x509.Certificate{SerialNumber: big.NewInt(serial), NotAfter: time.Unix(4e9+serial, 0)}
-	public, err := x509.CreateCertificate(rand.Reader, &template, &template, &private.PublicKey, private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	secret, err := x509.MarshalECPrivateKey(private)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for file, block := range map[string]*pem.Block{cert: {Type: "CERTIFICATE", Bytes: public}, key: {Type: "EC PRIVATE KEY", Bytes: secret}} {
-		if err := os.WriteFile(file, pem.EncodeToMemory(block), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	must(t, err)
+	cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private)
+	must(t, err)
+	key, err = x509.MarshalPKCS8PrivateKey(private)
+	must(t, err)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})
 }
 
 func TestRenewedCertificateIsUsed(t *testing.T) {
 	dir := t.TempDir()
 	f := frontendFlags{listen: "0.0.0.0:8443", tlsCert: filepath.Join(dir, "cert"), tlsKey: filepath.Join(dir, "key")}
 	f.Logger = slog.New(slog.DiscardHandler)
-	writeCertificate(t, 1, f.tlsCert, f.tlsKey)
-	if err := f.setUpTLS(&cobra.Command{}); err != nil {
-		t.Fatal(err)
+	renew := func(n int64) {
+		cert, key := selfSigned(t, &x509.Certificate{SerialNumber: big.NewInt(n), NotAfter: time.Unix(4e9+n, 0)})
+		writeFile(t, dir, "cert", string(cert))
+		writeFile(t, dir, "key", string(key))
 	}
+	renew(1)
+	must(t, f.setUpTLS(&cobra.Command{}))
 	serial := func() int64 {
 		pair, err := f.TLS.GetCertificate(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return pair.Leaf.SerialNumber.Int64()
 	}
 	if serial() != 1 {
 		t.Errorf("certificate %d", serial())
 	}
-	writeCertificate(t, 2, f.tlsCert, f.tlsKey)
-	for end := time.Now().Add(20 * time.Second); serial() != 2; time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the renewed certificate is not used")
-		}
-	}
+	renew(2)
+	await(t, "the renewed certificate is used", 20*time.Second, func() bool { return serial() == 2 })
 	all := prometheus.NewRegistry()
 	f.monitoring.register(all, nil)
 	families, err := all.Gather()

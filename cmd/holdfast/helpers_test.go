@@ -81,11 +81,11 @@ func freeAddresses(t testing.TB, n int) (addresses []string) {
 }
 
 // startCluster starts nodes as processes that run until the test ends, and connects to them.
-func startCluster(t testing.TB, dir string, nodes int, options ...client.Option) (*localcluster.Cluster, *client.Client) {
+func startCluster(t testing.TB, dir string, nodes int, with ...client.Option) (*localcluster.Cluster, *client.Client) {
 	cluster, err := localcluster.Start(dir, nodes)
 	must(t, err)
 	t.Cleanup(func() { must(t, cluster.Stop()) })
-	c, err := cluster.Connect(t.Context(), options...)
+	c, err := cluster.Connect(t.Context(), with...)
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
 	return cluster, c

@@ -58,46 +58,20 @@ type liveProcess struct {
 	cmd                  *exec.Cmd
 }
 
-func (s *liveSale) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
-func (s *liveSale) write(name, text string) {
-	s.must(os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600))
-}
-
-func (s *liveSale) read(path string) string {
-	text, err := os.ReadFile(path)
-	s.must(err)
-	return string(text)
-}
-
-func (s *liveSale) addresses(n int) (addresses []string) {
-	ports, err := localcluster.FreePorts(n)
-	s.must(err)
-	for _, port := range ports {
-		addresses = append(addresses, localcluster.Loopback(port))
-	}
-	return addresses
-}
+func (s *liveSale) write(name, text string) { writeFile(s, s.dir, name, text) }
 
 // newLiveFolder returns a liveSale with a temporary folder, but does not start any process.
 func newLiveFolder(t *testing.T) *liveSale {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	skipIfShort(t)
 	self, err := os.Executable()
 	s := &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
-	s.must(err)
+	must(s, err)
 	return s
 }
 
 // open starts the processes from the given binary with extra flags, and opens the sales.
 func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
-	free := s.addresses(13)
+	free := freeAddresses(s, 13)
 	s.endpoints = free[3:6]
 	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+strings.Join(s.endpoints, ","), identityEnv+"=ca/operator-anna",
 		payments.StripeKeyEnv+"="+liveKey, payments.StripeWebhookEnv+"="+liveWebhook)
@@ -140,7 +114,7 @@ func (s *liveSale) openBank(frontend string) {
 	s.bank, err = sandbox.New(sandbox.Config{SecretKey: payment.NewSecret(liveKey),
 		PublishableKey: payment.NewSecret("pk_test_1"), ReadsPerSecond: 1000, WritesPerSecond: 1000,
 		Endpoints: []sandbox.Endpoint{{URL: "http://" + frontend + "/webhooks/stripe", Secret: payment.NewSecret(liveWebhook)}}})
-	s.must(err)
+	must(s, err)
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.keyRevoked.Load() {
 			r.Header.Del("Authorization")
@@ -154,14 +128,14 @@ func (s *liveSale) openBank(frontend string) {
 // start starts a process that runs until the test ends. For a frontend, it also waits until the process is ready.
 func (s *liveSale) start(p *liveProcess, program string, more ...string) *liveProcess {
 	log, err := os.OpenFile(filepath.Join(s.dir, p.name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	s.must(err)
+	must(s, err)
 	defer log.Close()
 	cmd := exec.CommandContext(s.Context(), program, append(p.args, more...)...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, p.cmd = s.dir, s.env, log, log, cmd
-	s.must(cmd.Start())
+	must(s, cmd.Start())
 	s.Cleanup(func() {
 		if _ = cmd.Wait(); s.Failed() && p.cmd == cmd {
-			text := s.read(log.Name())
+			text := readFile(s, log.Name())
 			s.Logf("%s: %s", p.name, text[max(0, len(text)-1000):])
 		}
 	})
@@ -173,7 +147,7 @@ func (s *liveSale) start(p *liveProcess, program string, more ...string) *livePr
 
 func (s *liveSale) stop(p *liveProcess) {
 	s.Helper()
-	s.must(errors.Join(p.cmd.Process.Signal(syscall.SIGTERM), p.cmd.Wait()))
+	must(s, errors.Join(p.cmd.Process.Signal(syscall.SIGTERM), p.cmd.Wait()))
 }
 
 func (s *liveSale) await(what string, condition func() bool) {
@@ -207,9 +181,9 @@ func (s *liveSale) do(line string) string {
 
 func (s *liveSale) connect() *client.Client {
 	own, err := identity.Load(filepath.Join(s.dir, "ca/operator-anna"), nil)
-	s.must(err)
+	must(s, err)
 	c, err := client.New(s.endpoints, client.WithCredentials(own.ClientCredentials()))
-	s.must(err)
+	must(s, err)
 	s.Cleanup(func() { c.Close(); own.Close() })
 	return c
 }

@@ -2,12 +2,8 @@ package main
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -42,9 +38,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
+	skipIfShort(t)
 	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
 	var err error
 	s.cluster, err = localcluster.StartWithTLS(s.dir, 1)
@@ -53,33 +47,25 @@ func newSite(t *testing.T) *site {
 	s.client, err = s.cluster.Connect(t.Context())
 	must(t, err)
 	t.Cleanup(func() { s.client.Close() })
-	if s.authority, err = authority.Open(filepath.Join(s.dir, "ca")); err != nil {
-		t.Fatal(err)
-	}
+	s.authority, err = authority.Open(filepath.Join(s.dir, "ca"))
+	must(t, err)
 	s.startFrontend()
 	return s
 }
 
 func (s *site) startFrontend() {
-	ports, err := localcluster.FreePorts(1)
-	if err != nil {
-		s.t.Fatal(err)
-	}
 	folder := filepath.Join(s.dir, "f1-identity")
 	if _, err := s.authority.Issue(identity.Settlement, "f1", folder, time.Hour); err != nil {
 		s.t.Fatal(err)
 	}
 	browserCertificate(s.t, s.dir)
-	mailConfig := filepath.Join(s.dir, "mail.yaml")
 	s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n", s.mails.Host, s.mails.Port, s.mails.CAFile))
-	listen := localcluster.Loopback(ports[0])
+	listen := freeAddresses(s.t, 1)[0]
 	s.address = "https://" + listen
 	f, err := s.cluster.StartProcess("f1", filepath.Join(s.dir, "f1"), "frontend", "run", "--name", "f1", "--listen", listen, "--public-url", s.address,
 		"--tls-cert", s.file("public.crt"), "--tls-key", s.file("public.key"), "--identity", folder, "--endpoints", strings.Join(s.cluster.Endpoints(), ","),
-		"--secret-file", secretFile(s.t, 0o600), "--payments", "none", "--mail-config", mailConfig)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+		"--secret-file", secretFile(s.t, 0o600), "--payments", "none", "--mail-config", s.file("mail.yaml"))
+	must(s.t, err)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", listen); err == nil {
 			conn.Close()
@@ -93,41 +79,23 @@ func (s *site) startFrontend() {
 
 func (s *site) file(name string) string { return filepath.Join(s.dir, name) }
 
-func (s *site) write(name, text string) {
-	if err := os.WriteFile(s.file(name), []byte(text), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
-}
+func (s *site) write(name, text string) { writeFile(s.t, s.dir, name, text) }
 
 // browserCertificate creates a new HTTPS certificate for the frontends, and adds it to roots.pem so that test clients
 // trust it.
 func browserCertificate(t *testing.T, dir string) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
 	form := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
-	der, err := x509.CreateCertificate(rand.Reader, form, form, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cert := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	cert, key := selfSigned(t, form)
 	// Ignore the error: the file does not exist on the first call.
 	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem"))
 	for _, file := range []struct {
 		name string
 		text []byte
-	}{{"roots.pem", append(trusted, cert...)}, {"public.key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})}, {"public.crt", cert}} {
+	}{{"roots.pem", append(trusted, cert...)}, {"public.key", key}, {"public.crt", cert}} {
 		path := filepath.Join(dir, file.name)
-		if err := errors.Join(os.WriteFile(path+".new", file.text, 0o600), os.Rename(path+".new", path)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, errors.Join(os.WriteFile(path+".new", file.text, 0o600), os.Rename(path+".new", path)))
 		if file.name == "roots.pem" && len(trusted) > 0 {
 			// Before switching certificates, let buyers who loaded the old roots.pem finish their visits.
 			time.Sleep(2 * time.Second)
@@ -135,30 +103,46 @@ func browserCertificate(t *testing.T, dir string) {
 	}
 }
 
-// person returns a holdfast command that authenticates with the named user's login session instead of a certificate.
-func (s *site) person(name string, args ...string) *exec.Cmd {
+// command returns a holdfast command that authenticates with the named user's login session. The user "operator"
+// connects to the node with a certificate instead.
+func (s *site) command(user string, args ...string) *exec.Cmd {
 	program, err := os.Executable()
-	if err != nil {
-		s.t.Fatal(err)
+	must(s.t, err)
+	if user == "operator" {
+		args = append(args, "--identity", s.file("ca/operator"), "--endpoints", s.cluster.Endpoints()[0])
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", "SSL_CERT_FILE="+s.file("public.crt"), cli.SessionFileEnv+"="+s.file(name+".json"))
+	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", "SSL_CERT_FILE="+s.file("public.crt"), cli.SessionFileEnv+"="+s.file(user+".json"))
 	return cmd
+}
+
+// prints runs a command line as a user, and checks its exit code and that its output matches pattern.
+func (s *site) prints(user, line string, code int, pattern string) {
+	s.t.Helper()
+	cmd := s.command(user, strings.Fields(line)...)
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !regexp.MustCompile(pattern).Match(out) {
+		s.t.Errorf("%s: holdfast %s: %s, want %d and %s\n%s", user, line, cmd.ProcessState, code, pattern, out)
+	}
+}
+
+// transport returns an HTTP transport that trusts the frontend's certificate.
+func (s *site) transport() *http.Transport {
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(readFile(s.t, s.file("public.crt"))))
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
+	s.t.Cleanup(transport.CloseIdleConnections)
+	return transport
 }
 
 // login runs "holdfast login" for the named user, and enters the sign-in code from the resulting email.
 func (s *site) login(name, mail string) error {
-	cmd := s.person(name, "login", s.address, "--mail", mail)
+	cmd := s.command(name, "login", s.address, "--mail", mail)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	in, err := cmd.StdinPipe()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	before := len(s.mails.Mails())
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, cmd.Start())
 	code := "AAAAA-BBBBB" // a wrong code, which is entered if no email arrives
 	wait := time.Minute
 	if name == "stranger" { // gets no mail
@@ -167,9 +151,7 @@ func (s *site) login(name, mail string) error {
 	for began := time.Now(); time.Since(began) < wait; {
 		if all := s.mails.Mails(); len(all) > before {
 			text, err := io.ReadAll(all[len(all)-1].Message(s.t).Body)
-			if err != nil {
-				s.t.Fatal(err)
-			}
+			must(s.t, err)
 			code = string(regexp.MustCompile(`[A-Z2-7]{5}-[A-Z2-7]{5}`).Find(text))
 			break
 		}
@@ -185,62 +167,35 @@ func (s *site) login(name, mail string) error {
 
 func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s := newSite(t)
-	operator := []string{"--identity", filepath.Join(s.dir, "ca", "operator"), "--endpoints", strings.Join(s.cluster.Endpoints(), ",")}
-	for _, user := range [][]string{{"acme", "anna@example.org", "owner"}, {"acme", "vic@example.org", "viewer"}, {"other", "eve@example.org", "owner"}} {
-		if out, err := s.person("operator", append(append(operator, "user", "set"), user...)...).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-	}
+	s.prints("operator", "user set acme anna@example.org owner", exitOK, "")
+	s.prints("operator", "user set acme vic@example.org viewer", exitOK, "")
+	s.prints("operator", "user set other eve@example.org owner", exitOK, "")
 	for name, mail := range map[string]string{"anna": "Anna@example.org", "vic": "vic@example.org", "eve": "eve@example.org"} {
-		if err := s.login(name, mail); err != nil {
-			t.Fatal(err)
-		}
+		must(t, s.login(name, mail))
 	}
 	if err := s.login("stranger", "stranger@example.org"); err == nil {
 		t.Error("an address without a role signed in")
 	}
 
 	s.write("event.yaml", dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n")
-	steps := []struct {
-		who    string
-		args   []string
-		code   int
-		prints string
-	}{
-		{"eve", []string{"event", "apply", "-f", s.file("event.yaml")}, exitDenied, "other organizations"},
-		{"anna", []string{"event", "apply", "-f", s.file("event.yaml")}, exitOK, "hall"},
-		{"anna", []string{"event", "open", "hall"}, exitOK, ""},
-		{"vic", []string{"event", "show", "hall"}, exitOK, "hall"},
-		{"vic", []string{"event", "pause", "hall"}, exitDenied, "may not send set_sale"},
-		{"eve", []string{"event", "show", "hall"}, exitNotFound, ""},
-		{"anna", []string{"hold", "create", "hall", "--general", "2", "--section", "floor"}, exitOK, ""},
-		{"anna", []string{"audit", "list", "hall"}, exitOK, "acme/anna@example.org"},
-		{"anna", []string{"cluster", "transfer", "--shard", "1", "--to", "n1"}, exitDenied, ""},
-		{"anna", []string{"logout"}, exitOK, ""},
-	}
-	for _, step := range steps {
-		out, err := s.person(step.who, step.args...).CombinedOutput()
-		code := 0
-		if exit, ok := err.(*exec.ExitError); ok {
-			code = exit.ExitCode()
-		}
-		if code != step.code || !strings.Contains(string(out), step.prints) {
-			t.Errorf("%s: holdfast %s: exit code %d, want %d\n%s", step.who, strings.Join(step.args, " "), code, step.code, out)
-		}
-	}
+	s.prints("eve", "event apply -f "+s.file("event.yaml"), exitDenied, "other organizations")
+	s.prints("anna", "event apply -f "+s.file("event.yaml"), exitOK, "hall")
+	s.prints("anna", "event open hall", exitOK, "")
+	s.prints("vic", "event show hall", exitOK, "hall")
+	s.prints("vic", "event pause hall", exitDenied, "may not send set_sale")
+	s.prints("eve", "event show hall", exitNotFound, "")
+	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, "")
+	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
+	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
+	s.prints("anna", "logout", exitOK, "")
 
 	// The frontend must not forward a gRPC call without a user token, because it would run with the frontend's own
 	// permissions.
-	roots := x509.NewCertPool()
-	public, err := os.ReadFile(s.file("public.crt"))
-	if err != nil || !roots.AppendCertsFromPEM(public) {
-		t.Fatal(err)
-	}
-	browser := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}
+	transport := s.transport()
+	transport.ForceAttemptHTTP2 = true
+	browser := http.Client{Transport: transport}
 	r, err := browser.Post(s.address+"/holdfast.v1.Events/List", "application/grpc", http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer r.Body.Close()
 	if r.StatusCode != http.StatusUnauthorized {
 		t.Errorf("a call without a token: %s", r.Status)

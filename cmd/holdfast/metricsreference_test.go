@@ -22,22 +22,16 @@ import (
 // The metrics reference must match the code. This catches renamed metrics and labels, which would break operators'
 // dashboards and alerts.
 func TestMetricReferenceIsCurrent(t *testing.T) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(err)
+	must(t, err)
 	server, err := rpc.New(rpc.Config{Node: &node.Node{}, Listener: listener})
-	must(err)
+	must(t, err)
 	defer server.Close()
 	t.Setenv(frontend.SecretEnv, strings.Repeat("ab", 32))
 	secrets, err := frontend.ReadSecrets("", nil)
-	must(err)
+	must(t, err)
 	shop, err := frontend.New(frontend.Config{Name: "f1", Client: &client.Client{}, Listener: listener, Secret: secrets})
-	must(err)
+	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()
 	all.MustRegister(append((&settlement.Worker{}).Collectors(), metrics.Collector{}, server.Metrics())...)

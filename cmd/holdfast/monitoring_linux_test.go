@@ -77,13 +77,13 @@ func TestMonitoredSale(t *testing.T) {
 	s.open(s.self, flags, flags+" --trace-ratio 0")
 	stop := s.startBuyers(time.Minute)
 	s.awaitPurchases(5)
-	s.must(s.buy(t.Context(), "direct", 0, &http.Client{Transport: tracedBrowser{}}))
+	must(t, s.buy(t.Context(), "direct", 0, &http.Client{Transport: tracedBrowser{}}))
 	s.await("cluster top shows commands", func() bool {
 		out := s.do("cluster top --count 1")
 		t.Log("\n" + out)
 		return regexp.MustCompile(`\n1 +n\d +[1-9]`).MatchString(out)
 	})
-	s.must(stop())
+	must(t, stop())
 	for _, path := range []string{`POST /api/v1/events/{event}/holds > client hold > leader commit > replicate`,
 		`.*/checkout > holdfast.v1.\S+ > holdfast.v1`} {
 		s.await("a trace has "+path, func() bool { return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths()) })
@@ -101,13 +101,13 @@ func TestMonitoredSale(t *testing.T) {
 		t.Errorf("a monitor may read more than the metrics of the two frontends: %s", out)
 	}
 	bundle, err := zip.OpenReader(s.dir + "/all.zip")
-	s.must(err)
+	must(t, err)
 	defer bundle.Close()
 	server.Close()
 	all := spans.raw
 	for _, f := range bundle.File {
 		text, err := fs.ReadFile(bundle, f.Name)
-		s.must(err)
+		must(t, err)
 		all = append(all, text...)
 	}
 	for _, want := range []string{`holdfast_shard_commands_total{kind="hold",outcome="ok",shard="1"} [1-9]`,
@@ -127,7 +127,7 @@ func TestMonitoredSale(t *testing.T) {
 
 func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	s := newLiveFolder(t)
-	free := s.addresses(2)
+	free := freeAddresses(t, 2)
 	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+free[1])
 	line := fmt.Sprintf("node run --name n1 --data-dir n1 --listen-raft %s --listen-client %s --bootstrap-expect 1 --snapshot-entries 10", free[0], free[1])
 	limited := exec.Command("sh", "-c", `ulimit -n 100; exec "$0" `+line, s.self)
@@ -141,10 +141,10 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	// Make sure that the node will need to open a file after its limit is lowered below. After any command, the node
 	// keeps writing log entries for a while, and these trigger a snapshot.
 	s.do("cluster verify")
-	s.must(unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
+	must(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",
-		func() bool { return strings.Contains(s.read(s.dir+"/n1.log"), "raise the limit of open files") })
-	if err := p.cmd.Wait(); err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(s.read(s.dir+"/n1.log")) {
+		func() bool { return strings.Contains(readFile(t, s.dir+"/n1.log"), "raise the limit of open files") })
+	if err := p.cmd.Wait(); err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(readFile(t, s.dir+"/n1.log")) {
 		t.Errorf("the node blames its disk, or ends without an error: %v", err)
 	}
 	s.start(p, s.self)

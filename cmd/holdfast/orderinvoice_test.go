@@ -27,31 +27,18 @@ func TestOrderInvoice(t *testing.T) {
 	if again := s.must("order", "invoice", "paid", hold, "-o", "json"); field(t, again, "order") != field(t, first, "order") {
 		t.Errorf("again: %s", again)
 	}
-	file, err := os.ReadFile(filepath.Join("testdata", "paid.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	strict := filepath.Join(t.TempDir(), "strict.yaml")
-	text := strings.NewReplacer("name: paid", "name: strict", "invoices: true", "invoices: false").Replace(string(file))
-	if err := os.WriteFile(strict, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.must("event", "apply", "-f", strict)
+	strict := strings.NewReplacer("name: paid", "name: strict", "invoices: true", "invoices: false")
+	s.must("event", "apply", "-f", tempFile(t, strict.Replace(readFile(t, "testdata/paid.yaml"))))
 	s.must("event", "open", "strict")
 	hold = field(t, s.must("hold", "create", "strict", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
-	if code, out, errs := s.run("order", "invoice", "strict", hold); code != exitConflict || !strings.Contains(errs, "invoice") {
-		t.Errorf("an event without invoices: exit %d, %s%s", code, out, errs)
-	}
+	s.prints(exitConflict, "invoice", "order", "invoice", "strict", hold)
 }
 
 // A sale at the box office must yield ticket codes and a link to the order. If the customer gives an email address, the
 // tickets must also be emailed.
 func TestCounterCustomerGetsTickets(t *testing.T) {
 	s := newPaidShell(t)
-	keys := filepath.Join(t.TempDir(), "keys")
-	if err := os.WriteFile(keys, []byte(strings.Repeat("07", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	keys := secretFile(t, 0o600)
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	withStdin(t, "ann@example.org\nAnn\n")
 	order := field(t, s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"), "order")
@@ -62,9 +49,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	}
 	receipts := 0
 	for e, err := range s.client.Effects(t.Context(), s.event.Shard) {
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid && e.Hold.Order().String() == order {
 			receipts++
 		}
@@ -73,9 +58,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 		t.Errorf("%d mails with the tickets are pending, want 1", receipts)
 	}
 	masters, err := person.ReadMasterKeys(keys)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
 	if p, found, err := person.NewVault(masters, s.client).Lookup(t.Context(), s.client, s.event, id); err != nil || !found || p.Mail != "ann@example.org" || p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
@@ -96,14 +79,8 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 
 func withStdin(t *testing.T, text string) {
 	t.Helper()
-	name := filepath.Join(t.TempDir(), "stdin")
-	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f, err := os.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	f, err := os.Open(tempFile(t, text))
+	must(t, err)
 	before := os.Stdin
 	os.Stdin = f
 	t.Cleanup(func() { os.Stdin = before; f.Close() })
@@ -112,44 +89,22 @@ func withStdin(t *testing.T, text string) {
 // "order find" must read the email address from standard input, and must not print it.
 func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	s := newPaidShell(t)
-	keys := filepath.Join(t.TempDir(), "keys")
-	if err := os.WriteFile(keys, []byte(strings.Repeat("07", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	hold, err := holdfast.ParseHoldID(field(t, s.must("hold", "create", "paid", "--buyer", "ann", "--seat", "Stalls/A/1", "-o", "json"), "hold"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	q, err := s.client.Quote(t.Context(), s.event, hold, holdfast.PromoCode{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
 		Contact: person.NewVault(masters, s.client).ContactID(s.event.ID, "ann@example.org")})
-	if err == nil {
-		_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 1, Amount: q.Total, Payment: "pi_1",
-			Mode: holdfast.ModeTest, Account: "acct_sandbox"})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment,
+		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
+	must(t, err)
 	s.buy("bob", "Stalls/A/3", "Stalls/A/4")
 	find := func(address string) (int, string) {
-		stdin := filepath.Join(t.TempDir(), "stdin")
-		if err := os.WriteFile(stdin, []byte(address), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		f, err := os.Open(stdin)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.Close()
-		defer func(was *os.File) { os.Stdin = was }(os.Stdin)
-		os.Stdin = f
+		withStdin(t, address)
 		code, out, errs := s.run("order", "find", "paid", "--mail", "--master-keys-file", keys, "-o", "json")
 		if strings.Contains(strings.ToLower(out+errs), "@") {
 			t.Errorf("the output contains the address: %s%s", out, errs)
@@ -168,7 +123,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 }
 
 func TestBoxOfficeAsksTheQuestions(t *testing.T) {
-	s, keys := newShell(t), tempFile(t, strings.Repeat("07", 32))
+	s, keys := newShell(t), secretFile(t, 0o600)
 	s.applies(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1)+`questions:
   - {name: guest, label: Name, per: ticket, required: true}
   - {name: terms, label: House rules, type: consent, required: true}

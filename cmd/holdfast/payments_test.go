@@ -41,25 +41,20 @@ func newPaidShell(t *testing.T) *paidShell {
 	s.must("event", "open", "paid")
 	s.client = s.cluster.Client()
 	bank, err := sandbox.New(sandbox.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { _ = bank.Close() })
 	web := httptest.NewServer(bank.Handler())
 	t.Cleanup(web.Close)
 	secret, _ := bank.Keys()
 	t.Setenv(payments.StripeKeyEnv, secret.Reveal())
 	s.bank, s.url = bank, web.URL
-	if s.pay, err = stripe.New(stripe.Config{Key: secret, Backend: web.URL}); err != nil {
-		t.Fatal(err)
-	}
-	if s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"}); err != nil {
-		t.Fatal(err)
-	}
+	s.pay, err = stripe.New(stripe.Config{Key: secret, Backend: web.URL})
+	must(t, err)
+	s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
+	must(t, err)
 	t.Cleanup(s.worker.Close)
-	if s.event, err = s.client.Locate(t.Context(), client.Named("paid")); err != nil {
-		t.Fatal(err)
-	}
+	s.event, err = s.client.Locate(t.Context(), client.Named("paid"))
+	must(t, err)
 	return s
 }
 
@@ -71,26 +66,18 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 		args = append(args, "--seat", seat)
 	}
 	hold, err := holdfast.ParseHoldID(field(s.t, s.must(args...), "hold"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	ctx := s.t.Context()
 	q, err := s.client.Quote(ctx, s.event, hold, command.PromoOf("early"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	if _, err := s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
 		Promo: command.PromoOf("early"), Contact: holdfast.ContactID{1}}); err != nil {
 		s.t.Fatal(err)
 	}
 	p, err := s.pay.Create(ctx, payment.Intent{Key: payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: s.event.ID, Hold: hold, Attempt: 1},
 		Amount: q.Total, Capture: holdfast.CaptureManual, Since: time.Now()})
-	if err == nil {
-		err = s.bank.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"})
-	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
+	must(s.t, s.bank.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
 	if v, err := s.worker.CheckStatus(ctx, p.Ref, q.ClusterIdentity); err != nil || v.Order == nil {
 		s.t.Fatalf("CheckStatus returned %+v, %v", v, err)
 	}
@@ -113,9 +100,7 @@ func (s *paidShell) settle() {
 		})
 	}
 	stop()
-	if err := <-ended; err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, <-ended)
 }
 
 func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
@@ -139,38 +124,25 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 		t.Errorf("found by another payment: %s", out)
 	}
 	compareGolden(t, "payments-status-after", stable(s.must("payments", "status", "paid", "-o", "json")))
-	compareGolden(t, "reconcile", stable(s.must("payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url)))
+	reconcile := []string{"payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url}
+	compareGolden(t, "reconcile", stable(s.must(reconcile...)))
 
 	// Make a refund directly at the provider, bypassing the cluster. Reconciliation must detect it.
 	book, err := s.client.Payments(t.Context(), s.event)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActRefund, sandbox.Arguments{AmountMinor: 100}); err != nil {
-		t.Fatal(err)
-	}
-	code, out, errs := s.run("payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url)
+	must(t, err)
+	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActRefund, sandbox.Arguments{AmountMinor: 100}))
+	code, out, errs := s.run(reconcile...)
 	compareGolden(t, "reconcile-differs", stable(out))
 	if code != exitUnhealthy {
 		t.Errorf("exit code %d, %s", code, errs)
 	}
-	if code, out, _ := s.run("payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url, "-o", "json"); code != exitUnhealthy || !strings.Contains(out, `"kind": "refunded_outside"`) {
-		t.Errorf("exit code %d, %s", code, out)
-	}
-	reconcile := func(want int, flags ...string) {
-		t.Helper()
-		if code, out, _ := s.run(append([]string{"payments", "reconcile", "paid", "--payments", "sandbox", "--sandbox", s.url}, flags...)...); code != want {
-			t.Errorf("%v: exit code %d, %s", flags, code, out)
-		}
-	}
-	reconcile(exitUnhealthy, "--accept-refunds")
-	reconcile(exitOK)
+	s.prints(exitUnhealthy, `"kind": "refunded_outside"`, append(reconcile, "-o", "json")...)
+	s.exits(exitUnhealthy, append(reconcile, "--accept-refunds")...)
+	s.must(reconcile...)
 
 	// Both refunds now fail at the buyer's bank, so the organizer has to pay them manually.
-	if err := s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActFailRefunds, sandbox.Arguments{}); err != nil {
-		t.Fatal(err)
-	}
-	reconcile(exitUnhealthy, "--repair")
+	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActFailRefunds, sandbox.Arguments{}))
+	s.exits(exitUnhealthy, append(reconcile, "--repair")...)
 	compareGolden(t, "order-refund-failed", stable(s.must("order", "show", "paid", order.String())))
 	o, err := s.client.GetOrder(t.Context(), s.event, order)
 	if err != nil || len(o.FailedRefunds) != 1 {
@@ -178,7 +150,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	}
 	compareGolden(t, "payments-mark-refunded", s.must("payments", "mark-refunded", "paid", o.FailedRefunds[0].Effect.String(), "--reference", "SEPA 7"))
 	compareGolden(t, "order-refunded-manually", stable(s.must("order", "show", "paid", order.String(), "-o", "json")))
-	reconcile(exitOK)
+	s.must(reconcile...)
 	s.must("payments", "status", "paid")
 }
 
@@ -187,9 +159,7 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	s.buy("ada", "Stalls/A/2")
 	// Simulate a restore from backup. The shard then suspends (dead-letters) the pending capture, until an operator has
 	// reconciled the payments with the provider.
-	if err := s.client.SetRestoreEpoch(t.Context(), s.event.Shard, 2, false); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.client.SetRestoreEpoch(t.Context(), s.event.Shard, 2, false))
 	code, out, _ := s.run("payments", "status", "paid")
 	if compareGolden(t, "payments-status-dead-lettered", stable(out)); code != exitUnhealthy {
 		t.Errorf("with a dead-lettered effect: exit code %d", code)
@@ -257,9 +227,7 @@ func TestPaymentsSandboxServes(t *testing.T) {
 		t.Fatalf("the message is %q", line)
 	}
 	p, err := stripe.New(stripe.Config{Key: payment.NewSecret(os.Getenv(payments.StripeKeyEnv)), Backend: "http://" + address})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if account, err := p.Account(t.Context()); err != nil || account != "acct_sandbox" {
 		t.Errorf("the account is %q, %v", account, err)
 	}

@@ -2,8 +2,7 @@ package main
 
 import (
 	"encoding/json"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,55 +18,36 @@ func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatInd
 	t.Helper()
 	c, ctx := s.cluster.Client(), t.Context()
 	event, err := c.Locate(ctx, client.Named("club"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat) + 1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
-	if err == nil {
-		err = c.PutPerson(ctx, event, h.ID, blob)
-	}
-	if err == nil && buys {
+	must(t, err)
+	must(t, c.PutPerson(ctx, event, h.ID, blob))
+	if buys {
 		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount})
-	} else if err == nil {
+	} else {
 		err = c.Release(ctx, client.HoldRef{Event: event, Hold: h.ID, Buyer: h.Buyer})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return h.ID
 }
 
 func TestPersonErase(t *testing.T) {
 	s := newShell(t)
-	s.must("event", "apply", "-f", "FILE")
+	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
-	keys := filepath.Join(t.TempDir(), "keys")
-	if err := os.WriteFile(keys, []byte(strings.Repeat("07", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	v := person.NewVault(masters, s.cluster.Client())
 	anna, ben, anna2 := createPerson(t, s, v, 0, "anna@example.org", true), createPerson(t, s, v, 1, "ben@example.org", true), createPerson(t, s, v, 2, "Anna@example.org", true)
 	gone := createPerson(t, s, v, 3, "dora@example.org", false)
 
 	known := func(hold holdfast.HoldID) bool {
 		holds, _, err := s.cluster.Client().PersonHolds(t.Context(), 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, h := range holds {
-			if h == hold {
-				return true
-			}
-		}
-		return false
+		must(t, err)
+		return slices.Contains(holds, hold)
 	}
 	decode := func(text string) (out erasedOutput) {
 		t.Helper()
@@ -83,9 +63,7 @@ func TestPersonErase(t *testing.T) {
 	if out := decode(text); code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed || !out.Members[2].Confirmed {
 		t.Errorf("with a member away: exit %d, %s %s", code, text, errs)
 	}
-	if code, text, _ := s.run("person", "status", "-o", "json"); code != exitUnhealthy || !strings.Contains(text, `"agree": false`) {
-		t.Errorf("the status with a member away: exit %d, %s", code, text)
-	}
+	s.prints(exitUnhealthy, `"agree": false`, "person", "status", "-o", "json")
 	s.cluster.SetKeyStoreDown(1, false)
 	code, text, errs = s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 1 {
@@ -96,16 +74,7 @@ func TestPersonErase(t *testing.T) {
 	}
 
 	// Erase by email address. The address is read from standard input, and must not appear in the output.
-	stdin, err := os.CreateTemp(t.TempDir(), "stdin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := stdin.WriteString(" ANNA@example.org\n"); err != nil {
-		t.Fatal(err)
-	}
-	_, _ = stdin.Seek(0, 0)
-	defer func(was *os.File) { os.Stdin = was }(os.Stdin)
-	os.Stdin = stdin
+	withStdin(t, " ANNA@example.org\n")
 	code, text, errs = s.run("person", "erase", "club", "--mail", "--master-keys-file", keys, "-o", "json")
 	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 2 || strings.Contains(strings.ToLower(text+errs), "anna") {
 		t.Errorf("by address: exit %d, %s %s", code, text, errs)
@@ -115,25 +84,16 @@ func TestPersonErase(t *testing.T) {
 	}
 	// Wait until all members report the same encryption keys. A key counts as stored once a majority has it, so the
 	// third member may lag.
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		code, text, errs := s.run("person", "status", "-o", "json")
-		if code == exitOK && strings.Contains(text, `"agree": true`) {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the members still differ: exit %d, %s %s", code, text, errs)
-		}
-	}
+	await(t, "the members agree", 30*time.Second, func() bool {
+		code, text, _ := s.run("person", "status", "-o", "json")
+		return code == exitOK && strings.Contains(text, `"agree": true`)
+	})
 
-	for _, wrong := range [][]string{{"person", "erase", "club"}, {"person", "erase", "club", anna.Order().String(), "--abandoned"}, {"person", "erase", "club", "nonsense"},
-		{"person", "erase", "club", "--mail", "--master-keys-file", "missing"}} {
-		if code, _, _ := s.run(wrong...); code != exitUsage {
-			t.Errorf("%v: exit %d", wrong, code)
-		}
-	}
-	if code, _, _ := s.run("person", "erase", "club", holdfast.OrderID{9}.String()); code != exitNotFound {
-		t.Errorf("an unknown order: exit %d", code)
-	}
+	s.exits(exitUsage, "person", "erase", "club")
+	s.exits(exitUsage, "person", "erase", "club", anna.Order().String(), "--abandoned")
+	s.exits(exitUsage, "person", "erase", "club", "nonsense")
+	s.exits(exitUsage, "person", "erase", "club", "--mail", "--master-keys-file", "missing")
+	s.exits(exitNotFound, "person", "erase", "club", holdfast.OrderID{9}.String())
 
 	// Erase the people who did not buy first, and then everyone.
 	erna := createPerson(t, s, v, 4, "erna@example.org", true)

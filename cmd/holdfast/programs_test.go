@@ -1,8 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,17 +10,22 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
 )
 
+// runProgram runs a command line that starts processes and must end with one of the exit codes. It decodes the JSON
+// output into report, and also returns it.
+func runProgram(t *testing.T, line string, report any, codes ...int) string {
+	t.Helper()
+	skipIfShort(t)
+	code, out, errs := execute(t, strings.Fields(line+" -o json")...)
+	if err := json.Unmarshal([]byte(out), report); err != nil || !slices.Contains(codes, code) {
+		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, errs)
+	}
+	return out
+}
+
 // TestDemo runs a small demo with real processes.
 func TestDemo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
-	var out, errs bytes.Buffer
-	code := run(t.Context(), []string{"demo", "--exit", "--buyers", "400", "--seats", "600", "--arrival-window", "3s", "-o", "json"}, &out, &errs)
 	var got map[string]any
-	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK && code != exitUnhealthy {
-		t.Fatalf("exit code %d, %v\n%s%s", code, err, out.String(), errs.String())
-	}
+	runProgram(t, "demo --exit --buyers 400 --seats 600 --arrival-window 3s", &got, exitOK, exitUnhealthy)
 	checks, _ := got["checks"].([]any)
 	if len(checks) < 10 {
 		t.Errorf("only %d checks", len(checks))
@@ -55,40 +60,24 @@ func TestDemo(t *testing.T) {
 
 // TestBenchSnapshots runs a small benchmark with real processes, and checks that its output has every expected field.
 func TestBenchSnapshots(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
-	var out, errs bytes.Buffer
-	code := run(t.Context(), []string{"bench", "snapshots", "--seats", "3200", "--holds", "1600", "--callers", "8", "--pace", "10ms",
-		"--duration", "3s", "--snapshot-entries", "100", "-o", "json"}, &out, &errs)
 	var got bench.SnapshotsReport
-	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
-		t.Fatalf("exit code %d, %v\n%s%s", code, err, out.String(), errs.String())
-	}
+	const load = "--seats 3200 --holds 1600 --callers 8 --pace 10ms --duration 3s"
+	out := runProgram(t, "bench snapshots --snapshot-entries 100 "+load, &got, exitOK)
 	if got.Snapshots == 0 || got.Claims == 0 || got.Errors != 0 || got.HoldsLive < 1600 || got.RestartMs == 0 || got.RestartAllMs == 0 {
-		t.Errorf("%s", out.String())
+		t.Error(out)
 	}
 }
 
 // TestBenchMinute runs a small "bench minute" with real processes. It checks only the results that do not depend on the
 // machine's speed.
 func TestBenchMinute(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
-	var out, errs bytes.Buffer
-	code := run(t.Context(), strings.Fields("bench minute --buyers 2000 --seats 100 --duration 2s --no-kill -o json"), &out, &errs)
 	var got demo.MinuteReport
-	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
-		t.Fatalf("exit code %d, %v\n%s%s", code, err, out.String(), errs.String())
-	}
+	out := runProgram(t, "bench minute --buyers 2000 --seats 100 --duration 2s --no-kill", &got, exitOK)
 	for _, name := range strings.Fields(`buyers answered dropped sold capacity double_sells payment_differences hold_p50_ms hold_p99_ms
 		write_gap_ms product_cpu_ms_per_buyer product_cpu_ms_per_order generator_cpu_share bytes_per_waiting_visitor`) {
-		if !strings.Contains(out.String(), `"`+name+`":`) {
-			t.Errorf("the document lacks %s", name)
-		}
+		mustContain(t, out, `"`+name+`":`)
 	}
 	if got.Answered != 2000 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
-		t.Errorf("%s", out.String())
+		t.Error(out)
 	}
 }

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/json"
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,15 +15,7 @@ import (
 // withQueue creates an event whose waiting room is controlled by hand rather than by a schedule, and opens its sale.
 func (s *shell) withQueue() {
 	s.t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "club.yaml"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	file := filepath.Join(s.t.TempDir(), "line.yaml")
-	if err := os.WriteFile(file, append(text, "queue: {ceiling: 50}\n"...), 0o644); err != nil {
-		s.t.Fatal(err)
-	}
-	s.must("event", "apply", "-f", file)
+	s.applies(readFile(s.t, clubFile)+"queue: {ceiling: 50}\n", exitOK, "")
 	s.must("event", "open", "club")
 }
 
@@ -43,9 +32,7 @@ func (s *shell) join(names ...string) {
 
 func (s *shell) queueNow(args ...string) (o queueOutput) {
 	s.t.Helper()
-	if err := json.Unmarshal([]byte(s.must(append(args, "-o", "json")...)), &o); err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, json.Unmarshal([]byte(s.must(append(args, "-o", "json")...)), &o))
 	return o
 }
 
@@ -80,27 +67,14 @@ func TestQueueCommands(t *testing.T) {
 	s.cluster.Advance(time.Second) // let time pass, so that the admission rate limit allows two visitors
 	s.cluster.AdvanceQueue(client.EventRef{ID: 1, Shard: 1}, 2)
 	table := s.must("queue", "show", "club")
-	for _, want := range []string{"queue drawn", "3 entries", "2 called", "SESSIONS", "waiting", "commitment"} {
-		if !strings.Contains(table, want) {
-			t.Errorf("the table lacks %q:\n%s", want, table)
-		}
-	}
+	mustContain(t, table, "queue drawn", "3 entries", "2 called", "SESSIONS", "waiting", "commitment")
 	if o := s.queueNow("queue", "close", "club"); o.State != "over" {
 		t.Errorf("closed: %+v", o)
 	}
-	for _, c := range []struct {
-		args []string
-		code int
-	}{
-		{[]string{"queue", "resume", "club"}, exitConflict},
-		{[]string{"queue", "show", "nothing"}, exitNotFound},
-		{[]string{"queue", "rate", "club", "many"}, exitUsage},
-		{[]string{"queue", "opne", "club"}, exitUsage},
-	} {
-		if code, _, errs := s.run(c.args...); code != c.code {
-			t.Errorf("%v: exit code %d, want %d: %s", c.args, code, c.code, errs)
-		}
-	}
+	s.exits(exitConflict, "queue", "resume", "club")
+	s.exits(exitNotFound, "queue", "show", "nothing")
+	s.exits(exitUsage, "queue", "rate", "club", "many")
+	s.exits(exitUsage, "queue", "opne", "club")
 }
 
 func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
@@ -110,31 +84,17 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	s.join("ann", "bob", "cid")
 	s.join("dan")
 	file := filepath.Join(t.TempDir(), "draw.json")
-	if code, _, _ := s.run("queue", "verify-draw", "club"); code != exitUnhealthy {
-		t.Errorf("a draw that has not been made: exit code %d, want %d", code, exitUnhealthy)
-	}
+	s.exits(exitUnhealthy, "queue", "verify-draw", "club") // the draw has not been made
 	s.must("queue", "draw", "club")
 	var verified drawOutput
 	if err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified); err != nil || !verified.Valid || verified.DrawnEntries != 4 || verified.Batches != 2 {
 		t.Errorf("%+v, %v", verified, err)
 	}
 	s.must("queue", "record", "club", "--file", file)
-	if out := s.must("queue", "record", "club"); !strings.Contains(out, `"headers"`) {
-		t.Errorf("the record: %s", out)
-	}
+	mustContain(t, s.must("queue", "record", "club"), `"headers"`)
 
-	alone := func(args ...string) (int, string) {
-		var out, errs bytes.Buffer
-		code := run(t.Context(), append([]string{"--endpoints", "127.0.0.1:1", "--timeout", "1s"}, args...), &out, &errs)
-		return code, out.String() + errs.String()
-	}
-	if code, out := alone("queue", "verify-draw", file); code != exitOK || !strings.Contains(out, "the draw is valid") {
-		t.Errorf("without a cluster: exit code %d: %s", code, out)
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	alone := &shell{t: t, endpoints: "127.0.0.1:1"} // has no cluster
+	alone.prints(exitOK, "the draw is valid", "queue", "verify-draw", file)
 	for what, change := range map[string]func(*draw.Record){
 		"the seed":                 func(r *draw.Record) { r.Seed[0] ^= 1 },
 		"the secret":               func(r *draw.Record) { r.Secret[0] ^= 1 },
@@ -142,29 +102,16 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 		"the order of joins":       func(r *draw.Record) { r.Batches[0], r.Batches[1] = r.Batches[1], r.Batches[0] },
 		"one more entry took part": func(r *draw.Record) { r.Cohort++ },
 	} {
+		t.Log("forged:", what)
 		var record draw.Record
-		if err := json.Unmarshal(text, &record); err != nil {
-			t.Fatal(err)
-		}
+		must(t, json.Unmarshal([]byte(readFile(t, file)), &record))
 		change(&record)
-		forged := filepath.Join(t.TempDir(), "forged.json")
-		b, err := json.Marshal(&record)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(forged, b, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if code, out := alone("queue", "verify-draw", forged); code != exitUnhealthy || !strings.Contains(out, "INVALID") {
-			t.Errorf("a record with this change: %s: exit code %d: %s", what, code, out)
-		}
+		forged, err := json.Marshal(&record)
+		must(t, err)
+		alone.prints(exitUnhealthy, "INVALID", "queue", "verify-draw", tempFile(t, string(forged)))
 	}
-	if code, out := alone("queue", "verify-draw", "queue_test.go"); code != exitUsage {
-		t.Errorf("a file that is no record: exit code %d: %s", code, out)
-	}
-	if code, _, _ := s.run("queue", "verify-draw", "nothing"); code != exitNotFound {
-		t.Errorf("neither a file nor an event: exit code %d", code)
-	}
+	alone.exits(exitUsage, "queue", "verify-draw", "queue_test.go") // a file that is no record
+	s.exits(exitNotFound, "queue", "verify-draw", "nothing")        // neither a file nor an event
 	if _, err := holdfast.ParseEventID(verified.Event); err != nil {
 		t.Error(err)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -68,15 +69,9 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 func current(t *testing.T, name string, want []byte) {
 	t.Helper()
 	if *golden.Rewrite {
-		if err := os.WriteFile(name, want, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(name, want, 0o644))
 	}
-	have, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(have, want) {
+	if readFile(t, name) != string(want) {
 		t.Errorf("%s is not current; run go test ./cmd/holdfast -run Reference -rewrite, and read the diff", name)
 	}
 }
@@ -87,11 +82,7 @@ func describe(page *bytes.Buffer, c *cobra.Command) {
 		return // hidden commands are internal, and are not documented
 	}
 	if c.HasParent() && !c.HasAvailableSubCommands() {
-		about := c.Long
-		if about == "" {
-			about = c.Short
-		}
-		fmt.Fprintf(page, "\n## %s\n\n```\n%s\n", c.CommandPath(), strings.TrimSpace(about))
+		fmt.Fprintf(page, "\n## %s\n\n```\n%s\n", c.CommandPath(), strings.TrimSpace(cmp.Or(c.Long, c.Short)))
 		if c.Runnable() {
 			fmt.Fprintf(page, "\n%s\n", c.UseLine())
 		}

@@ -62,13 +62,6 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	}
 }
 
-func succeed(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}
-
 type addressCounter int
 
 func (n *addressCounter) Write(b []byte) (int, error) {
@@ -94,7 +87,7 @@ func (c *collectedKeys) PutPersonKey(_ context.Context, k holdfast.PersonKey) er
 // their data folders, because sending a million keys one by one would take minutes.
 func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterKeys string) {
 	masters, err := person.ReadMasterKeys(masterKeys)
-	succeed(b, err)
+	must(b, err)
 	var keys collectedKeys
 	f.vault = person.NewVault(masters, &keys)
 	var sellers sync.WaitGroup
@@ -110,13 +103,13 @@ func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterK
 	}
 	sellers.Wait()
 	for _, m := range cluster.Members {
-		succeed(b, m.Kill())
+		must(b, m.Kill())
 	}
 	for _, m := range cluster.Members {
 		folder, err := disk.OpenFolder(m.Dir)
-		succeed(b, err)
+		must(b, err)
 		store, err := personkeys.Open(personkeys.Config{Disk: folder, FailStop: &disk.FailStop{}, Log: slog.Default()})
-		succeed(b, err)
+		must(b, err)
 		ctx, stop := context.WithCancel(b.Context())
 		sellers.Go(func() { store.Run(ctx) })
 		for some := range slices.Chunk(keys.all, 8192) {
@@ -124,13 +117,13 @@ func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterK
 		}
 		stop()
 		sellers.Wait()
-		succeed(b, errors.Join(err, store.Close(), folder.Close()))
+		must(b, errors.Join(err, store.Close(), folder.Close()))
 	}
 	for _, m := range cluster.Members {
-		succeed(b, cluster.Start(m))
+		must(b, cluster.Start(m))
 	}
 	_, err = cluster.Ready(b.Context(), f.client)
-	succeed(b, err)
+	must(b, err)
 }
 
 // holdTimes has each buyer hold and release a seat every 5 ms until work returns. It returns the hold latencies in
@@ -158,6 +151,6 @@ func (f *festival) holdTimes(b *testing.B, work func() error) []float64 {
 	err := work()
 	done.Store(true)
 	buyers.Wait()
-	succeed(b, err)
+	must(b, err)
 	return slices.Concat(times...)
 }

@@ -2,14 +2,11 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"os"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -35,9 +32,7 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 	e, err := c.ApplyEvent(tb.Context(), command.EventSpec{Name: "fest", Organization: "acme", Currency: "eur",
 		Tiers:    []command.Tier{{Name: "day", PriceMinor: 49_50}},
 		Sections: []command.Section{{Name: "Field", Capacity: uint32(capacity)}}})
-	if err := errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)); err != nil {
-		tb.Fatal(err)
-	}
+	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
 	return &festival{client: c, vault: person.NewVault(masters, c), event: e.EventRef}
 }
 
@@ -66,43 +61,23 @@ func (f *festival) sell(ctx context.Context) error {
 // buyers' names.
 func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s, ctx, secret := newSite(t), t.Context(), secretFile(t, 0o600)
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	connect := func(folder string) (*client.Client, *identity.Identity) {
-		own, err := identity.Load(s.file(folder), nil)
-		check(err)
-		c, err := client.New(s.cluster.Endpoints(), client.WithCredentials(own.ClientCredentials()))
-		check(err)
-		t.Cleanup(func() { c.Close(); own.Close() })
-		return c, own
-	}
-	operator, _ := connect("ca/operator")
-	f := newFestival(t, operator, secret, 10)
-	check(f.sell(ctx))
+	f := newFestival(t, s.client, secret, 10)
+	must(t, f.sell(ctx))
 	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
-		check(operator.PutUser(ctx, holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}))
-		check(s.login(name, name+"@example.org"))
+		must(t, s.client.PutUser(ctx, holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}))
+		must(t, s.login(name, name+"@example.org"))
 	}
 
 	link := func(flags ...string) string {
 		args := append([]string{"user", "link", s.address, "anna@example.org", "--secret-file", secret}, flags...)
-		out, err := s.person("operator", args...).Output()
-		check(err)
+		out, err := s.command("nobody", args...).Output()
+		must(t, err)
 		return strings.TrimSpace(string(out))
 	}
-	public, err := os.ReadFile(s.file("public.crt"))
-	check(err)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(public)
-	browser := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	browser := http.Client{Transport: s.transport()}
 	browser.Jar, _ = cookiejar.New(nil)
-	defer browser.CloseIdleConnections()
 	csrfOf := func(r *http.Response, err error) string {
-		check(err)
+		must(t, err)
 		defer r.Body.Close()
 		page, _ := io.ReadAll(r.Body)
 		if r.StatusCode != http.StatusOK {
@@ -111,43 +86,36 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		return string(regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindSubmatch(page)[1])
 	}
 	forged, err := browser.Get(link())
-	check(err)
+	must(t, err)
 	if forged.Body.Close(); forged.StatusCode != http.StatusForbidden {
 		t.Error("the cluster secret alone, which edge frontends have too, signs a person in:", forged.Status)
 	}
 	form := url.Values{"csrf": {csrfOf(browser.Get(link("--identity", s.file("ca/operator"))))}}
 	csrfOf(browser.PostForm(s.address+"/dashboard/events/fest/pause", form))
 
-	direct := " --identity " + s.file("ca/operator") + " --endpoints " + s.cluster.Endpoints()[0]
-	for _, step := range []struct {
-		who, args string
-		code      int
-		prints    string
-	}{
-		{"anna", "audit list fest", exitOK, `acme/anna@example.org .*paused`},
-		{"anna", "report tickets fest -o csv", exitOK, `Zoë Müller,zoe@example.org,.*"=""0012""",eur,49.50`},
-		{"anna", "report orders fest -o xlsx", exitOK, `^PK`},
-		{"vic", "report tickets fest -o csv", exitDenied, `your role`},
-		{"vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`},
-		{"vic", "event watch fest --once", exitOK, `paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`},
-		{"vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`},
-		{"operator", "report orders fest -o json" + direct, exitOK, `Names are left out.*\n.*"name":""`},
-		{"operator", "report guests fest --master-keys-file " + secret + direct, exitOK, `Zoë Müller +1 +Field`},
-		{"operator", "report sales fest -o pdf" + direct, exitUsage, `table, csv, xlsx or json`},
-	} {
-		cmd := s.person(step.who, strings.Fields(step.args)...)
-		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != step.code || !regexp.MustCompile(step.prints).Match(out) {
-			t.Errorf("%s: holdfast %s: %s\n%s", step.who, step.args, cmd.ProcessState, out)
-		}
-	}
+	s.prints("anna", "audit list fest", exitOK, `acme/anna@example.org .*paused`)
+	s.prints("anna", "report tickets fest -o csv", exitOK, `Zoë Müller,zoe@example.org,.*"=""0012""",eur,49.50`)
+	s.prints("anna", "report orders fest -o xlsx", exitOK, `^PK`)
+	s.prints("vic", "report tickets fest -o csv", exitDenied, `your role`)
+	s.prints("vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`)
+	s.prints("vic", "event watch fest --once", exitOK, `paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`)
+	s.prints("vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`)
+	s.prints("operator", "report orders fest -o json", exitOK, `Names are left out.*\n.*"name":""`)
+	s.prints("operator", "report guests fest --master-keys-file "+secret, exitOK, `Zoë Müller +1 +Field`)
+	s.prints("operator", "report sales fest -o pdf", exitUsage, `table, csv, xlsx or json`)
 
 	// Nodes authorize the call by the user's token, not by the frontend's certificate.
-	frontend, signer := connect("f1-identity")
+	signer, err := identity.Load(s.file("f1-identity"), nil)
+	must(t, err)
+	defer signer.Close()
+	frontend, err := client.New(s.cluster.Endpoints(), client.WithCredentials(signer.ClientCredentials()))
+	must(t, err)
+	defer frontend.Close()
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
 		token, _, err := signer.SignUser(holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner})
-		check(err)
+		must(t, err)
 		c, err := frontend.As(token)
-		check(err)
+		must(t, err)
 		for _, err = range c.OrderPages(ctx, f.event, persons) {
 			break
 		}

@@ -35,16 +35,12 @@ type machines struct {
 }
 
 func newMachines(t *testing.T, addresses map[string]string) *machines {
-	if testing.Short() {
-		t.Skip("starts processes, and takes about twenty seconds")
-	}
+	skipIfShort(t)
 	if os.Geteuid() != 0 || exec.Command("ip", "netns").Run() != nil {
 		t.Skip("needs root and the command ip")
 	}
 	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	m := &machines{t: t, prefix: fmt.Sprintf("hfg%d-", os.Getpid()), dir: t.TempDir(), program: program, kills: map[string]func(){}}
 	hub := m.prefix + "hub"
 	m.ip("netns", "add", hub)
@@ -84,14 +80,10 @@ func (m *machines) command(machine string, args ...string) *exec.Cmd {
 func (m *machines) start(machine string, args ...string) {
 	m.t.Helper()
 	log, err := os.OpenFile(filepath.Join(m.dir, machine+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		m.t.Fatal(err)
-	}
+	must(m.t, err)
 	cmd := m.command(machine, args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		m.t.Fatal(err)
-	}
+	must(m.t, cmd.Start())
 	ended := make(chan struct{})
 	m.running.Go(func() { _ = cmd.Wait(); log.Close(); close(ended) })
 	kill := sync.OnceFunc(func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); <-ended })
@@ -121,11 +113,7 @@ func (m *machines) must(machine string, args ...string) {
 
 // guideCommands returns the arguments of each holdfast command in one section of a documentation file.
 func guideCommands(t *testing.T, file, section string) (commands [][]string) {
-	text, err := os.ReadFile("../../docs/" + file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, ok := strings.Cut(string(text), "## "+section+"\n")
+	_, rest, ok := strings.Cut(readFile(t, "../../docs/"+file), "## "+section+"\n")
 	if !ok {
 		t.Fatalf("%s has no section %q", file, section)
 	}
@@ -230,30 +218,16 @@ func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 	m.write("secret", strings.Repeat("ab", 32)+"\n"+strings.Repeat("cd", 32)+"\n")
 	time.Sleep(reload)
 
-	result := stop()
-	t.Logf("%+v", result)
-	if result.Bought < 100 || result.Failed > 0 {
-		t.Errorf("%d purchases, %d failed: %s", result.Bought, result.Failed, result.Error)
-	}
+	stop()
 	m.as("cluster", "health")
 }
 
-func (m *machines) write(name, text string) {
-	if err := os.WriteFile(filepath.Join(m.dir, name), []byte(text), 0o600); err != nil {
-		m.t.Fatal(err)
-	}
-}
+func (m *machines) write(name, text string) { writeFile(m.t, m.dir, name, text) }
 
 // copy copies a file and replaces the destination atomically, as a configuration management tool would.
 func (m *machines) copy(from, to string) {
-	text, err := os.ReadFile(filepath.Join(m.dir, from))
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	m.write(to+".new", string(text))
-	if err := os.Rename(filepath.Join(m.dir, to+".new"), filepath.Join(m.dir, to)); err != nil {
-		m.t.Fatal(err)
-	}
+	m.write(to+".new", readFile(m.t, filepath.Join(m.dir, from)))
+	must(m.t, os.Rename(filepath.Join(m.dir, to+".new"), filepath.Join(m.dir, to)))
 }
 
 // buyersEnv is the environment variable that makes the test binary act as ticket buyers. Its value lists the frontends'
@@ -267,25 +241,25 @@ type purchases struct {
 	LongestGapMs   int64 // longest time between two purchases
 }
 
-// startBuyers starts a process that buys tickets until stop is called.
-func (m *machines) startBuyers(frontends string) (stop func() purchases) {
+// startBuyers starts a process that buys tickets until stop is called. stop checks that there were many
+// purchases and that none failed, and returns their number.
+func (m *machines) startBuyers(frontends string) (stop func() int) {
 	cmd := m.command("office")
 	cmd.Env = append(cmd.Env, buyersEnv+"="+frontends)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr
 	in, err := cmd.StdinPipe()
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		m.t.Fatal(err)
-	}
-	return func() (p purchases) {
+	must(m.t, err)
+	must(m.t, cmd.Start())
+	return func() int {
 		in.Close()
-		if err := errors.Join(cmd.Wait(), json.Unmarshal(out.Bytes(), &p)); err != nil {
-			m.t.Fatal(err)
+		var p purchases
+		must(m.t, errors.Join(cmd.Wait(), json.Unmarshal(out.Bytes(), &p)))
+		m.t.Logf("%+v", p)
+		if p.Bought < 100 || p.Failed > 0 {
+			m.t.Errorf("%d purchases, %d failed: %s", p.Bought, p.Failed, p.Error)
 		}
-		return p
+		return p.Bought
 	}
 }
 

@@ -93,16 +93,9 @@ func (w *theatreWorld) Now() time.Time { return time.Now().Add(time.Duration(w.s
 // until sets the wall clock to the given time, and waits 15 virtual seconds for scheduled changes to take effect.
 func (w *theatreWorld) until(instant string) {
 	at, err := time.Parse(time.RFC3339, instant)
-	w.must(err)
+	must(w.t, err)
 	w.skipped.Store(int64(time.Until(at)))
 	time.Sleep(15 * time.Second)
-}
-
-func (w *theatreWorld) must(err error) {
-	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
-	}
 }
 
 func openTheatre(t *testing.T) *theatreWorld {
@@ -112,7 +105,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 	t.Cleanup(running.Wait)
 	listen := func(host string) net.Listener {
 		l, err := network.Host(host).Listen(host + ":80")
-		w.must(err)
+		must(t, err)
 		return l
 	}
 	dial := func(_ context.Context, to string) (net.Conn, error) {
@@ -122,38 +115,38 @@ func openTheatre(t *testing.T) *theatreWorld {
 
 	n, err := node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: "n1:80", Peers: []string{"n1:7000"},
 		BootstrapExpect: 1, Shards: 1, Clock: w, Network: network.Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()})
-	w.must(err)
-	w.must(n.Open(context.Background()))
+	must(t, err)
+	must(t, n.Open(context.Background()))
 	server, err := rpc.New(rpc.Config{Node: n, Listener: listen("n1")})
-	w.must(err)
+	must(t, err)
 	running.Go(func() { _ = server.Serve() })
 	c, err := client.New([]string{"n1:80"}, client.WithDialOptions(grpc.WithContextDialer(dial)))
-	w.must(err)
+	must(t, err)
 	t.Cleanup(func() { c.Close(); server.Close(); n.Close() })
 
 	spec, err := eventfile.Read("theatre.yaml", eventfile.Theatre)
-	w.must(err)
+	must(t, err)
 	spec.Stage = command.StageDraft
 	event, err := c.ApplyEvent(ctx, spec)
-	w.must(err)
+	must(t, err)
 	codes := []holdfast.AccessCode{command.AccessCodeOf("MEMBER-1"), command.AccessCodeOf("MEMBER-2")}
-	w.must(c.PutCodes(ctx, event.EventRef, command.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
-	w.must(c.PublishEvent(ctx, event.EventRef))
+	must(t, c.PutCodes(ctx, event.EventRef, command.CodeTerms{UsesMax: 1, Phase: 1}, codes...))
+	must(t, c.PublishEvent(ctx, event.EventRef))
 
 	w.bank, err = sandbox.New(sandbox.Config{})
-	w.must(err)
+	must(t, err)
 	secret, publishable := w.bank.Keys()
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: w.bank.Transport()})
-	w.must(err)
+	must(t, err)
 	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
-	w.must(err)
+	must(t, err)
 	running.Go(func() { _ = worker.Run(ctx) })
 	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",
 		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), c),
 		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", SandboxURL: "http://bank",
 			PublishableKey: publishable.Reveal(), TestMode: true})})
-	w.must(err)
-	w.must(shop.Open(ctx))
+	must(t, err)
+	must(t, shop.Open(ctx))
 	t.Cleanup(func() { shop.Close(); worker.Close(); w.bank.Close() })
 	return w
 }
@@ -170,7 +163,7 @@ func (w *theatreWorld) has(sold, free int) {
 	w.t.Helper()
 	p := w.patron()
 	var got struct{ Sold, Free, Total int }
-	w.must(json.Unmarshal([]byte(p.read(p.http.Get("http://shop/api/v1/events/the-keeper")).page), &got))
+	must(w.t, json.Unmarshal([]byte(p.read(p.http.Get("http://shop/api/v1/events/the-keeper")).page), &got))
 	if got.Sold != sold || got.Free != free || got.Total != 1200 {
 		w.t.Errorf("at %v: %+v, want %d sold and %d free of 1200", w.Now(), got, sold, free)
 	}
@@ -190,10 +183,10 @@ func (w *theatreWorld) patron() *patron {
 
 func (p *patron) read(r *http.Response, err error) *patron {
 	p.t.Helper()
-	p.must(err)
+	must(p.t, err)
 	defer r.Body.Close()
 	body, err := io.ReadAll(r.Body)
-	p.must(err)
+	must(p.t, err)
 	if p.page = string(body); strings.Contains(p.page, `name="csrf" value`) {
 		p.csrf = p.find(`name="csrf" value="([^"]*)"`)
 	}

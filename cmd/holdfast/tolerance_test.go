@@ -59,9 +59,7 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 		var err error
 		c.client, err = client.New([]string{"n1:8000", "n2:8000", "n3:8000"}, client.WithDialOptions(grpc.WithContextDialer(
 			func(_ context.Context, address string) (net.Conn, error) { return office.Dial(address, time.Second) })))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		defer func() {
 			c.kill(slices.Collect(maps.Keys(c.members))...)
 			c.client.Close()        // ignore errors: the members were just killed
@@ -88,18 +86,12 @@ func (c *virtualCluster) start(name, host string) {
 		cfg.BootstrapExpect = len(cfg.Peers)
 	}
 	listener, err := cfg.Network.Listen(cfg.ClientAddress)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	if m.node, err = node.New(cfg); err == nil {
-		m.server, err = rpc.New(rpc.Config{Node: m.node, Listener: listener})
-	}
-	if err == nil {
-		err = m.node.Open(c.t.Context())
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
+	m.node, err = node.New(cfg)
+	must(c.t, err)
+	m.server, err = rpc.New(rpc.Config{Node: m.node, Listener: listener})
+	must(c.t, err)
+	must(c.t, m.node.Open(c.t.Context()))
 	m.served = make(chan error, 1)
 	go func() { m.served <- m.server.Serve() }()
 }
@@ -133,12 +125,8 @@ func (c *virtualCluster) openSale(name string) client.EventRef {
 	spec := command.EventSpec{Name: name, Title: name, Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 1000}},
 		Sections: []command.Section{{Name: "floor", Rows: []command.Row{{Label: "A", First: 1, Seats: 500, Tier: holdfast.AnyTier}}}}}
 	applied, err := c.client.ApplyEvent(c.t.Context(), spec)
-	if err == nil {
-		err = c.client.OpenSale(c.t.Context(), applied.EventRef)
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
+	must(c.t, c.client.OpenSale(c.t.Context(), applied.EventRef))
 	return applied.EventRef
 }
 
@@ -205,9 +193,7 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 		c.t.Errorf("%s: one more failure stops the sales, but cluster health returned %v", step, err)
 	}
 	var list clusterstatus.MemberList
-	if err := c.run(&list, "cluster", "members", "list"); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, c.run(&list, "cluster", "members", "list"))
 	voters := []string{h.Shards[1].Leader} // worst case: the leader fails first
 	for _, m := range list.Items {
 		if m.Voter && m.CaughtUp && m.Name != voters[0] {

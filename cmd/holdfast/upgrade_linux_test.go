@@ -63,7 +63,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	expect(newCommand, exitOK, "")
 	replace(s.self, s.nodes[0])
 
-	s.must(stop())
+	must(t, stop())
 	c, orders := s.connect(), 0
 	for _, name := range []string{"direct", "queued"} {
 		s.do("payments reconcile " + name + " --payments sandbox --sandbox " + s.bankURL)

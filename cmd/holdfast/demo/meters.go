@@ -48,9 +48,9 @@ type meters struct {
 func (m meters) product() time.Duration { return m.nodes + m.frontends }
 
 func (d *demonstration) readMeters() meters {
-	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), frontends: localcluster.TotalCPUTime(d.shop.Frontends),
-		generator: localcluster.CPUTime(os.Getpid()), joined: d.crowd.Record().QueueNumbers,
-		requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(), provider: d.shop.Bank.Counts()}
+	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), provider: d.shop.Bank.Counts(),
+		frontends: localcluster.TotalCPUTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
+		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load()}
 }
 
 // watchBusyPart takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
