@@ -16,6 +16,13 @@ import (
 	"github.com/holdfast-db/holdfast/identity/authority"
 )
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // site is a test certificate authority, with a folder for the certificates that it issues.
 type site struct {
 	*authority.Authority
@@ -27,9 +34,7 @@ func newSite(t *testing.T, cluster string) site {
 	t.Helper()
 	dir := t.TempDir()
 	a, err := authority.Create(dir, cluster)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return site{a, t, dir}
 }
 
@@ -38,18 +43,14 @@ func (s site) issue(role identity.Role, name string, valid time.Duration) (dir, 
 	s.t.Helper()
 	dir = filepath.Join(s.dir, string(role)+"-"+name)
 	cert, err := s.Issue(role, name, dir, valid)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	return dir, cert.SerialNumber.Text(16)
 }
 
 func load(t *testing.T, dir string) *identity.Identity {
 	t.Helper()
 	i, err := identity.Load(dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { i.Close() })
 	return i
 }
@@ -57,9 +58,7 @@ func load(t *testing.T, dir string) *identity.Identity {
 // echo starts a TLS server that sends back whatever it reads, and returns its address.
 func echo(t *testing.T, server *identity.Identity) string {
 	l, err := identity.Network{Identity: server}.Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for {
@@ -109,9 +108,7 @@ func TestOnlyMembersOfTheClusterConnect(t *testing.T) {
 		t.Error("a member with another authority connected")
 	}
 	plain, err := net.Dial("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer plain.Close()
 	if _, err := plain.Write([]byte("GET / HTTP/1.1\r\n\r\n")); err != nil {
 		t.Fatal(err)
@@ -129,9 +126,7 @@ func TestRenewAndRevoke(t *testing.T) {
 	n2, first := site.issue(identity.Member, "n2", time.Hour)
 	address, client := echo(t, load(t, n1)), load(t, n2)
 	conn, err := identity.Network{Identity: client}.Dial(address, 20*time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer conn.Close()
 	before := client.NotAfter()
 	_, second := site.issue(identity.Member, "n2", 2*time.Hour)
@@ -142,16 +137,10 @@ func TestRenewAndRevoke(t *testing.T) {
 
 	// Revoking the new certificate does not affect the connection, which was made with the old one.
 	revoke := func(serial string) {
-		if err := site.Revoke(serial); err != nil {
-			t.Fatal(err)
-		}
+		must(t, site.Revoke(serial))
 		list, err := os.ReadFile(filepath.Join(site.dir, identity.RevokedFile))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(n1, identity.RevokedFile), list, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(n1, identity.RevokedFile), list, 0o644))
 	}
 	revoke(second)
 	await(t, "the revoked program cannot connect", func() bool { return visit(client, address) != nil })
@@ -185,9 +174,7 @@ func TestRotateAuthority(t *testing.T) {
 	}
 	for _, want := range []authority.Step{authority.Trusted, authority.Signs, authority.Finished} {
 		a, err := authority.Open(site.dir) // reopen the authority for each step, as the CLI does
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		step, err := a.Rotate()
 		if err != nil || step != want {
 			t.Fatalf("step %d, %v", step, err)
@@ -210,9 +197,7 @@ func TestRotateAuthority(t *testing.T) {
 
 func read(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return string(text)
 }
 
@@ -229,12 +214,8 @@ func TestWrongFiles(t *testing.T) {
 		"a certificate as it": {identity.RevokedFile, read(t, filepath.Join(n2, identity.CertFile)), identity.RevokedFile},
 	} {
 		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(n1)); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.CopyFS(dir, os.DirFS(n1)))
+		must(t, os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o600))
 		_, err := identity.Load(dir, nil)
 		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "PRIVATE KEY") {
 			t.Errorf("%s: %v", name, err)

@@ -30,10 +30,7 @@ func TestCheckoutErrorsNameLineAndField(t *testing.T) {
 		{with("  mode: test\n  account: a\n  promos: [{code: x, percent: 5}, {code: \" X\", amount: 1}]\n"), `x.yaml:10: checkout.promos[1]: this promotion code is already in the list`},
 		{with("  mode: test\n  account: a\n  pay_again: 25h\n"), `x.yaml:10: checkout.pay_again: "25h" is not a time`},
 	} {
-		_, err := Read("x.yaml", []byte(c.file))
-		if holdfast.KindOf(err) != holdfast.Invalid || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("want %s\ngot  %v\nof:\n%s", c.want, err, c.file)
-		}
+		refused(t, c.file, c.want)
 	}
 }
 
@@ -42,10 +39,7 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	spec, err := Read("paid.yaml", text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, string(text))
 	c := spec.PaymentRules
 	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 || c.FeePerOrderMinor != 200 || c.FeeBps != 250 || !c.KeepFees ||
 		c.TaxBps != 1900 || !c.TaxIncluded || c.LeastMinor != 50 || c.PayAgainMs != 86_400_000 || c.AtOnceMs != 1_800_000 || !c.Invoices || !c.Notify || len(c.Promos) != 2 {
@@ -54,15 +48,7 @@ func TestCheckoutIsReadAndWritten(t *testing.T) {
 	if p := c.Promo(command.PromoOf(" early ")); p == nil || p.Bps != 1050 || p.UsesMax != 100 {
 		t.Errorf("the promotion is %+v", p)
 	}
-	again, err := Format(&spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	golden.Compare(t, filepath.Join("testdata", "paid-formatted.yaml"), string(again))
-	back, err := Read("paid.yaml", again)
-	if err != nil || string(back.Append(nil)) != string(spec.Append(nil)) {
-		t.Errorf("formatting and reading changed the event: %v\n%s", err, again)
-	}
+	golden.Compare(t, filepath.Join("testdata", "paid-formatted.yaml"), roundTrip(t, spec))
 }
 
 // Prices that the provider cannot charge are refused when the file is read, not when a buyer pays.

@@ -27,19 +27,24 @@ performers: [Ensemble, "1984"]
 contact: {name: Stadttheater, mail: tickets@example.org}
 `
 
-func TestDetailsAreReadAndWritten(t *testing.T) {
+func grayPNG(t *testing.T, width, height int) []byte {
 	var picture bytes.Buffer
-	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, 160, 90))); err != nil {
+	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, width, height))); err != nil {
 		t.Fatal(err)
 	}
-	folder := fstest.MapFS{"hamlet.png": {Data: picture.Bytes()}}
+	return picture.Bytes()
+}
+
+func TestDetailsAreReadAndWritten(t *testing.T) {
+	picture := grayPNG(t, 160, 90)
+	folder := fstest.MapFS{"hamlet.png": {Data: picture}}
 	file, err := ReadIn(folder, "hamlet.yaml", []byte(hamlet))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := command.Details{
 		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
-		Picture: command.Picture{Hash: sha256.Sum256(picture.Bytes()), Width: 160, Height: 90},
+		Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},
 		Venue:   command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, 10115 Berlin, Germany"},
 		// 18:45 in Berlin is 17:45 UTC.
 		Doors:      command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"},
@@ -47,30 +52,15 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 		Ends:       command.LocalTime{UnixMs: 1_804_886_100_000},
 		Performers: []string{"Ensemble", "1984"}, Contact: command.Contact{Name: "Stadttheater", Mail: "tickets@example.org"},
 	}
-	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" || !bytes.Equal(file.Picture, picture.Bytes()) {
+	if !reflect.DeepEqual(file.Spec.Details, want) || file.Spec.TimeZone.Name != "Europe/Berlin" || !bytes.Equal(file.Picture, picture) {
 		t.Errorf("got  %+v\nwant %+v", file.Spec.Details, want)
 	}
-	text, err := Format(&file.Spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := Read("again.yaml", text)
-	if err != nil || !reflect.DeepEqual(again, file.Spec) {
-		t.Errorf("formatting and reading changed the event: %v\n%s", err, text)
-	}
+	roundTrip(t, file.Spec)
 }
 
 func TestErrorsOfDetailsNameLineAndField(t *testing.T) {
-	var wide bytes.Buffer
-	if err := png.Encode(&wide, image.NewGray(image.Rect(0, 0, pictureSideMax+1, 1))); err != nil {
-		t.Fatal(err)
-	}
-	var small bytes.Buffer
-	if err := png.Encode(&small, image.NewGray(image.Rect(0, 0, 9, 9))); err != nil {
-		t.Fatal(err)
-	}
 	folder := fstest.MapFS{"page.png": {Data: []byte("<html>")}, "large.jpg": {Data: make([]byte, command.PictureBytesMax+1)},
-		"wide.png": {Data: wide.Bytes()}, "cut.png": {Data: small.Bytes()[:40]}}
+		"wide.png": {Data: grayPNG(t, pictureSideMax+1, 1)}, "cut.png": {Data: grayPNG(t, 9, 9)[:40]}}
 	for _, c := range []struct{ line, want string }{
 		{"picture: page.png", "x.yaml:7: picture: page.png is not a JPEG, PNG or WebP picture"},
 		{"picture: cut.png", "x.yaml:7: picture: cut.png is not"},

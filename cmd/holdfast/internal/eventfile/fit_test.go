@@ -5,10 +5,7 @@ import (
 )
 
 func TestFitCapacity(t *testing.T) {
-	spec, err := Read("event.yaml", Example)
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, string(Example))
 	for _, units := range []int{0, 200, 600, 4000, 19_749, 19_750, 19_751, 50_000} {
 		fitted, err := FitCapacity(spec, units)
 		if err != nil {

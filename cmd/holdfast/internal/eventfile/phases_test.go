@@ -1,7 +1,6 @@
 package eventfile
 
 import (
-	"bytes"
 	"reflect"
 	"strings"
 	"testing"
@@ -29,10 +28,7 @@ phases:
 `
 
 func TestPhasesInAFile(t *testing.T) {
-	spec, err := Read("x.yaml", []byte(membersFirst))
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, membersFirst)
 	utc := func(text string) int64 {
 		at, err := time.Parse(time.RFC3339, text)
 		if err != nil {
@@ -51,31 +47,17 @@ func TestPhasesInAFile(t *testing.T) {
 	if a := spec.Allocations[1]; a.Owner != "ACME" || a.Release.UnixMs != utc("2027-03-01T11:00:00Z") {
 		t.Errorf("the sponsor's allocation is %+v", a)
 	}
-	text, err := Format(&spec)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := Read("y.yaml", text)
-	if err != nil || !bytes.Equal(again.Append(nil), spec.Append(nil)) {
-		t.Errorf("%v in\n%s", err, text)
-	}
+	roundTrip(t, spec)
 }
 
 func TestMailAddressesAsAudience(t *testing.T) {
 	text := smallest + "queue: {identity: link}\nphases:\n  - {name: Friends, opens: 2027-01-12T10:00:00Z, audience: [ann@example.org, Ben@example.org]}\n"
-	spec, err := Read("x.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, text)
 	if p := spec.Phases[0]; p.Audience != command.ForAddresses || len(p.Addresses) != 2 {
 		t.Errorf("%+v", p)
 	}
-	formatted, err := Format(&spec)
-	if err != nil || strings.Contains(string(formatted), "example.org") {
-		t.Fatalf("%v in\n%s", err, formatted)
-	}
-	if again, err := Read("y.yaml", formatted); err != nil || !bytes.Equal(again.Append(nil), spec.Append(nil)) {
-		t.Errorf("%v in\n%s", err, formatted)
+	if formatted := roundTrip(t, spec); strings.Contains(formatted, "example.org") {
+		t.Errorf("an address is in\n%s", formatted)
 	}
 }
 
@@ -87,8 +69,6 @@ func TestErrorsInPhases(t *testing.T) {
 		{"join_before: 1h", "join_befor: 1h", `did you mean "join_before"?`},
 		{"opens: 2027-01-12 10:00", "opens: 2027-03-28 02:30", "2027-03-28 02:30 does not exist in Europe/Berlin"},
 	} {
-		if _, err := Read("x.yaml", []byte(strings.Replace(membersFirst, c.change, c.to, 1))); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v, want %s", c.to, err, c.want)
-		}
+		refused(t, strings.Replace(membersFirst, c.change, c.to, 1), c.want)
 	}
 }

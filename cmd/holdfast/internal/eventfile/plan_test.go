@@ -10,8 +10,8 @@ import (
 )
 
 // inHall returns an event file with these sections.
-func inHall(sections string) []byte {
-	return []byte("name: hall\ncurrency: eur\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\nsections:\n" + sections)
+func inHall(sections string) string {
+	return "name: hall\ncurrency: eur\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\nsections:\n" + sections
 }
 
 // labels returns a row's seat labels as one string, with | marking each aisle.
@@ -45,11 +45,7 @@ func TestRowsOfRealHalls(t *testing.T) {
 		if seats[0] != '[' {
 			quoted = `"` + seats + `"`
 		}
-		spec, err := Read("x.yaml", inHall("  - {name: S, tier: one, rows: [{row: A, seats: "+quoted+"}]}"))
-		if err != nil {
-			t.Errorf("%s: %v", seats, err)
-			continue
-		}
+		spec := read(t, inHall("  - {name: S, tier: one, rows: [{row: A, seats: "+quoted+"}]}"))
 		if got := labels(&spec.Sections[0].Rows[0]); got != want {
 			t.Errorf("%s: %s, want %s", seats, got, want)
 		}
@@ -69,15 +65,10 @@ func TestPlansThatCanBeReadInTwoWays(t *testing.T) {
 		`[{row: A, seats: 5, wheelchair: 6}]`:       `the row has no seat "6"`,
 		`[{row: A, seats: 5, positions: [[0, 0]]}]`: "1 positions for 5 seats",
 	} {
-		if _, err := Read("x.yaml", inHall("  - {name: S, tier: one, rows: "+rows+"}")); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: want %s, got %v", rows, want, err)
-		}
+		refused(t, inHall("  - {name: S, tier: one, rows: "+rows+"}"), want)
 	}
 	for rows, want := range map[string]string{"I-V roman": "I II III IV V", "I-V letters": "I J K L M N O P Q R S T U V", "C-D": "C D", "VIII-XI roman": "VIII IX X XI"} {
-		spec, err := Read("x.yaml", inHall("  - {name: S, tier: one, rows: "+rows+" x 44}"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		spec := read(t, inHall("  - {name: S, tier: one, rows: "+rows+" x 44}"))
 		var got []string
 		for _, row := range spec.Sections[0].Rows {
 			got = append(got, row.Label)
@@ -106,23 +97,10 @@ accessible: {release: tier}
 allocations:
   - {name: press, seats: [{section: Stalls, rows: A-B, seats: "3, 1, 2, 4"}, {section: Stalls, rows: D, seats: 10A}]}
 `
-	first, err := Read("x.yaml", inHall(hall))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := Format(&first)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := Read("again.yaml", text)
-	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-	if string(first.Append(nil)) != string(again.Append(nil)) {
-		t.Errorf("the event has changed:\n%s", text)
-	}
+	first := read(t, inHall(hall))
+	text := roundTrip(t, first)
 	for _, want := range []string{"{rows: A-C, seats: 19-1 odd | 2-20 even}", `{rows: I-III roman, seats: 1-10, wheelchair: '1, 6', companion: '2-4, 7-9'}`, "positions: [[0, 40], [50, 40]]"} {
-		if !strings.Contains(string(text), want) {
+		if !strings.Contains(text, want) {
 			t.Errorf("%s is missing in\n%s", want, text)
 		}
 	}
@@ -132,12 +110,9 @@ allocations:
 }
 
 func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
-	spec, err := Read("x.yaml", inHall(`  - {name: S, tier: one, at: [100, 50], rows: [{row: A, seats: 1-2 | 3-3}, {row: B, seats: 1-1}]}
+	spec := read(t, inHall(`  - {name: S, tier: one, at: [100, 50], rows: [{row: A, seats: 1-2 | 3-3}, {row: B, seats: 1-1}]}
   - {name: T, tier: one, at: [0, 0], turn: 90, rows: A-B x 1}
 `))
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct{ section, row, seat, x, y int }{
 		// Seats are 250 apart, and the aisle before the third seat adds another 250.
 		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500},

@@ -25,10 +25,7 @@ sections:
 `
 
 func TestPriceTypesAndSteps(t *testing.T) {
-	spec, err := Read("x.yaml", []byte(family))
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, family)
 	want := command.Prices{
 		Types: []command.PriceType{{Name: "adult"}, {Name: "child", PerOrderMax: 4, TierMinor: []int64{2000, 3000}}},
 		Steps: []command.PriceStep{
@@ -46,9 +43,6 @@ func TestPriceTypesAndSteps(t *testing.T) {
 		{", seats: 200", "", "x.yaml:11: tiers[0].steps[1]"},
 		{"until: 2027-01-31 23:59", "until: 2027-02-31 23:59", "x.yaml:10: tiers[0].steps[0].until: "},
 	} {
-		_, err := Read("x.yaml", []byte(strings.Replace(family, c.old, c.new, 1)))
-		if err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s:\ngot  %v\nwant %s", c.new, err, c.want)
-		}
+		refused(t, strings.Replace(family, c.old, c.new, 1), c.want)
 	}
 }

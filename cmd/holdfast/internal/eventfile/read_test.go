@@ -1,7 +1,6 @@
 package eventfile
 
 import (
-	_ "embed"
 	"reflect"
 	"strings"
 	"testing"
@@ -21,11 +20,40 @@ sections:
   - {name: Floor, tier: one, capacity: 10}
 `
 
-func TestExampleHasTheDescribedSeats(t *testing.T) {
-	spec, err := Read("event.yaml", Example)
+// read returns the event of a file that must be valid.
+func read(t *testing.T, file string) command.EventSpec {
+	t.Helper()
+	spec, err := Read("x.yaml", []byte(file))
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, file)
+	}
+	return spec
+}
+
+// refused checks that a file is invalid, and that the error contains want.
+func refused(t *testing.T, file, want string) {
+	t.Helper()
+	_, err := Read("x.yaml", []byte(file))
+	if holdfast.KindOf(err) != holdfast.Invalid || !strings.Contains(err.Error(), want) {
+		t.Errorf("want %s\ngot  %v\nof:\n%s", want, err, file)
+	}
+}
+
+// roundTrip formats an event, checks that reading the result gives the same event, and returns the formatted file.
+func roundTrip(t *testing.T, spec command.EventSpec) string {
+	t.Helper()
+	text, err := Format(&spec)
 	if err != nil {
 		t.Fatal(err)
 	}
+	if again := read(t, string(text)); !reflect.DeepEqual(again, spec) {
+		t.Errorf("formatting and reading changed the event:\n%s", text)
+	}
+	return string(text)
+}
+
+func TestExampleHasTheDescribedSeats(t *testing.T) {
+	spec := read(t, string(Example))
 	sizes, apart := map[string]int{}, map[string]int{}
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
@@ -80,10 +108,7 @@ allocations:
       - {section: "11", rows: y-z, seats: "1, 3-4"}
       - {section: Floor, units: "1-5, 9"}
 `
-	got, err := Read("x.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	got := read(t, text)
 	row := func(label string, first, seats uint16, tier holdfast.TierIndex) command.Row {
 		return command.Row{Label: label, First: first, Seats: seats, Tier: tier}
 	}
@@ -164,27 +189,19 @@ func TestErrorsNameLineAndField(t *testing.T) {
 		{"- 1\n", "x.yaml:1: event: expected fields with values"},
 		{"a: [\n", "x.yaml: "},
 	} {
-		_, err := Read("x.yaml", []byte(c.file))
-		if holdfast.KindOf(err) != holdfast.Invalid || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("want %s\ngot  %v\nof:\n%s", c.want, err, c.file)
-		}
+		refused(t, c.file, c.want)
 	}
 }
 
 func TestAllErrorsAreReportedAtOnce(t *testing.T) {
-	_, err := Read("x.yaml", []byte("nam: a\ncurrency: eur\ntiers: [{name: one}]\nsections: {}\n"))
 	for _, want := range []string{`nam: no such field; did you mean "name"?`, "name: is missing", "needs either price or price_minor", "sections: expected a list"} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q is missing in: %v", want, err)
-		}
+		refused(t, "nam: a\ncurrency: eur\ntiers: [{name: one}]\nsections: {}\n", want)
 	}
 }
 
 func TestAFewLinesCannotTakeMuchMemory(t *testing.T) {
 	file := strings.Replace(smallest, "{name: Floor, tier: one, capacity: 10}", `{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`, 1)
-	if _, err := Read("x.yaml", []byte(file)); err == nil || !strings.Contains(err.Error(), "rows in total") {
-		t.Errorf("got %v", err)
-	}
+	refused(t, file, "rows in total")
 }
 
 // TestFormatAndReadAreInverse writes and reads random events with unusual labels.

@@ -2,6 +2,7 @@ package eventfile
 
 import (
 	"encoding/json"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -64,9 +65,7 @@ func structFields(typ reflect.Type) map[string]reflect.Type {
 			fields[tag[0]] = f.Type
 		}
 		if slices.Contains(tag, "inline") {
-			for name, typ := range structFields(f.Type) {
-				fields[name] = typ
-			}
+			maps.Copy(fields, structFields(f.Type))
 		}
 	}
 	return fields

@@ -14,10 +14,7 @@ queue:
   draw: 2026-12-15T09:55:00-07:00
   sale: 2026-12-15 10:00
 `
-	spec, err := Read("x.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	spec := read(t, text)
 	// British Columbia has UTC-7 all year from 2026 on.
 	const ten = 1_797_354_000_000 // 10:00 in Vancouver, which is 17:00 UTC
 	if q := spec.Queue; q.OpensMs != ten-3_600_000 || q.DrawMs != ten-300_000 || q.SaleMs != ten {
@@ -26,16 +23,10 @@ queue:
 	if z := spec.TimeZone; z.Name != "America/Vancouver" || z.Release != timezone.Release() || z.QueueOpens != "2026-12-15 09:00" || z.QueueDraw != "" || z.QueueSale != "2026-12-15 10:00" {
 		t.Errorf("got %+v", z)
 	}
-	again, err := Format(&spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	again := roundTrip(t, spec)
 	for _, want := range []string{"time_zone: America/Vancouver", "opens: 2026-12-15 09:00", "draw: \"2026-12-15T16:55:00Z\"", "sale: 2026-12-15 10:00"} {
-		if !strings.Contains(string(again), want) {
+		if !strings.Contains(again, want) {
 			t.Errorf("%q is missing in\n%s", want, again)
 		}
-	}
-	if second, err := Read("x.yaml", again); err != nil || second.Queue != spec.Queue || second.TimeZone != spec.TimeZone {
-		t.Errorf("read again: %+v, %v", second, err)
 	}
 }

@@ -14,12 +14,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func importPretix(t *testing.T, text string, access map[string]command.SeatAccess) (file []byte, plan *eventfile.Plan) {
 	t.Helper()
 	var out bytes.Buffer
-	if err := ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, ImportPretix(strings.NewReader(text), access, eventfile.NewPlanWriter(&out)))
 	plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out.Bytes())
@@ -29,18 +34,14 @@ func importPretix(t *testing.T, text string, access map[string]command.SeatAcces
 
 func parsed(t *testing.T, text []byte) (v any) {
 	t.Helper()
-	if err := json.Unmarshal(text, &v); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(text, &v))
 	return v
 }
 
 // TestPlansSurviveTheWayThroughHoldfast imports a plan with the fields that pretix's editor writes, and exports it again.
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	file, plan := importPretix(t, string(original), map[string]command.SeatAccess{"Rollstuhl": command.WheelchairSpace})
 	var exported bytes.Buffer
 	if general, err := ExportPretix(plan, &exported); err != nil || len(general) > 0 {
@@ -63,9 +64,7 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 // An organizer's edits to the file must not be undone on export by stale data from the pretix import.
 func TestChangedPlansAreExportedAsTheyAre(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	_, plan := importPretix(t, string(original), nil)
 	plan.Spec.Sections[0].Rows[1].Points[1].X += 20
 	plan.Spec.Shapes = plan.Spec.Shapes[:1]
@@ -101,9 +100,7 @@ Standing,,,Standing,,,,
 func TestCSVGoesInAndOut(t *testing.T) {
 	for _, text := range []string{arena, "\uFEFF" + strings.ReplaceAll(arena, ",", ";")} {
 		var out, again bytes.Buffer
-		if err := ImportCSV(strings.NewReader(text), eventfile.NewPlanWriter(&out)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, ImportCSV(strings.NewReader(text), eventfile.NewPlanWriter(&out)))
 		plan, err := eventfile.ReadPlan("plan.yaml", out.Bytes())
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out.Bytes())
@@ -142,9 +139,7 @@ func BenchmarkImportMillionSeats(b *testing.B) {
 		text = fmt.Appendf(text, "S%d,R%d,%d\n", i/10_000, i/100%100, i%100+1)
 	}
 	for b.Loop() {
-		if err := ImportCSV(bytes.NewReader(text), eventfile.NewPlanWriter(io.Discard)); err != nil {
-			b.Fatal(err)
-		}
+		must(b, ImportCSV(bytes.NewReader(text), eventfile.NewPlanWriter(io.Discard)))
 	}
 }
 
