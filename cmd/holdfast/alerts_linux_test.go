@@ -235,7 +235,8 @@ func TestAlerts(t *testing.T) {
 	rules = strings.Replace(rules, "waiting_seconds) > 7200", "waiting_seconds) > 8", 1)
 	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
 	d.do("ca issue monitor prometheus")
-	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(readFile(t, "../../deploy/prometheus/prometheus.yaml")))
+	config := readFile(t, "../../deploy/prometheus/prometheus.yaml")
+	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(config))
 	d.expect("UpgradeNotFinalized", func() {
 		for _, p := range slices.Concat(d.nodes, d.frontends) {
 			if d.stop(p); p.address != "" {
@@ -248,7 +249,9 @@ func TestAlerts(t *testing.T) {
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
 	// This comes first, because the other faults leave unfinished payments behind.
-	d.expect("PaymentHangs", func() { must(t, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"})) })
+	d.expect("PaymentHangs", func() {
+		must(t, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
+	})
 	must(t, d.bank.SetFaults())
 	d.machineFaults()
 	d.paymentFaults()
@@ -284,7 +287,8 @@ func (d *alertDrill) normalSale() {
 func (d *alertDrill) machineFaults() {
 	d.expect("CertificateExpires FileDescriptorsLow", func() {
 		d.do("ca issue member n1 --days 2")
-		must(d, unix.Prlimit(d.frontends[1].cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
+		pid := d.frontends[1].cmd.Process.Pid
+		must(d, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
 		for range 800 {
 			idle, err := net.Dial("tcp", d.frontends[1].address)
 			must(d, err)

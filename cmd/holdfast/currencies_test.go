@@ -149,7 +149,8 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
 				t.Fatalf("the provider was asked for %d %s, want %d", entry.AmountMinor, entry.Currency, c.bank)
 			}
-			must(t, s.bank.Act(payment.Ref(entry.Payment), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
+			card := sandbox.Arguments{Method: "pm_card_visa"}
+			must(t, s.bank.Act(payment.Ref(entry.Payment), sandbox.ActConfirm, card))
 			order := field(t, s.ask("POST", "/api/v1/holds/"+hold+"/confirm", nil), "order")[:len("ord_")+32]
 			s.settled()
 			s.must("order", "refund", name, order, "--seat", "Hall/A/3", "--reason", "organizer")

@@ -47,7 +47,9 @@ func newSale(t *testing.T) *sale {
 		s.frontends = append(s.frontends, "http://"+address)
 	}
 	for _, f := range s.frontends {
-		await(t, "a frontend is ready", localcluster.StartTimeout, func() bool { return localcluster.RespondsOK(t.Context(), f) })
+		await(t, "a frontend is ready", localcluster.StartTimeout, func() bool {
+			return localcluster.RespondsOK(t.Context(), f)
+		})
 	}
 	return s
 }
@@ -222,7 +224,10 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 	must(s.t, s.cluster.Start(other))
 	must(s.t, s.cluster.Start(leader))
 	for _, f := range s.frontends {
-		await(s.t, "a new leader is elected", localcluster.StartTimeout, func() bool { p := s.ask(f, event, token); return !p.Leaderless && p.Number == number })
+		await(s.t, "a new leader is elected", localcluster.StartTimeout, func() bool {
+			p := s.ask(f, event, token)
+			return !p.Leaderless && p.Number == number
+		})
 	}
 }
 

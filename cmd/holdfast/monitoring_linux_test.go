@@ -144,7 +144,8 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	must(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",
 		func() bool { return strings.Contains(readFile(t, s.dir+"/n1.log"), "raise the limit of open files") })
-	if err := p.cmd.Wait(); err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(readFile(t, s.dir+"/n1.log")) {
+	err := p.cmd.Wait()
+	if err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(readFile(t, s.dir+"/n1.log")) {
 		t.Errorf("the node blames its disk, or ends without an error: %v", err)
 	}
 	s.start(p, s.self)

@@ -98,7 +98,8 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s.prints("anna", "report orders fest -o xlsx", exitOK, `^PK`)
 	s.prints("vic", "report tickets fest -o csv", exitDenied, `your role`)
 	s.prints("vic", "report sales fest", exitOK, `total +1 +eur .* 49.50`)
-	s.prints("vic", "event watch fest --once", exitOK, `paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`)
+	s.prints("vic", "event watch fest --once", exitOK,
+		`paused .*\n1 of 10 tickets sold, 0 held, 9 free; revenue 49.50 EUR`)
 	s.prints("vic", "event watch fest --once -o json", exitOK, `"revenue_minor": 4950`)
 	s.prints("operator", "report orders fest -o json", exitOK, `Names are left out.*\n.*"name":""`)
 	s.prints("operator", "report guests fest --master-keys-file "+secret, exitOK, `Zoë Müller +1 +Field`)

@@ -110,7 +110,8 @@ allocations:
 }
 
 func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
-	spec := read(t, inHall(`  - {name: S, tier: one, at: [100, 50], rows: [{row: A, seats: 1-2 | 3-3}, {row: B, seats: 1-1}]}
+	spec := read(t, inHall(`
+  - {name: S, tier: one, at: [100, 50], rows: [{row: A, seats: 1-2 | 3-3}, {row: B, seats: 1-1}]}
   - {name: T, tier: one, at: [0, 0], turn: 90, rows: A-B x 1}
 `))
 	for _, c := range []struct{ section, row, seat, x, y int }{
