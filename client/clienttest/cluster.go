@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -93,7 +94,7 @@ func New(tb testing.TB, cfg Config) *Cluster {
 			feeds: map[holdfast.EventID][]fsm.Change{}, changed: make(chan struct{}), moved: make(chan struct{})})
 	}
 	pipes := map[string]*bufconn.Listener{}
-	for i := range orDefault(cfg.Members, 3) {
+	for i := range cmp.Or(cfg.Members, 3) {
 		m := &member{cluster: c, index: i}
 		m.persons = newPersons(m)
 		var listener net.Listener
@@ -125,13 +126,6 @@ func New(tb testing.TB, cfg Config) *Cluster {
 	}
 	tb.Cleanup(c.close)
 	return c
-}
-
-func orDefault(n, otherwise int) int {
-	if n == 0 {
-		return otherwise
-	}
-	return n
 }
 
 func (c *Cluster) close() {

@@ -52,14 +52,12 @@ func (s *queueService) Visitor(_ context.Context, q *api.VisitorRequest) (*api.Q
 }
 
 func (s *queueService) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
-	view, err := read(s.member, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, _ *api.LogPosition) (*fsm.StateView, error) {
-		return machine.StateView(), nil
-	})
+	t, err := s.member.view(q.GetShard(), q.GetConsistency())
 	if err != nil {
 		return err
 	}
-	defer view.Release()
-	return convert.Status(convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.DrawRecord(t.view, holdfast.EventID(q.GetEvent()), stream.Send))
 }
 
 // Users implements the Users method of the Cluster service.

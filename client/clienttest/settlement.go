@@ -68,18 +68,12 @@ func (m *member) Effects(_ context.Context, q *api.EffectsRequest) (*api.Effects
 }
 
 func (m *member) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
-	type taken struct {
-		stateView   *fsm.StateView
-		logPosition *api.LogPosition
-	}
-	t, err := read(m, q.GetShard(), q.GetConsistency(), func(machine *fsm.Machine, logPosition *api.LogPosition) (taken, error) {
-		return taken{machine.StateView(), logPosition}, nil
-	})
+	t, err := m.view(q.GetShard(), q.GetConsistency())
 	if err != nil {
 		return err
 	}
-	defer t.stateView.Release()
-	return convert.Status(convert.Payments(t.stateView, holdfast.EventID(q.GetEvent()), clusterName, t.logPosition, stream.Send))
+	defer t.view.Release()
+	return convert.Status(convert.Payments(t.view, holdfast.EventID(q.GetEvent()), clusterName, t.logPosition, stream.Send))
 }
 
 func (m *member) Quote(_ context.Context, q *api.QuoteRequest) (*api.QuoteResponse, error) {

@@ -1,6 +1,7 @@
 package clienttest
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/holdfast-db/holdfast"
@@ -40,7 +41,7 @@ func (c *Cluster) takeSuspended(shard holdfast.ShardID) *Suspended {
 	defer c.mu.Unlock()
 	for i, s := range c.suspended {
 		if s.shard == shard {
-			c.suspended = append(c.suspended[:i:i], c.suspended[i+1:]...)
+			c.suspended = slices.Delete(c.suspended, i, i+1)
 			return s
 		}
 	}
