@@ -96,15 +96,11 @@ func (c Config) withDefaults() Config {
 	if c.DrandRelays == nil {
 		c.DrandRelays = queue.DrandRelays
 	}
-	if c.Locale == nil {
-		c.Locale = locale.English
-	}
+	c.Locale = cmp.Or(c.Locale, locale.English)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
-	if c.readTimeout <= 0 {
-		c.readTimeout = readTimeout
-	}
+	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -206,29 +202,25 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	whole := func(v *int, d int) {
-		if *v <= 0 {
-			*v = d
-		}
-	}
-	real := func(v *float64, d float64) {
-		if *v <= 0 {
-			*v = d
-		}
-	}
-	whole(&l.ConnsMax, ConnsMaxDefault)
-	whole(&l.InFlightMax, 2048)
-	whole(&l.StreamsMax, 4096)
-	whole(&l.JoinsPerSecond, 20_000)
-	whole(&l.PollsPerSecond, queue.PollBudgetDefault)
-	real(&l.AddressPerSecond, 1000)
-	whole(&l.AddressBurst, 4000)
-	real(&l.AddressJoinsPerMinute, 1200)
-	real(&l.SessionPerSecond, 5)
-	whole(&l.SessionBurst, 20)
-	real(&l.AddressFailedPaymentsPerHour, 100)
-	whole(&l.Frontends, 1)
+	setDefault(&l.ConnsMax, ConnsMaxDefault)
+	setDefault(&l.InFlightMax, 2048)
+	setDefault(&l.StreamsMax, 4096)
+	setDefault(&l.JoinsPerSecond, 20_000)
+	setDefault(&l.PollsPerSecond, queue.PollBudgetDefault)
+	setDefault(&l.AddressPerSecond, 1000)
+	setDefault(&l.AddressBurst, 4000)
+	setDefault(&l.AddressJoinsPerMinute, 1200)
+	setDefault(&l.SessionPerSecond, 5)
+	setDefault(&l.SessionBurst, 20)
+	setDefault(&l.AddressFailedPaymentsPerHour, 100)
+	setDefault(&l.Frontends, 1)
 	return l
+}
+
+func setDefault[T int | float64](limit *T, value T) {
+	if *limit <= 0 {
+		*limit = value
+	}
 }
 
 // Size limits for a single request.

@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"context"
-	_ "embed"
 	"html/template"
 	"net/url"
 	"slices"

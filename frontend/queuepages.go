@@ -243,9 +243,7 @@ func (s *Server) joinForm(r *request) error {
 	}
 	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Work: p.PostFormValue("work"), Delay: p.PostFormValue("delay")}}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
-		if in.Captcha == "" {
-			in.Captcha = p.PostFormValue(field)
-		}
+		in.Captcha = cmp.Or(in.Captcha, r.PostFormValue(field))
 	}
 	ctx, cancel := context.WithTimeout(p.Context(), joinTimeout)
 	defer cancel()

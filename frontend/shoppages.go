@@ -239,15 +239,10 @@ func bestForm(r *request) bestRequest {
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	best, code := bestForm(p.request), p.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections
-	general := best.Section != nil && *best.Section >= 0 && *best.Section < len(sections) && sections[*best.Section].General()
-	section := 0
-	if general {
+	section, general := 0, !slices.ContainsFunc(sections, func(s command.Section) bool { return !s.General() })
+	if best.Section != nil {
 		section = *best.Section
-	} else if best.Section == nil {
-		general = true
-		for i := range sections {
-			general = general && sections[i].General()
-		}
+		general = section >= 0 && section < len(sections) && sections[section].General()
 	}
 	if general {
 		return &createHoldRequest{General: &generalRequest{Section: section, Count: best.Count}, Code: code}

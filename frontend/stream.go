@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -79,10 +80,7 @@ func (s *Server) streamEvent(r *request) error {
 
 // lastRevision is the last revision that the browser has seen.
 func lastRevision(r *request) (holdfast.Revision, bool, error) {
-	text := r.Header.Get("Last-Event-ID")
-	if text == "" {
-		text = r.FormValue("from")
-	}
+	text := cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("from"))
 	if text == "" {
 		return 0, false, nil
 	}
@@ -106,10 +104,7 @@ type stream struct {
 }
 
 func (st *stream) run(r *request) {
-	end := time.NewTimer(streamLife)
-	defer end.Stop()
-	tick := time.NewTicker(streamCheck)
-	defer tick.Stop()
+	end, tick := time.After(streamLife), time.Tick(streamCheck)
 	st.buf = append(st.buf, ": stream\nretry: 2000\n\n"...)
 	wrote := st.s.now()
 	for first := true; !st.s.draining.Load(); first = false {
@@ -134,8 +129,8 @@ func (st *stream) run(r *request) {
 		}
 		select {
 		case <-next:
-		case <-tick.C:
-		case <-end.C:
+		case <-tick:
+		case <-end:
 			return
 		case <-r.Context().Done():
 			return
@@ -146,10 +141,8 @@ func (st *stream) run(r *request) {
 }
 
 func sleep(r *request, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-r.Context().Done():
 		return false
