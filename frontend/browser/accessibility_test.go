@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
-
 	"github.com/holdfast-db/holdfast/frontend/page/sample"
 )
 
@@ -18,8 +16,6 @@ func TestPagesAreAccessible(t *testing.T) {
 		t.Skip("needs -axe, the path of axe.min.js; .ci/browser sets it")
 	}
 	url := serveSamples(t)
-	dark := desktop
-	dark.dark = true
 	for _, s := range []screen{phone, desktop, dark} {
 		v := visit(t, url, s)
 		for _, state := range sample.All() {
@@ -41,10 +37,7 @@ func TestSeatMapIsAccessible(t *testing.T) {
 		t.Skip("needs -axe, the path of axe.min.js; .ci/browser sets it")
 	}
 	v := visit(t, frontendURL(t), phone)
-	v.joinAndWait()
-	v.openFirstSection()
-	v.do("hold a seat", chromedp.Click(chromedp.CSS(".plan .seat.free")))
-	v.until("the seat is held", `!document.querySelector('#held').hidden`)
+	v.hold()
 	for _, found := range v.violations() {
 		t.Error(found)
 	}
@@ -58,7 +51,7 @@ func (v *tab) check(name string) {
 		return
 	}
 	for _, found := range v.violations() {
-		v.t.Errorf("%s: %s", name, found)
+		v.t.Errorf("%s at %+v: %s", name, v.screen, found)
 	}
 }
 
@@ -66,9 +59,7 @@ func (v *tab) check(name string) {
 func (v *tab) violations() (found []string) {
 	v.t.Helper()
 	script, err := os.ReadFile(*axe)
-	if err != nil {
-		v.t.Fatal(err)
-	}
+	must(v.t, err)
 	eval[string](v, string(script)+";''")
 	report := eval[string](v, `axe.run({runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']}).then(r => JSON.stringify(r.violations.map(v => ({id: v.id, impact: v.impact, help: v.help, nodes: v.nodes.map(n => n.html.slice(0, 160) + ' ' + (n.any[0]?.message || ''))}))))`)
 	var violations []struct {

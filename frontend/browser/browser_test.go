@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -13,13 +14,15 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 )
 
 var (
-	base        = flag.String("base", os.Getenv("HOLDFAST_BASE"), "test the frontend at this address instead of one in this process (also HOLDFAST_BASE)")
-	event       = flag.String("event", envOr("HOLDFAST_EVENT", eventName), "the event to buy tickets for (also HOLDFAST_EVENT)")
+	base  = flag.String("base", os.Getenv("HOLDFAST_BASE"), "test the frontend at this address instead of one in this process (also HOLDFAST_BASE)")
+	event = flag.String("event", cmp.Or(os.Getenv("HOLDFAST_EVENT"), eventName),
+		"the event to buy tickets for (also HOLDFAST_EVENT)")
 	binary      = flag.String("binary", os.Getenv("HOLDFAST_BINARY"), "holdfast binary: each test starts a cluster with holdfast demo (also HOLDFAST_BINARY)")
 	shots       = flag.String("shots", os.Getenv("HOLDFAST_SHOTS"), "write screenshots into this folder (also HOLDFAST_SHOTS)")
 	axe         = flag.String("axe", os.Getenv("HOLDFAST_AXE"), "path of axe.min.js, for the accessibility checks (also HOLDFAST_AXE)")
@@ -28,13 +31,6 @@ var (
 	// chromium is the context of the browser process that all tests share. Each visitor gets separate cookies.
 	chromium context.Context
 )
-
-func envOr(name, otherwise string) string {
-	if v := os.Getenv(name); v != "" {
-		return v
-	}
-	return otherwise
-}
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -58,6 +54,14 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// must ends the test if a step that prepares it has failed.
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // screen describes a visitor's device.
 type screen struct {
 	name          string
@@ -69,6 +73,7 @@ type screen struct {
 var (
 	phone   = screen{name: "390", width: 390, height: 844, mobile: true}
 	desktop = screen{name: "1440", width: 1440, height: 900}
+	dark    = screen{name: "1440", width: 1440, height: 900, dark: true}
 )
 
 // tab is a browser tab with its own cookies.
@@ -131,9 +136,7 @@ func (v *tab) openTab(parent context.Context, options ...chromedp.ContextOption)
 		scheme = "dark"
 	}
 	// Open the tab without a timeout, because chromedp closes a tab when the context of its first action ends.
-	if err := chromedp.Do(ctx); err != nil {
-		t.Fatal(err)
-	}
+	must(t, chromedp.Do(ctx))
 	v.do("set up the tab", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(ctx, tab, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{Width: s.width, Height: s.height, DeviceScaleFactor: 1, Mobile: s.mobile})
 		if err == nil {
@@ -177,6 +180,16 @@ func (v *tab) do(what string, actions ...chromedp.Action[chromedp.Void]) {
 func (v *tab) open(path string) {
 	v.t.Helper()
 	v.do("open "+path, chromedp.Navigate(v.base+path), chromedp.WaitReady(chromedp.CSS("main")))
+}
+
+// beforeEveryPage runs a script before the scripts of every page that the tab loads from now on.
+func (v *tab) beforeEveryPage(what, script string) {
+	v.t.Helper()
+	v.do(what, chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		params := page.AddScriptToEvaluateOnNewDocumentParams{Source: script}
+		_, err := cdp.Call(ctx, tab, page.AddScriptToEvaluateOnNewDocument, params)
+		return err
+	}))
 }
 
 // shoot writes a screenshot of the whole page, if -shots is set.

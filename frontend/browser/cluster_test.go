@@ -131,11 +131,15 @@ func TestTabsShareHold(t *testing.T) {
 func TestCards(t *testing.T) {
 	s := startDemo(t)
 	s.sell("rows", rowsFile)
-	t.Run("another card after a declined one", func(t *testing.T) {
-		v := visit(t, s.Addresses[0], desktop)
+	atCheckout := func(t *testing.T, address string, s screen) *tab {
+		v := visit(t, address, s)
 		v.about("rows")
 		v.hold()
 		v.open("/e/rows/checkout")
+		return v
+	}
+	t.Run("another card after a declined one", func(t *testing.T) {
+		v := atCheckout(t, s.Addresses[0], desktop)
 		v.payWith("pm_card_visa_chargeDeclined", "nobody")
 		if !eval[bool](v, `document.querySelector('#mail:invalid') !== null`) {
 			t.Error("an email address without @ was sent")
@@ -148,10 +152,7 @@ func TestCards(t *testing.T) {
 		v.wellBehaved()
 	})
 	t.Run("3-D Secure", func(t *testing.T) {
-		v := visit(t, s.Addresses[1], phone)
-		v.about("rows")
-		v.hold()
-		v.open("/e/rows/checkout")
+		v := atCheckout(t, s.Addresses[1], phone)
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
 		v.do("say yes", chromedp.WaitVisible(chromedp.CSS("button[value=yes]")))
@@ -161,10 +162,7 @@ func TestCards(t *testing.T) {
 		v.wellBehaved()
 	})
 	t.Run("another card after refused 3-D Secure", func(t *testing.T) {
-		v := visit(t, s.Addresses[1], desktop)
-		v.about("rows")
-		v.hold()
-		v.open("/e/rows/checkout")
+		v := atCheckout(t, s.Addresses[1], desktop)
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
 		v.do("say no", chromedp.Click(chromedp.CSS("button[value=no]")), chromedp.WaitVisible(chromedp.CSS("#pay-again")))
@@ -174,10 +172,7 @@ func TestCards(t *testing.T) {
 		v.wellBehaved()
 	})
 	t.Run("a card that answers late", func(t *testing.T) {
-		v := visit(t, s.Addresses[0], desktop)
-		v.about("rows")
-		v.hold()
-		v.open("/e/rows/checkout")
+		v := atCheckout(t, s.Addresses[0], desktop)
 		v.payWith("pm_sandbox_late", "ada@example.org")
 		v.until("the order", `location.pathname.startsWith('/o/')`)
 		v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
@@ -215,27 +210,19 @@ func TestOrderShowsRefundAndDispute(t *testing.T) {
 func (s *demoCluster) dispute(dir string) {
 	s.t.Helper()
 	key, err := os.ReadFile(filepath.Join(dir, "shop", "key"))
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	do := func(method, path, body string, into any) {
 		r, err := http.NewRequest(method, s.Sandbox+path, strings.NewReader(body))
-		if err != nil {
-			s.t.Fatal(err)
-		}
+		must(s.t, err)
 		r.SetBasicAuth(strings.TrimSpace(string(key)), "")
 		answer, err := http.DefaultClient.Do(r)
-		if err != nil {
-			s.t.Fatal(err)
-		}
+		must(s.t, err)
 		defer answer.Body.Close()
 		if answer.StatusCode != http.StatusOK {
 			s.t.Fatalf("%s: %s", path, answer.Status)
 		}
 		if into != nil {
-			if err := json.NewDecoder(answer.Body).Decode(into); err != nil {
-				s.t.Fatal(err)
-			}
+			must(s.t, json.NewDecoder(answer.Body).Decode(into))
 		}
 	}
 	var payments struct {
@@ -330,9 +317,8 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v.open("/e/rows/draw")
 		v.until("the draw is published", `document.querySelector('#verify[data-drawn]') || void location.reload()`)
 		v.until("the scripts have started", `document.readyState === 'complete' && !!document.querySelector('.needs-js').offsetParent`)
-		v.do("verify", chromedp.Click(chromedp.CSS("#verify-draw")), chromedp.WaitVisible(chromedp.CSS("#result")))
-		checks := v.text("#checks")
-		if strings.Contains(checks, "wrong") || v.text("#result") != "The draw is correct." {
+		checks, result := v.verifyDraw()
+		if strings.Contains(checks, "wrong") || result != "The draw is correct." {
 			t.Errorf("a valid record is refused: %s", checks)
 		}
 		_, position, _ := strings.Cut(checks, "Your position is ")
@@ -350,19 +336,12 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		t.Errorf("holdfast queue verify-draw prints %s", out)
 	}
 	record, err := http.Get(s.Addresses[0] + "/api/v1/events/rows/draw")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer record.Body.Close()
 	file := filepath.Join(t.TempDir(), "draw.json")
-	to, err := os.Create(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := to.ReadFrom(record.Body); err != nil {
-		t.Fatal(err)
-	}
-	to.Close()
+	body, err := io.ReadAll(record.Body)
+	must(t, err)
+	must(t, os.WriteFile(file, body, 0o600))
 	s.must("queue", "verify-draw", file)
 }
 

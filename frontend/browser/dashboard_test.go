@@ -105,9 +105,7 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 	if cmd.Stderr = cmd.Stdout; err == nil {
 		err = cmd.Start()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(func() { _ = cmd.Wait() })
 	for lines := bufio.NewScanner(output); link == "" && lines.Scan(); {
 		t.Log(lines.Text())
@@ -152,20 +150,13 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	buyer.buy("pm_card_visa", "anna@example.org")
 	owner.until("the sale appears", `document.querySelector('[data-figure=sold]').textContent === '1'`)
 
-	dark := desktop
-	dark.dark = true
 	for _, screen := range []screen{desktop, phone, dark} {
 		v := visit(t, s.Addresses[0], screen)
 		for _, page := range [][2]string{{"signin", "/dashboard/"}, {"overview", link}, {"events", "/dashboard/"},
 			{"controls", pages + "/controls"}, {"reports", pages + "/reports"}, {"guests", pages + "/guests"}} {
 			v.open(page[1])
-			v.shoot("dashboard-" + page[0])
+			v.check("dashboard-" + page[0])
 			v.wellBehaved()
-			if *axe != "" {
-				for _, found := range v.violations() {
-					t.Errorf("%s at %+v: %s", page[0], screen, found)
-				}
-			}
 		}
 	}
 }

@@ -50,19 +50,13 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	s := &demoCluster{t: t, mails: mailtest.New(t), running: map[string]process{}}
 	config := filepath.Join(t.TempDir(), "mail.yaml")
 	text := fmt.Sprintf("{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n", s.mails.Host, s.mails.Port)
-	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(config, []byte(text), 0o600))
 	cmd := exec.Command(*binary, append([]string{"demo", "--no-crowd", "--mail-config", config, "-o", "json"}, flags...)...)
 	errs := &bytes.Buffer{}
 	cmd.Stderr = errs
 	lines, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, cmd.Start())
 	reader := bufio.NewReader(lines)
 	first, err := reader.ReadBytes('\n')
 	outputRead := make(chan struct{})
@@ -112,9 +106,7 @@ func (s *demoCluster) process(name string) process {
 func (s *demoCluster) kill(name string) (back func()) {
 	s.t.Helper()
 	before := s.process(name)
-	if err := syscall.Kill(before.PID, syscall.SIGKILL); err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, syscall.Kill(before.PID, syscall.SIGKILL))
 	return func() {
 		s.t.Helper()
 		s.until(name+" is back", func() bool { return s.process(name).PID != before.PID })

@@ -36,9 +36,7 @@ func TestBrowserAcceptsValidDraw(t *testing.T) {
 
 func TestBrowserAcceptsDrawWithQuicknet(t *testing.T) {
 	record, _ := drawRecord(withQuicknet)
-	if err := draw.Verify(record); err != nil {
-		t.Fatal(err)
-	}
+	must(t, draw.Verify(record))
 	v := visit(t, serveSamples(t), phone)
 	v.open("/draw?forge=" + withQuicknet)
 	checks, result := v.verifyDraw()

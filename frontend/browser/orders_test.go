@@ -22,13 +22,8 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	inspect := func(v *tab, name, says string) {
 		t.Helper()
 		v.until(says, fmt.Sprintf("document.readyState === 'complete' && document.body.innerText.includes(%q)", says))
-		v.shoot("orders-" + name)
+		v.check("orders-" + name)
 		v.wellBehaved()
-		if *axe != "" {
-			for _, found := range v.violations() {
-				t.Errorf("%s: %s", name, found)
-			}
-		}
 	}
 	submit := func(form, field, value, says string) {
 		t.Helper()

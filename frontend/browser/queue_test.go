@@ -45,9 +45,7 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 func rush(t *testing.T, site string) {
 	for range 10_000 {
 		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(), "/e/"+*event)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if page.SharedFor > 0 {
 			return
 		}
@@ -93,9 +91,7 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 		CallsMinPerS: 16, CallsMaxPerS: 64, Free: 50_000, Reserved: 3000}
 	d.PlanPolls(queue.PollBudgetDefault, time.Minute, 0)
 	document, err := json.Marshal(d)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for i := range 25 {
 		number, key := holdfast.QueueNumber(i*5000), holdfast.QueueKey{byte(i)}
 		position, _ := d.Position(number, key)

@@ -25,9 +25,7 @@ func serveSamples(t testing.TB) string {
 	t.Helper()
 	skipIfExternal(t)
 	pages, err := page.New(page.Config{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	show := func(w http.ResponseWriter, write func(*page.Pages, io.Writer) error) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Content-Security-Policy", pages.Policy(page.PolicyOptions{Nonce: sample.Nonce}))

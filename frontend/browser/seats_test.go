@@ -1,13 +1,10 @@
 package browser
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/frontend/frontendtest"
@@ -45,10 +42,7 @@ func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 // TestTakenSeatOffersAlternative presses a seat that another buyer has just reserved, before the page has been updated.
 func TestTakenSeatOffersAlternative(t *testing.T) {
 	v, s := openSeatMap(t)
-	v.do("load the page without its event stream", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(ctx, tab, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `window.EventSource = class { addEventListener() {} }`})
-		return err
-	}))
+	v.beforeEveryPage("load the page without its event stream", `window.EventSource = class { addEventListener() {} }`)
 	v.open("/e/" + *event + "/seats?section=1")
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	takeSeat(t, s, firstSeat)
@@ -117,11 +111,7 @@ func TestSeatMapAsksAgainAfterARefusal(t *testing.T) {
 			return Response.json({ error: { retry_after_ms: 10 } }, { status: 503 });
 		}`
 	v, _ := openSeatMap(t)
-	v.do("refuse the first request for the map", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(ctx, tab, page.AddScriptToEvaluateOnNewDocument,
-			page.AddScriptToEvaluateOnNewDocumentParams{Source: refuseOnce})
-		return err
-	}))
+	v.beforeEveryPage("refuse the first request for the map", refuseOnce)
 	v.open("/e/" + *event + "/seats")
 	v.until("the seat map is ready", `window.refused && document.body.dataset.ready === 'seats'`)
 }

@@ -1,14 +1,11 @@
 package browser
 
 import (
-	"context"
 	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/frontend/checkout"
@@ -40,10 +37,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 		t.Run(strings.Join(c.methods, "+"), func(t *testing.T) {
 			shop := testShop(t, nil, func(p *checkout.Provider) { p.Name, p.Methods = "stripe", c.methods })
 			v := visit(t, shop.URL, desktop)
-			v.do("install the stand-in for Stripe.js", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-				_, err := cdp.Call(ctx, tab, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: stripeStub})
-				return err
-			}))
+			v.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 			v.joinAndWait()
 			v.openFirstSection()
 			v.do("reserve a seat and pay", chromedp.Click(chromedp.CSS(".plan .seat.free")), chromedp.WaitVisible(chromedp.CSS(`#held a[href$="/checkout"]`)),
@@ -59,9 +53,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 					PaymentMethodTypes      []string
 				}
 			}
-			if err := json.Unmarshal([]byte(eval[string](v, `JSON.stringify(window.confirming)`)), &form); err != nil {
-				t.Fatal(err)
-			}
+			must(t, json.Unmarshal([]byte(eval[string](v, `JSON.stringify(window.confirming)`)), &form))
 			id, _, _ := strings.Cut(form.ClientSecret, "_secret_")
 			intent, ok := shop.Provider.Intent(payment.Ref(id))
 			if f := form.Options; !ok || f.Amount != intent.Amount || f.Currency != intent.Currency || f.CaptureMethod != intent.CaptureMethod ||
@@ -71,9 +63,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			if !slices.Equal(intent.Methods, c.offered) || intent.CaptureMethod != c.capture {
 				t.Errorf("the payment is %+v, want %v and %s", intent, c.offered, c.capture)
 			}
-			if err := shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
 			v.eval("Stripe has confirmed", `void window.confirming.done({})`)
 			v.do("see the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
 			v.wellBehaved()

@@ -48,13 +48,9 @@ func takeSeat(t testing.TB, s *frontendtest.Shop, seat uint32) {
 	t.Helper()
 	other := visitor.New(visitor.Config{Frontends: []string{s.URL}, Event: eventName})
 	_, err := other.Join(t.Context())
-	if err == nil {
-		_, err = other.AwaitTurn(t.Context())
-	}
-	if err == nil {
-		_, err = other.Hold(t.Context(), visitor.NewKey(), visitor.SeatSelection{Seats: []uint32{seat}})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	_, err = other.AwaitTurn(t.Context())
+	must(t, err)
+	_, err = other.Hold(t.Context(), visitor.NewKey(), visitor.SeatSelection{Seats: []uint32{seat}})
+	must(t, err)
 }
