@@ -75,7 +75,7 @@ const (
 )
 
 var (
-	twoSeats = createHoldRequest{Best: &bestRequest{Count: 2}}
+	twoSeats = bestSeats(2)
 	details  = checkoutRequest{Mail: "other@example.org", Name: "Otto Other"}
 	noFields = url.Values{}
 	twoBest  = url.Values{"count": {"2"}}

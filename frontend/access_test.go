@@ -94,17 +94,14 @@ func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	}
 	g := newTestCluster(t, spec)
 	a := &accessTest{T: t, identity: identity, money: newBank(g), persons: person.NewVault(person.RandomMasterKeys(), g.cluster.Client())}
-	settlement := a.money.settlement()
-	a.s = g.serve(func(c *Config) {
-		c.Payments, c.Persons, c.PublicURL, c.Mail = settlement, a.persons, "http://shop.test", &mailbox{}
+	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
+		c.Persons = a.persons
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, AddressFailedPaymentsPerHour: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
 	})
 	for _, m := range methods {
 		a.addOwner(m.what)
 	}
-	g.draw()
-	g.cluster.AdvanceQueue(g.event, len(methods))
-	a.s.sees("the owners are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && int(l.CalledUpTo) == len(methods) })
+	a.s.admit(len(methods))
 	for i, m := range methods {
 		a.buy(a.owners[i], []holdfast.SeatIndex{holdfast.SeatIndex(2 * i), holdfast.SeatIndex(2*i + 1)}, m.card)
 	}
@@ -120,9 +117,8 @@ func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	if _, _, err := a.s.g.client.JoinBatch(a.Context(), client.JoinBatchRequest{Event: a.s.g.event, Count: count, Root: [32]byte{1}}); err != nil {
-		a.Fatal(err)
-	}
+	_, _, err := a.s.g.client.JoinBatch(a.Context(), client.JoinBatchRequest{Event: a.s.g.event, Count: count, Root: [32]byte{1}})
+	must(a, err)
 }
 
 // noCard tells buy to begin a payment without completing it.
@@ -156,9 +152,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	o.browser.poll(a.s)
 	h := a.call(o.browser, holdSeats, o, createHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
 	id, err := holdfast.ParseHoldID(strings.Split(h.ID, ".")[0])
-	if err != nil {
-		a.Fatal(err)
-	}
+	must(a, err)
 	event := a.s.g.event.ID
 	o.hold, o.paths["{hold}"] = id, h.ID
 	o.secrets[rowOfSeats], o.secrets["hold id"] = h.Seats[0].Row, strings.TrimPrefix(id.String(), "hold_")

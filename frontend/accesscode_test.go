@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -25,29 +24,19 @@ func TestPresaleNeedsACode(t *testing.T) {
 	g.putCode("GOLD-2027", command.CodeTerms{UsesMax: 1, Phase: 1})
 	s := g.serve()
 	ann, ben := newBrowser(t), newBrowser(t)
-	if text := string(ann.do("GET", s.base+"/e/evening", nil).want(200).body); !strings.Contains(text, "Members first") || !strings.Contains(text, "Everybody") || !strings.Contains(text, `name="code"`) {
-		t.Errorf("the event page does not show the phases and a field for the code:\n%s", text)
-	}
+	ann.get(s, "/e/evening").want(200).wantText("Members first", "Everybody", `name="code"`)
 	// Ask for one public seat and one seat from the allocation for friends.
-	hold := createHoldRequest{Seats: []holdfast.SeatIndex{17, 18}}
-	if a := ann.api(s, "POST", "/api/v1/events/evening/holds", hold).want(403); a.code() != "code_required" {
-		t.Errorf("without a code: %s", a.body)
-	}
+	hold := theSeats(17, 18)
+	ann.requestHold(s, hold).wantError(403, "code_required")
 	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"silver"}}).want(303)
-	if text := string(ann.do("GET", s.base+"/e/evening", nil).want(200).body); !strings.Contains(text, "This access code is not valid here now") {
-		t.Errorf("a wrong code:\n%s", text)
-	}
+	ann.get(s, "/e/evening").want(200).wantText("This access code is not valid here now")
 	ann.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"gold 2027"}}).want(303)
-	ann.api(s, "POST", "/api/v1/events/evening/holds", hold).want(201)
+	ann.hold(s, hold)
 	ben.form(s, "/e/evening", "/e/evening/code", url.Values{"code": {"GOLD-2027"}}).want(303)
-	if text := string(ben.do("GET", s.base+"/e/evening", nil).want(200).body); !strings.Contains(text, "This access code was used already") {
-		t.Errorf("a used code:\n%s", text)
-	}
+	ben.get(s, "/e/evening").want(200).wantText("This access code was used already")
 
 	g.clock.advance(2 * time.Hour)
 	g.cluster.Advance(2 * time.Hour)
 	s = g.serve()
-	if text := string(ben.do("GET", s.base+"/e/evening", nil).want(200).body); strings.Contains(text, "Members first") || strings.Contains(text, `name="code"`) {
-		t.Errorf("after the presale the page still asks for a code:\n%s", text)
-	}
+	ben.get(s, "/e/evening").want(200).wantNoText("Members first", `name="code"`)
 }

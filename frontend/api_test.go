@@ -12,11 +12,11 @@ import (
 
 // openapi.yaml must describe exactly the routes that the API serves.
 func TestOpenAPIDescribesAllRoutes(t *testing.T) {
-	described := map[string]bool{}
-	for path, item := range describedAPI().doc["paths"].(map[string]any) {
+	unserved := map[string]bool{}
+	for path, item := range described().doc["paths"].(map[string]any) {
 		for method := range item.(map[string]any) {
 			if method != "parameters" {
-				described[strings.ToUpper(method)+" "+path] = true
+				unserved[strings.ToUpper(method)+" "+path] = true
 			}
 		}
 	}
@@ -26,17 +26,15 @@ func TestOpenAPIDescribesAllRoutes(t *testing.T) {
 		if !strings.Contains(r.pattern, " /api/") {
 			continue
 		}
-		if !described[r.pattern] {
+		if !unserved[r.pattern] {
 			t.Errorf("%s is served, but not described", r.pattern)
 		}
-		delete(described, r.pattern)
+		delete(unserved, r.pattern)
 	}
-	for left := range described {
+	for left := range unserved {
 		t.Errorf("%s is described, but not served", left)
 	}
 }
-
-func describedAPI() *description { return described() }
 
 // TestAPIResponsesMatchTheSchema sends requests to the API. checkAnswer compares each response with openapi.yaml.
 func TestAPIResponsesMatchTheSchema(t *testing.T) {
@@ -75,7 +73,7 @@ func TestMapAndSeatsAreCacheable(t *testing.T) {
 		}
 	}
 	tag := b.api(s, "GET", "/api/v1/events/evening/seats", nil).header.Get("ETag")
-	b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{3}}).want(201)
+	b.hold(s, theSeats(3))
 	until(t, "the seat is seen to be held", func() bool {
 		a := b.api(s, "GET", "/api/v1/events/evening/seats", nil, "If-None-Match", tag)
 		return a.status == 200 && strings.Contains(string(a.body), `"states":"0001`)
@@ -86,15 +84,14 @@ func TestRefusedHolds(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	ann, bob := newBrowser(t), newBrowser(t)
-	path := "/api/v1/events/evening/holds"
-	h := ann.api(s, "POST", path, createHoldRequest{Seats: []holdfast.SeatIndex{3, 4}}).want(201).hold()
-	a := bob.api(s, "POST", path, createHoldRequest{Seats: []holdfast.SeatIndex{4, 5}}).want(409)
+	h := ann.hold(s, theSeats(3, 4))
+	a := bob.requestHold(s, theSeats(4, 5)).want(409)
 	var e errorResponse
 	a.into(&e)
 	if e.Error.Code != "seat_held" || len(e.Error.UnavailableSeats) != 1 || e.Error.UnavailableSeats[0] != 4 || len(e.Error.Alternatives) != 2 {
 		t.Errorf("a seat that was just taken: %s", a.body)
 	}
-	a = ann.api(s, "POST", path, createHoldRequest{Seats: []holdfast.SeatIndex{7}}).want(409)
+	a = ann.requestHold(s, theSeats(7)).want(409)
 	a.into(&e)
 	if e.Error.Code != "buyer_has_hold" || e.Error.Hold != h.ID {
 		t.Errorf("a second hold: %s", a.body)
@@ -105,32 +102,30 @@ func TestRefusedHolds(t *testing.T) {
 		field  string
 	}{
 		"nothing":          {createHoldRequest{}, 400, "seats"},
-		"too many":         {createHoldRequest{Best: &bestRequest{Count: 100}}, 400, "best.count"},
+		"too many":         {bestSeats(100), 400, "best.count"},
 		"a misspelt field": {map[string]any{"seat": 1}, 400, "body"},
-		"no such seat":     {createHoldRequest{Seats: []holdfast.SeatIndex{4000}}, 400, ""},
-		"more than a hold": {createHoldRequest{Best: &bestRequest{Count: 20}}, 400, ""},
-		"set apart":        {createHoldRequest{Seats: []holdfast.SeatIndex{18}}, 403, ""},
+		"no such seat":     {theSeats(4000), 400, ""},
+		"more than a hold": {bestSeats(20), 400, ""},
+		"set apart":        {theSeats(18), 403, ""},
 		"a wrong code":     {createHoldRequest{Seats: []holdfast.SeatIndex{18}, Code: "x"}, 403, "code"},
 	} {
-		a := bob.api(s, "POST", path, c.in).want(c.status)
+		a := bob.requestHold(s, c.in).want(c.status)
 		a.into(&e)
 		if c.field != "" && e.Error.Field != c.field {
 			t.Errorf("%s: %s", what, a.body)
 		}
 	}
 	newBrowser(t).api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(401)
-	bob.api(s, "POST", path, createHoldRequest{Seats: []holdfast.SeatIndex{9}}).want(201)
-	if a := bob.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(403); a.code() != "hold_not_yours" {
-		t.Errorf("%s", a.body)
-	}
+	bob.hold(s, theSeats(9))
+	bob.api(s, "GET", "/api/v1/holds/"+h.ID, nil).wantError(403, "hold_not_yours")
 	bob.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(403)
-	bob.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
+	bob.requestCheckout(s, h, checkoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
 	// Ann owns the hold, so she passes the access check. She gets 503 because no payment provider is configured.
-	ann.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(503)
+	ann.requestCheckout(s, h, annsDetails).want(503)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(410)
-	b := newBrowser(t)
+	b, path := newBrowser(t), "/api/v1/events/evening/holds"
 	b.do("POST", s.base+path, strings.Repeat("x", 20<<10)).want(413)
 	r, _ := http.NewRequest("POST", s.base+path, strings.NewReader("seats=1"))
 	r.Header.Set("Content-Type", "text/plain")
@@ -141,7 +136,7 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", command.CodeTerms{Allocation: 1})
 	s := g.serve()
-	h := newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"}).want(201).hold()
+	h := newBrowser(t).hold(s, createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"})
 	if len(h.Seats) != 2 {
 		t.Errorf("%+v", h)
 	}
@@ -154,36 +149,30 @@ func TestIdempotencyKey(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()
 	b := newBrowser(t)
-	path, in := "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}
-	h := b.api(one, "POST", path, in, "Idempotency-Key", "press").want(201).hold()
+	in := bestSeats(2)
+	h := b.hold(one, in, "Idempotency-Key", "press")
 	b.move(one, two)
 	for range 4 {
 		for _, s := range []*testFrontend{one, two} {
-			if again := b.api(s, "POST", path, in, "Idempotency-Key", "press").want(201).hold(); again.ID != h.ID || again.Seats[0].Index != h.Seats[0].Index {
+			if again := b.hold(s, in, "Idempotency-Key", "press"); again.ID != h.ID || again.Seats[0].Index != h.Seats[0].Index {
 				t.Fatalf("the repeated request returned %+v, the first %+v", again, h)
 			}
 		}
 		g.cluster.Advance(19_900 * time.Millisecond)
 	}
-	if a := b.api(one, "POST", path, in, "Idempotency-Key", "another press").want(409); a.code() != "buyer_has_hold" {
-		t.Errorf("another request: %s", a.body)
-	}
+	b.requestHold(one, in, "Idempotency-Key", "another press").wantError(409, "buyer_has_hold")
 	lost := newBrowser(t)
 	g.cluster.DropReply(1)
-	first := lost.api(one, "POST", path, in, "Idempotency-Key", "lost").want(201).hold()
+	first := lost.hold(one, in, "Idempotency-Key", "lost")
 	lost.move(one, two)
-	if again := lost.api(two, "POST", path, in, "Idempotency-Key", "lost").want(201).hold(); again.ID != first.ID {
+	if again := lost.hold(two, in, "Idempotency-Key", "lost"); again.ID != first.ID {
 		t.Errorf("after a lost answer: %s and %s", first.ID, again.ID)
 	}
-	if a := lost.api(two, "POST", path, createHoldRequest{Best: &bestRequest{Count: 3}}, "Idempotency-Key", "lost").want(422); a.code() != "command_reused" {
-		t.Errorf("the same key with other contents: %s", a.body)
-	}
-	lost.api(two, "POST", path, in, "Idempotency-Key", strings.Repeat("k", 200)).want(400)
+	lost.requestHold(two, bestSeats(3), "Idempotency-Key", "lost").wantError(422, "command_reused")
+	lost.requestHold(two, in, "Idempotency-Key", strings.Repeat("k", 200)).want(400)
 
 	b.api(one, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-	if a := b.api(two, "POST", path, in, "Idempotency-Key", "press").want(410); a.code() != "hold_released" {
-		t.Errorf("the hold was released: %s", a.body)
-	}
+	b.requestHold(two, in, "Idempotency-Key", "press").wantError(410, "hold_released")
 }
 
 func TestNewEventIsServedAtTheFirstRequest(t *testing.T) {

@@ -55,9 +55,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	newBrowser(t).join(s)
 	newBrowser(t).join(other)
 	g.cluster.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))
-	if err := g.client.SetQueue(t.Context(), g.event, command.QueueFreeze, 0); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.SetQueue(t.Context(), g.event, command.QueueFreeze, 0))
 	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
 	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
 	forged := strings.Replace(lateSignature, "88", "a8", 1)
@@ -78,9 +76,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 		t.Error(err)
 	}
 	until(t, "a frontend has submitted the round", func() bool { return s.beacons.Drawn()+other.beacons.Drawn() > 0 })
-	if page := newBrowser(t).do("GET", s.base+"/e/evening/draw", nil).want(200); !strings.Contains(string(page.body), "drand quicknet, round 33,721,081") {
-		t.Errorf("the page names no round: %s", page.body)
-	}
+	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
 }
 
 func TestInvalidRelaysAreRefused(t *testing.T) {

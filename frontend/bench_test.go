@@ -13,8 +13,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/holdfast-db/holdfast/client"
 )
 
 // BenchmarkPoll measures how fast a frontend answers waiting visitors' status polls over HTTP. The metric polls/s/core
@@ -32,8 +30,7 @@ func BenchmarkPoll(b *testing.B) {
 		p := newBrowser(b).join(s)
 		requests[i] = fmt.Appendf(nil, "GET /api/v1/events/evening/queue/entry HTTP/1.1\r\nHost: x\r\nAuthorization: Queue %s\r\n\r\n", p.Token)
 	}
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.draw()
 	var left atomic.Int64
 	left.Store(int64(b.N))
 	b.ReportAllocs()
@@ -44,9 +41,7 @@ func BenchmarkPoll(b *testing.B) {
 		go func() { done <- pollFor(s.base, requests[i], &left) }()
 	}
 	for range crowd {
-		if err := <-done; err != nil {
-			b.Fatal(err)
-		}
+		must(b, <-done)
 	}
 	b.StopTimer()
 	used := processorTime() - before
@@ -107,8 +102,7 @@ func BenchmarkPollHandler(b *testing.B) {
 		c.Now = time.Now
 	})
 	p := newBrowser(b).join(s)
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.draw()
 	r, _ := http.NewRequest("GET", "/api/v1/events/evening/queue/entry", nil)
 	r.RemoteAddr = "127.0.0.1:1"
 	r.Header.Set("Authorization", "Queue "+p.Token)

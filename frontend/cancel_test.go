@@ -3,7 +3,6 @@ package frontend
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"net"
 	"net/http"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -37,18 +35,7 @@ type cancellingBrowser struct {
 func (q *cancellingBrowser) api(method, path string, body any, status int) answer {
 	q.t.Helper()
 	return q.twice(method+" "+path, status, func() *http.Request {
-		raw, err := json.Marshal(body)
-		if err != nil {
-			q.t.Fatal(err)
-		}
-		r, err := http.NewRequestWithContext(context.Background(), method, q.site.base+path, bytes.NewReader(raw))
-		if err != nil {
-			q.t.Fatal(err)
-		}
-		if body == nil {
-			r.Body, r.ContentLength = nil, 0
-		}
-		r.Header.Set("Content-Type", "application/json")
+		r := newRequest(q.t, method, q.site.base+path, body)
 		r.Header.Set("Idempotency-Key", method+path)
 		return r
 	})
@@ -59,9 +46,7 @@ func (q *cancellingBrowser) post(page, action string, fields url.Values) {
 	q.t.Helper()
 	form := q.formRequest(q.site, page, action, fields)
 	body, err := io.ReadAll(form.Body)
-	if err != nil {
-		q.t.Fatal(err)
-	}
+	must(q.t, err)
 	q.twice("form "+action, http.StatusSeeOther, func() *http.Request {
 		r := form.Clone(context.Background())
 		r.Body = io.NopCloser(bytes.NewReader(body))
@@ -115,13 +100,9 @@ func (q *cancellingBrowser) sendHalf(r *http.Request) {
 		r.AddCookie(c)
 	}
 	var whole bytes.Buffer
-	if err := r.Write(&whole); err != nil {
-		q.t.Fatal(err)
-	}
+	must(q.t, r.Write(&whole))
 	conn, err := net.Dial("tcp", r.URL.Host)
-	if err != nil {
-		q.t.Fatal(err)
-	}
+	must(q.t, err)
 	defer conn.Close()
 	if _, err := conn.Write(whole.Bytes()[:whole.Len()-1]); err != nil {
 		q.t.Fatal(err)
@@ -143,21 +124,17 @@ func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 		Rules:    command.Rules{SkipCoolDown: true}})
 	s := g.serve(withoutLimits, func(c *Config) { c.Limits.InFlightMax = 4 })
 	q := &cancellingBrowser{browser: newBrowser(t), site: s, when: when}
-	q.do("GET", s.base+"/e/evening", nil).want(200) // sets the visitor's cookie
+	q.get(s, "/e/evening").want(200) // sets the visitor's cookie
 	return q
 }
 
 // callIn admits the visitor from the waiting room, after checking that the retries created only one queue entry.
 func (q *cancellingBrowser) callIn() {
 	q.t.Helper()
-	g := q.site.g
-	if l, err := g.client.Queue(q.t.Context(), g.event); err != nil || l.Joined != 1 {
-		q.t.Errorf("one visitor has %d queue entries, %v", l.Joined, err)
+	if joined := q.site.g.queue().Joined; joined != 1 {
+		q.t.Errorf("one visitor has %d queue entries", joined)
 	}
-	g.draw()
-	q.site.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
-	g.cluster.AdvanceQueue(g.event, 1)
-	q.site.sees("the visitor is called", func(l *client.QueueSummary) bool { return l.CalledUpTo > 0 })
+	q.site.admit(1)
 }
 
 // TestCancelledRequestsCanBeRepeated cancels and then retries each API call and form submission that changes state.
@@ -175,8 +152,8 @@ func (q *cancellingBrowser) buyAndLeave() {
 	q.api("POST", event+"/queue", map[string]any{}, 200)
 	q.callIn()
 	q.api("GET", event+"/queue/entry", nil, 200) // the first poll after admission starts the shopping session
-	h := q.api("POST", event+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}}, 201).hold()
-	q.api("PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{Seats: []holdfast.SeatIndex{0, 1}}, 200)
+	h := q.api("POST", event+"/holds", theSeats(0), 201).hold()
+	q.api("PATCH", "/api/v1/holds/"+h.ID, theSeats(0, 1), 200)
 	other := newBrowser(q.t)
 	other.join(q.site)
 	waits := &cancellingBrowser{browser: other, site: q.site, when: q.when}
@@ -193,7 +170,7 @@ func (q *cancellingBrowser) buyWithForms() {
 	q.post("/e/evening/queue", "/e/evening/queue", nil)
 	q.callIn()
 	// The first poll after admission starts the shopping session.
-	q.browser.api(q.site, "GET", "/api/v1/events/evening/queue/entry", nil).want(200)
+	q.poll(q.site)
 	seat := url.Values{"count": {"1"}}
 	q.post("/e/evening/seats", "/e/evening/hold", seat)
 	q.post("/e/evening/checkout", "/e/evening/release", nil)

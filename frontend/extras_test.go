@@ -4,11 +4,9 @@ import (
 	"errors"
 	"maps"
 	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/frontend/ticket"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -25,27 +23,14 @@ func dinnerSpec() command.EventSpec {
 	return spec
 }
 
-func wantTexts(t *testing.T, a answer, texts ...string) {
-	t.Helper()
-	for _, text := range texts {
-		if !strings.Contains(string(a.body), text) {
-			t.Errorf("the answer lacks %q:\n%s", text, a.body)
-		}
-	}
-}
-
 func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
-	g := newTestCluster(t, dinnerSpec())
-	money, b := newBank(g), newBrowser(t)
-	s := g.serve(func(c *Config) {
-		c.Payments, c.Persons = money.settlement(), person.NewVault(person.RandomMasterKeys(), g.cluster.Client())
-	})
-	const holds = "/api/v1/events/family/holds"
+	s, money := newPaidShop(t, dinnerSpec(), withPersons)
+	b := newBrowser(t)
 	seats := []holdfast.SeatIndex{0, 1}
 	for _, extras := range []map[string]int{{"Parking": 3}, {"Parking": -1}, {"Floor": 1}} {
-		wantTexts(t, b.api(s, "POST", holds, createHoldRequest{Seats: seats, Extras: extras}).want(400), `"extras"`)
+		b.requestHold(s, createHoldRequest{Seats: seats, Extras: extras}).want(400).wantText(`"extras"`)
 	}
-	h := b.api(s, "POST", holds, createHoldRequest{Seats: seats, Extras: map[string]int{"Parking": 2}}).want(201).hold()
+	h := b.hold(s, createHoldRequest{Seats: seats, Extras: map[string]int{"Parking": 2}})
 	path := "/api/v1/holds/" + h.ID
 	h = b.api(s, "PATCH", path, createHoldRequest{Extras: map[string]int{"Parking": 1}}).want(200).hold()
 	if h.Amount.AmountMinor != 5000 || len(h.Seats) != 3 || !h.Seats[2].Extra || h.Seats[2].PriceMinor != 800 {
@@ -59,17 +44,15 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 		wrong := in
 		wrong.Answers = maps.Clone(in.Answers)
 		wrong.Answers[c[0]] = c[1]
-		wantTexts(t, b.api(s, "POST", path+"/checkout", wrong).want(400), `"`+c[2]+`"`)
+		b.requestCheckout(s, h, wrong).want(400).wantText(`"` + c[2] + `"`)
 	}
-	var begun checkoutResponse
-	b.api(s, "POST", path+"/checkout", in).want(200).into(&begun)
+	begun := b.checkout(s, h, in)
 	if begun.Attempt != 1 || begun.Quote.Total != h.Amount {
 		t.Errorf("after the refusals: %+v", begun)
 	}
 	money.pay(begun.ClientSecret, "pm_card_visa")
-	var paid paymentStatusResponse
-	b.api(s, "POST", path+"/confirm", nil).want(200).into(&paid)
-	wantTexts(t, b.do("GET", s.base+"/o/"+paid.Order, nil), "Ada Vogel", "Ben &lt;Vogel&gt;", "Fish", "Voucher, no admission")
+	paid := b.confirm(s, h).wantPayment("sold")
+	b.get(s, "/o/"+paid.Order).wantText("Ada Vogel", "Ben &lt;Vogel&gt;", "Fish", "Voucher, no admission")
 
 	var got ticketsResponse
 	until(t, "the tickets are valid", func() bool {
@@ -92,44 +75,38 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	g := newTestCluster(t, dinnerSpec())
 	s, b := g.serve(), newBrowser(t)
-	wantTexts(t, b.do("GET", s.base+"/", nil), "from <strong>€21.00")
+	b.get(s, "/").wantText("from <strong>€21.00")
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"1"}}).want(303)
-	newBrowser(t).api(s, "POST", "/api/v1/events/family/holds",
-		createHoldRequest{Best: &bestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}}).want(201)
+	newBrowser(t).hold(s, createHoldRequest{Best: &bestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}})
 	const at = "/e/family/checkout"
 	form := url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, "answers.guest.0": {"Ben"}, "extra-1": {"2"}}
-	wantTexts(t, b.form(s, at, at, form), "Not enough of this extra is left", `value="Ben"`)
+	b.form(s, at, at, form).wantText("Not enough of this extra is left", `value="Ben"`)
 	form.Set("extra-1", "1")
 	// The first submission only adds the parking and shows the new total. The second one tries to pay.
-	wantTexts(t, b.form(s, at, at, form), "Parking × 1", "€29.00")
-	wantTexts(t, b.form(s, at, at, form), "Please tick this box", `value="Ben"`)
+	b.form(s, at, at, form).wantText("Parking × 1", "€29.00")
+	b.form(s, at, at, form).wantText("Please tick this box", `value="Ben"`)
 }
 
 func TestPriceTypeThatNeedsACode(t *testing.T) {
 	spec := familySpec()
 	spec.Prices.Types[1].NeedsCode = true
 	g := newTestCluster(t, spec)
-	err := g.cluster.Client().PutCodes(t.Context(), g.event, command.CodeTerms{PriceType: 1}, command.AccessCodeOf("SCHOOL"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	g.putCode("SCHOOL", command.CodeTerms{PriceType: 1})
 	s, b := g.serve(), newBrowser(t)
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(303)
 	for _, path := range []string{"/e/family", "/e/family/checkout", "/api/v1/events/family"} {
-		if strings.Contains(string(b.do("GET", s.base+path, nil).want(200).body), "Child") {
-			t.Errorf("%s offers the price without a code", path)
-		}
+		b.get(s, path).want(200).wantNoText("Child")
 	}
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}, "code": {"school"}}).want(303)
-	wantTexts(t, b.do("GET", s.base+"/e/family/checkout", nil), "Child × 2", "Adult × 1", "€47.00")
+	b.get(s, "/e/family/checkout").wantText("Child × 2", "Adult × 1", "€47.00")
 }
 
 // The waitlist only ever offers seats. It must refuse a request to wait for an extra, such as parking, because that
 // wait would never end.
 func TestWaitlistRefusesExtras(t *testing.T) {
 	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
-	s := g.serve(func(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), g.client) })
-	b.do("GET", s.base+"/e/family/waitlist", nil).want(200)
+	s := g.serve(withPersons)
+	b.get(s, "/e/family/waitlist").want(200)
 	in := joinWaitlistRequest{Count: 1, Tier: &parking, Mail: "ada@example.org"}
-	wantTexts(t, b.api(s, "POST", "/api/v1/events/family/waitlist", in).want(400), `"tier"`)
+	b.api(s, "POST", "/api/v1/events/family/waitlist", in).want(400).wantText(`"tier"`)
 }

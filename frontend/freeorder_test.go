@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -23,10 +22,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 	spec.PaymentRules.FeePerUnitMinor = 0
 	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951), code("CENT", 0, 4999), code("ALMOST", 9999, 0))
 	slices.SortFunc(spec.PaymentRules.Promos, func(a, b command.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) })
-	g := newTestCluster(t, spec)
-	money := newBank(g)
-	settlement := money.settlement()
-	s := g.serve(func(c *Config) { c.Payments = settlement })
+	s, money := newPaidShop(t, spec)
 
 	for _, c := range []struct {
 		promo  string
@@ -35,9 +31,9 @@ func TestEveryWayToPayLittle(t *testing.T) {
 	}{{"PRESS", 200, true}, {"PRICE", 200, true}, {"VOUCHER", 200, true}, {"LEAST", 200, false}, {"BELOW", 409, false}, {"CENT", 409, false}, {"ALMOST", 200, true}} {
 		t.Run(c.promo, func(t *testing.T) {
 			b := newBrowser(t)
-			h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
+			h := b.hold(s, bestSeats(1))
 			before := len(money.Payments())
-			a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).want(c.status)
+			a := b.requestCheckout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).want(c.status)
 			var got checkoutResponse
 			a.into(&got)
 			if c.free != (got.Order != "") || (len(money.Payments()) > before) != (c.status == 200 && !c.free) {
@@ -52,15 +48,11 @@ func TestEveryWayToPayLittle(t *testing.T) {
 				return
 			}
 			if c.status == 409 {
-				if a.code() != "amount_too_small" || !strings.Contains(string(a.body), "leave out the promotion code") {
-					t.Errorf("%s", a.body)
-				}
+				a.wantError(409, "amount_too_small").wantText("leave out the promotion code")
 				if again := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200).hold(); again.State != "held" {
 					t.Errorf("after the refusal the hold is %s", again.State)
 				}
-				if page := b.do("GET", s.base+"/e/evening/checkout?promo="+c.promo, nil).want(200); !strings.Contains(string(page.body), `id="promo-error"`) {
-					t.Errorf("the page does not explain the refusal: %s", page.body)
-				}
+				b.get(s, "/e/evening/checkout?promo="+c.promo).want(200).wantText(`id="promo-error"`)
 			}
 			b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 		})
@@ -71,9 +63,7 @@ func TestEveryWayToPayLittle(t *testing.T) {
 func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	spec := pricedSpec()
 	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
-	g := newTestCluster(t, spec)
-	settlement := newBank(g).settlement()
-	s := g.serve(func(c *Config) { c.Payments = settlement })
+	s, _ := newPaidShop(t, spec)
 	b := newBrowser(t)
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"0"}}).want(303)
 	who := url.Values{"mail": {"a@example.org"}, "name": {"Ann"}, "promo": {"PRESS"}, "action": {"pay"}}
@@ -87,32 +77,25 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	spec := pricedSpec()
 	spec.PaymentRules.Promos = []command.Promo{{Code: command.PromoOf("PRESS"), Bps: 10_000}}
-	g := newTestCluster(t, spec)
-	money := newBank(g)
-	settlement := money.settlement()
-	s := g.serve(func(c *Config) { c.Payments = settlement })
+	s, money := newPaidShop(t, spec)
 	declined := func(t *testing.T) (b *browser, h holdResponse, first checkoutResponse) {
 		b = newBrowser(t)
-		h = b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-		b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&first)
+		h = b.hold(s, bestSeats(1))
+		first = b.checkout(s, h, annsDetails)
 		money.pay(first.ClientSecret, "pm_card_visa_chargeDeclined")
 		return b, h, first
 	}
 	pay := func(t *testing.T, b *browser, h holdResponse) {
 		t.Helper()
-		var c checkoutResponse
-		b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&c)
+		c := b.checkout(s, h, annsDetails)
 		money.pay(c.ClientSecret, "pm_card_visa")
-		var k paymentStatusResponse
-		if b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&k); k.State != "sold" {
-			t.Errorf("%+v", k)
-		}
+		b.confirm(s, h).wantPayment("sold")
 	}
 	t.Run("other seats", func(t *testing.T) {
 		b, h, _ := declined(t)
 		key := []string{"Idempotency-Key", "change"}
-		changed := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{Seats: []holdfast.SeatIndex{7, 8}}, key...).want(200).hold()
-		again := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{Seats: []holdfast.SeatIndex{7, 8}}, key...).want(200).hold()
+		changed := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
+		again := b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(7, 8), key...).want(200).hold()
 		if changed.State != "held" || len(changed.Seats) != 2 || changed.RemainingMs < h.RemainingMs-5000 || len(again.Seats) != 2 {
 			t.Errorf("%+v, repeated %+v", changed, again)
 		}
@@ -121,7 +104,7 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	t.Run("no seats", func(t *testing.T) {
 		b, h, first := declined(t)
 		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-		next := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
+		next := b.hold(s, bestSeats(1))
 		// Releasing the hold cancels its payment asynchronously, so a late attempt to pay may still succeed. If it
 		// does, the buyer must get the money back.
 		if money.pay(first.ClientSecret, "pm_card_visa") == 200 {
@@ -138,20 +121,15 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	})
 	t.Run("a code for the full price", func(t *testing.T) {
 		b, h, _ := declined(t)
-		var c checkoutResponse
-		b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"}).want(200).into(&c)
+		c := b.checkout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"})
 		if c.Order == "" || c.Quote.Total.AmountMinor != 0 {
 			t.Errorf("%+v", c)
 		}
 	})
 	t.Run("without JavaScript", func(t *testing.T) {
 		b, _, _ := declined(t)
-		page := string(b.do("GET", s.base+"/e/evening/checkout", nil).want(200).body)
-		if !strings.Contains(page, "/e/evening/release") || !strings.Contains(page, `href="/e/evening/seats"`) || !strings.Contains(page, "The payment was declined") {
-			t.Errorf("the page offers no way out: %s", page)
-		}
-		if a := b.form(s, "/e/evening/checkout", "/e/evening/release", nil).want(303); a.header.Get("Location") != "/e/evening/seats" {
-			t.Errorf("the form leads to %s", a.header.Get("Location"))
-		}
+		page := b.get(s, "/e/evening/checkout").want(200)
+		page.wantText("/e/evening/release", `href="/e/evening/seats"`, "The payment was declined")
+		b.form(s, "/e/evening/checkout", "/e/evening/release", nil).wantRedirect("/e/evening/seats")
 	})
 }

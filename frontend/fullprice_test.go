@@ -28,17 +28,12 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 			PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "main", Invoices: true,
 				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
 				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0}}
-		event := g.cluster.LoadEvent(spec)
-		if err := g.client.OpenQueue(t.Context(), event); err != nil {
-			t.Fatal(err)
-		}
-		if err := g.client.Draw(t.Context(), event, holdfast.BeaconRound{}); err != nil {
-			t.Fatal(err)
-		}
+		event := g.load(spec)
+		must(t, g.client.Draw(t.Context(), event, holdfast.BeaconRound{}))
 		b := newBrowser(t)
 		var shown []string
 		look := func(path string) {
-			page := b.do("GET", s.base+path, nil).want(200)
+			page := b.get(s, path).want(200)
 			shown = append(shown, prices(path, page.body)...)
 		}
 		base, api := "/e/"+spec.Name, "/api/v1/events/"+spec.Name
@@ -63,8 +58,8 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		if _, err := g.client.Sell(t.Context(), sale); err != nil {
 			t.Fatal(err)
 		}
-		order := b.do("GET", s.base+s.cfg.Secret.OrderPath(event.ID, hold.Order(), 0), nil).want(200)
-		wantTexts(t, order, "<dt>Price</dt><dd>€"+total+"<")
+		order := b.get(s, s.cfg.Secret.OrderPath(event.ID, hold.Order(), 0)).want(200)
+		order.wantText("<dt>Price</dt><dd>€" + total + "<")
 		if len(shown) < 12 {
 			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)
 		}
@@ -74,7 +69,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 			}
 		}
 	}
-	list := newBrowser(t).do("GET", s.base+"/", nil).want(200)
+	list := newBrowser(t).get(s, "/").want(200)
 	if n := len(prices("/", list.body)); n != events+1 {
 		t.Errorf("the list of events shows %d prices, want %d", n, events+1)
 	}
@@ -84,19 +79,11 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 func totalOfHold(t *testing.T, g *testCluster, event client.EventRef, b *browser, s *testFrontend) (
 	holdfast.HoldID, holdfast.Money) {
 	t.Helper()
-	checkout := b.do("GET", s.base+"/e/"+event.Name+"/checkout", nil).want(200)
-	id := regexp.MustCompile(`data-hold="hold_([^".]+)`).FindSubmatch(checkout.body)
-	if id == nil {
-		t.Fatalf("%s: the checkout has no hold", event.Name)
-	}
-	hold, err := holdfast.ParseHoldID("hold_" + string(id[1]))
-	if err != nil {
-		t.Fatal(err)
-	}
+	checkout := b.get(s, "/e/"+event.Name+"/checkout").want(200)
+	hold, err := holdfast.ParseHoldID(checkout.find(`data-hold="(hold_[^".]+)`))
+	must(t, err)
 	quote, err := g.client.Quote(t.Context(), event, hold, holdfast.PromoCode{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return hold, quote.Total
 }
 
@@ -121,9 +108,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	g.draw()
 	s, b := g.serve(), newBrowser(t)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
-	free := func() []queue.TierStock {
-		return b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).entry().Tiers
-	}
+	free := func() []queue.TierStock { return b.poll(s).Tiers }
 	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing places.
 	until(t, "the seats are known", func() bool {
 		f := free()
@@ -133,11 +118,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	for seat := range holdfast.SeatIndex(18) {
 		all = append(all, seat)
 	}
-	if err := g.client.Block(t.Context(), g.event, all...); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.Block(t.Context(), g.event, all...))
 	until(t, "tier A is sold out", func() bool { return free()[0].Free == 0 })
-	if page := b.do("GET", s.base+"/e/evening/queue", nil).want(200); !strings.Contains(string(page.body), `data-tier-free="0">none<`) {
-		t.Error("the waiting room does not show that tier A is sold out")
-	}
+	b.get(s, "/e/evening/queue").want(200).wantText(`data-tier-free="0">none<`)
 }

@@ -2,16 +2,11 @@ package frontend
 
 import (
 	"bytes"
-	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
+	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -31,6 +27,14 @@ import (
 
 func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"))
+}
+
+// must ends the test if a step that prepares it has failed.
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 var testSecrets = NewSecrets(secretfile.Secret{1, 2, 3})
@@ -80,33 +84,54 @@ func queuedSpec(name string) command.EventSpec {
 	return spec
 }
 
+// signInSpec returns queuedSpec for visitors who need the given kind of identity.
+func signInSpec(who command.Identity) command.EventSpec {
+	spec := queuedSpec("evening")
+	spec.Queue.Who = who
+	return spec
+}
+
+// newEmptyCluster starts a cluster without an event.
+func newEmptyCluster(t testing.TB, cfg clienttest.Config) *testCluster {
+	cluster := clienttest.New(t, cfg)
+	return &testCluster{t: t, cluster: cluster, client: cluster.Client(), clock: &testClock{}}
+}
+
 func newTestCluster(t testing.TB, spec command.EventSpec) *testCluster {
 	t.Helper()
-	g := &testCluster{t: t, cluster: clienttest.New(t, clienttest.Config{}), clock: &testClock{}}
-	g.event = g.cluster.LoadEvent(spec)
-	g.client = g.cluster.Client()
-	if spec.Queue.Enabled {
-		if err := g.client.OpenQueue(t.Context(), g.event); err != nil {
-			t.Fatal(err)
-		}
-	}
+	g := newEmptyCluster(t, clienttest.Config{})
+	g.event = g.load(spec)
 	return g
+}
+
+// load creates an event, and opens its sale and its waiting room.
+func (g *testCluster) load(spec command.EventSpec) client.EventRef {
+	g.t.Helper()
+	event := g.cluster.LoadEvent(spec)
+	if spec.Queue.Enabled {
+		must(g.t, g.client.OpenQueue(g.t.Context(), event))
+	}
+	return event
+}
+
+// queue reads the state of the waiting room from the shard.
+func (g *testCluster) queue(options ...client.ReadOption) client.Queue {
+	g.t.Helper()
+	q, err := g.client.Queue(g.t.Context(), g.event, options...)
+	must(g.t, err)
+	return q
 }
 
 // putCode creates an access code.
 func (g *testCluster) putCode(code string, terms command.CodeTerms) {
 	g.t.Helper()
-	if err := g.client.PutCodes(g.t.Context(), g.event, terms, command.AccessCodeOf(code)); err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, g.client.PutCodes(g.t.Context(), g.event, terms, command.AccessCodeOf(code)))
 }
 
 // draw runs the lottery that puts the waiting visitors in random order.
 func (g *testCluster) draw() {
 	g.t.Helper()
-	if err := g.client.Draw(g.t.Context(), g.event, holdfast.BeaconRound{}); err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, g.client.Draw(g.t.Context(), g.event, holdfast.BeaconRound{}))
 }
 
 // testFrontend is one frontend that serves on loopback.
@@ -120,21 +145,15 @@ type testFrontend struct {
 func (g *testCluster) serve(change ...func(*Config)) *testFrontend {
 	g.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, err)
 	cfg := Config{Name: "f" + listener.Addr().String(), Client: g.cluster.Client(), Listener: listener, Secret: testSecrets, LeaderTimeout: time.Hour, Now: g.clock.now,
 		Logger: slog.New(slog.NewTextHandler(testLog{g.t}, &slog.HandlerOptions{Level: slog.LevelError}))}
 	for _, c := range change {
 		c(&cfg)
 	}
 	s, err := New(cfg)
-	if err != nil {
-		g.t.Fatal(err)
-	}
-	if err := s.Open(g.t.Context()); err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, err)
+	must(g.t, s.Open(g.t.Context()))
 	g.t.Cleanup(func() {
 		if err := s.Close(); err != nil {
 			g.t.Error(err)
@@ -143,163 +162,44 @@ func (g *testCluster) serve(change ...func(*Config)) *testFrontend {
 	return &testFrontend{Server: s, g: g, base: "http://" + listener.Addr().String()}
 }
 
+// cachedEvent returns the event from the frontend's cache.
+func (s *testFrontend) cachedEvent() *eventcache.Event {
+	s.g.t.Helper()
+	event, err := s.events.Get(s.g.t.Context(), s.g.event.Name)
+	must(s.g.t, err)
+	return event
+}
+
+// sees waits until the frontend's cached queue summary satisfies ok.
+func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
+	s.g.t.Helper()
+	until(s.g.t, what, func() bool {
+		q := s.cachedEvent().Queue()
+		return q != nil && ok(q)
+	})
+}
+
+// draw runs the lottery, and waits until the frontend has seen it.
+func (s *testFrontend) draw() {
+	s.g.t.Helper()
+	s.g.draw()
+	s.sees("the queue is drawn", func(q *client.QueueSummary) bool { return q.DrawnMs > 0 })
+}
+
+// admit runs the lottery, calls the first count visitors, and waits until the frontend has seen that.
+func (s *testFrontend) admit(count int) {
+	s.g.t.Helper()
+	s.draw()
+	s.g.cluster.AdvanceQueue(s.g.event, count)
+	s.sees("the visitors are called", func(q *client.QueueSummary) bool { return int(q.CalledUpTo) == count })
+}
+
 type testLog struct{ t testing.TB }
 
 func (l testLog) Write(b []byte) (int, error) {
 	l.t.Log(strings.TrimSpace(string(b)))
 	return len(b), nil
 }
-
-// browser is an HTTP client with a cookie jar that simulates one visitor.
-type browser struct {
-	t      testing.TB
-	http   *http.Client
-	header http.Header // sent with every request
-}
-
-func newBrowser(t testing.TB) *browser {
-	jar, _ := cookiejar.New(nil)
-	tr := &http.Transport{}
-	t.Cleanup(tr.CloseIdleConnections)
-	return &browser{t: t, header: http.Header{}, http: &http.Client{Jar: jar, Transport: tr, Timeout: 20 * time.Second,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
-}
-
-// move points the browser at another frontend and keeps its cookies, as if both were behind one load balancer.
-func (b *browser) move(from, to *testFrontend) {
-	u, _ := url.Parse(from.base)
-	v, _ := url.Parse(to.base)
-	b.http.Jar.SetCookies(v, b.http.Jar.Cookies(u))
-}
-
-// answer is a recorded HTTP response.
-type answer struct {
-	t      testing.TB
-	status int
-	header http.Header
-	body   []byte
-}
-
-// newRequest builds a request with body encoded as JSON. body may be nil.
-func newRequest(t testing.TB, method, address string, body any) *http.Request {
-	t.Helper()
-	var reader io.Reader
-	if body != nil {
-		raw, err := json.Marshal(body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		reader = bytes.NewReader(raw)
-	}
-	r, err := http.NewRequestWithContext(context.Background(), method, address, reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if body != nil {
-		r.Header.Set("Content-Type", "application/json")
-	}
-	return r
-}
-
-func (b *browser) do(method, address string, body any, headers ...string) answer {
-	b.t.Helper()
-	r := newRequest(b.t, method, address, body)
-	for name, values := range b.header {
-		r.Header[name] = values
-	}
-	for i := 0; i+1 < len(headers); i += 2 {
-		r.Header.Set(headers[i], headers[i+1])
-	}
-	return b.send(r)
-}
-
-func (b *browser) send(r *http.Request) answer {
-	b.t.Helper()
-	resp, err := b.http.Do(r)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	if resp.Header.Get("Content-Type") == "text/event-stream" { // streams never end, so read only the first events
-		first := make([]byte, 64<<10)
-		n, _ := resp.Body.Read(first)
-		return answer{b.t, resp.StatusCode, resp.Header, first[:n]}
-	}
-	raw, err := io.ReadAll(resp.Body)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	return answer{b.t, resp.StatusCode, resp.Header, raw}
-}
-
-// api calls the API, and validates the response against openapi.yaml.
-func (b *browser) api(s *testFrontend, method, path string, body any, headers ...string) answer {
-	b.t.Helper()
-	a := b.do(method, s.base+path, body, headers...)
-	checkAnswer(b.t, method, path, a)
-	return a
-}
-
-// form loads a page to get its CSRF token, and then posts the fields to action, like a browser without JavaScript.
-func (b *browser) form(s *testFrontend, page, action string, fields url.Values) answer {
-	b.t.Helper()
-	return b.send(b.formRequest(s, page, action, fields))
-}
-
-func (b *browser) formRequest(s *testFrontend, page, action string, fields url.Values) *http.Request {
-	b.t.Helper()
-	token := regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindSubmatch(b.do("GET", s.base+page, nil).body)
-	if token == nil {
-		b.t.Fatalf("the page %s has no form", page)
-	}
-	if fields == nil {
-		fields = url.Values{}
-	}
-	fields.Set("csrf", string(token[1]))
-	r, err := http.NewRequestWithContext(context.Background(), "POST", s.base+action, strings.NewReader(fields.Encode()))
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	return r
-}
-
-// signInByMail signs the browser in as the given address, as if it had requested and opened a mailed sign-in link.
-func (b *browser) signInByMail(s *testFrontend, address string) {
-	b.t.Helper()
-	u, _ := url.Parse(s.base)
-	secret := make([]byte, 32)
-	b.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieLink, Value: b64.EncodeToString(secret)}})
-	link, err := url.Parse(s.signInLink(address, "/e/evening/queue", secret))
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	b.do("GET", s.base+link.RequestURI(), nil).want(http.StatusSeeOther)
-}
-
-func (a answer) want(status int) answer {
-	a.t.Helper()
-	if a.status != status {
-		a.t.Fatalf("status %d, want %d: %s", a.status, status, a.body)
-	}
-	return a
-}
-
-func (a answer) into(v any) {
-	a.t.Helper()
-	if err := json.Unmarshal(a.body, v); err != nil {
-		a.t.Fatalf("%v: %s", err, a.body)
-	}
-}
-
-func (a answer) code() string {
-	var e errorResponse
-	_ = json.Unmarshal(a.body, &e)
-	return e.Error.Code
-}
-
-func (a answer) entry() (p queueEntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
-func (a answer) hold() (h holdResponse)        { a.t.Helper(); a.into(&h); return h }
 
 // description is the parsed openapi.yaml.
 type description struct {
@@ -391,9 +291,7 @@ func checkAnswer(t testing.TB, method, path string, a answer) {
 		return
 	}
 	schema, err := d.schema(pointer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	v, err := jsonschema.UnmarshalJSON(bytes.NewReader(a.body))
 	if err == nil {
 		err = schema.Validate(v)

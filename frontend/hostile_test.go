@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,6 +23,10 @@ import (
 // addresses.
 func behindProxy(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }
 
+func failedPaymentsPerHour(limit float64) func(*Config) {
+	return func(c *Config) { c.Limits.AddressFailedPaymentsPerHour = limit }
+}
+
 // floorSpec is an event with one general-admission section and no waiting room.
 func floorSpec(places uint32) command.EventSpec {
 	spec := pricedSpec()
@@ -35,13 +38,11 @@ var oneGeneralTicket = createHoldRequest{General: &generalRequest{Count: 1}}
 
 // Many buyers on a campus or mobile network may share one IP address. The rate limits must let all of them pay.
 func TestCampusPaysFromOneAddress(t *testing.T) {
-	g := newTestCluster(t, floorSpec(500))
-	settlement := newBank(g).settlement()
-	s := g.serve(func(c *Config) { c.Payments = settlement })
+	s, _ := newPaidShop(t, floorSpec(500))
 	for i := range 60 {
 		b := newBrowser(t)
-		h := b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold()
-		b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"}).want(200)
+		h := b.hold(s, oneGeneralTicket)
+		b.checkout(s, h, checkoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
 	}
 }
 
@@ -51,7 +52,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	g := newTestCluster(t, floorSpec(1040))
 	s := g.serve(withoutLimits, behindProxy)
 	hold := func(b *browser, from string) answer {
-		return b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{General: &generalRequest{Count: 8}}, "X-Forwarded-For", from)
+		return b.requestHold(s, createHoldRequest{General: &generalRequest{Count: 8}}, "X-Forwarded-For", from)
 	}
 	for _, c := range []struct {
 		network string // address template; %x gives each request a different address
@@ -93,14 +94,11 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 
 // The per-IP limit counts only declined cards, not successful purchases. Each successful payment raises the allowance.
 func TestDeclinedCardsAreLimited(t *testing.T) {
-	g := newTestCluster(t, floorSpec(500))
-	money := newBank(g)
-	settlement := money.settlement()
-	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 4 })
+	s, money := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(4))
 	pay := func(card string) int {
 		b := newBrowser(t)
-		h := b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold()
-		a := b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"})
+		h := b.hold(s, oneGeneralTicket)
+		a := b.requestCheckout(s, h, annsDetails)
 		if a.status != 200 {
 			return a.status
 		}
@@ -109,7 +107,7 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 		money.pay(c.ClientSecret, card)
 		// Poll the result twice. A declined card must still count only once.
 		for range 2 {
-			b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200)
+			b.confirm(s, h).want(200)
 		}
 		return a.status
 	}
@@ -134,15 +132,13 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	b := newBrowser(t)
 	b.join(queued)
 	for _, code := range []string{"SESAME", "GUESS"} {
-		if a := b.api(queued, "POST", "/api/v1/events/evening/holds", with(code)).want(403); a.code() != "session_required" {
-			t.Errorf("the code %s before the visitor's turn: %s", code, a.body)
-		}
+		b.requestHold(queued, with(code)).wantError(403, "session_required")
 	}
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", command.CodeTerms{Allocation: 1})
 	s := g.serve()
 	for i := 0; ; i++ {
-		a := newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", with("GUESS"))
+		a := newBrowser(t).requestHold(s, with("GUESS"))
 		if a.status == 429 && i == wrongCodesPerHour {
 			break
 		}
@@ -150,8 +146,8 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 			t.Fatalf("wrong code %d: %s", i, a.body)
 		}
 	}
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", with("SESAME")).want(429)
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+	newBrowser(t).requestHold(s, with("SESAME")).want(429)
+	newBrowser(t).hold(s, bestSeats(1))
 }
 
 // watchedPayments calls begin when a request reaches the payment provider.
@@ -172,8 +168,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.wrongCodes))) }}
 	})
 	b := newBrowser(t)
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}}).want(201).hold()
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"}).want(200)
+	h := b.hold(s, theSeats(0))
+	b.checkout(s, h, checkoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
 	if left.Load() != wrongCodesPerHour {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
@@ -189,13 +185,11 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 }
 
 func TestReleasedPaymentsCountAsFailed(t *testing.T) {
-	g := newTestCluster(t, floorSpec(500))
-	settlement := newBank(g).settlement()
-	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 2 })
+	s, _ := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(2))
 	for _, status := range []int{200, 200, 429} {
 		b := newBrowser(t)
-		hold := "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold().ID
-		b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(status)
+		hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
+		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
 		b.api(s, "DELETE", hold, nil).want(204)
 	}
 }
@@ -204,19 +198,17 @@ func TestEveryFailedAttemptCounts(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
 	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = unpaidPayments{}, 2 })
 	b := newBrowser(t)
-	hold := "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201).hold().ID
+	hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
 	// An attempt counts when the next one begins.
 	for _, status := range []int{200, 200, 200, 429} {
-		b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(status)
+		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
 		b.api(s, "PATCH", hold, oneGeneralTicket).want(200)
 	}
 }
 
 func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
-	g := newTestCluster(t, pricedSpec())
-	money, b := newBank(g), newBrowser(t)
-	settlement := money.settlement()
-	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 1 })
+	s, money := newPaidShop(t, pricedSpec(), failedPaymentsPerHour(1))
+	b := newBrowser(t)
 	name, _ := unpaidOrder(t, s, money, b)
 	var c checkoutResponse
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
@@ -233,23 +225,17 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
 		g := newTestCluster(t, pricedSpec())
 		money, b := newBank(g), newBrowser(t)
-		settlement := money.settlement()
-		limited := func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = settlement, 1 }
-		one, two := g.serve(limited), g.serve(limited)
-		begin := func(s *testFrontend) (hold string, c checkoutResponse) {
-			seat := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
-			hold = "/api/v1/holds/" + b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID
-			b.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "a@example.org", Name: "Ann"}).want(200).into(&c)
-			return hold, c
-		}
-		hold, c := begin(one)
+		one, two := g.serve(money.payments, failedPaymentsPerHour(1)), g.serve(money.payments, failedPaymentsPerHour(1))
+		h := b.hold(one, theSeats(0))
+		c := b.checkout(one, h, annsDetails)
 		if !own {
-			b.api(two, "DELETE", hold, nil).want(204)
+			b.api(two, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 			b = newBrowser(t)
-			hold, c = begin(two)
+			h = b.hold(two, theSeats(0))
+			c = b.checkout(two, h, annsDetails)
 		}
 		money.pay(c.ClientSecret, "pm_card_visa")
-		b.api(two, "POST", hold+"/confirm", nil).want(200)
+		b.confirm(two, h).want(200)
 		g.clock.advance(time.Hour)
 		one.countOverduePayments()
 		if _, ok := one.holds.MayPay(netip.MustParseAddr("127.0.0.1")); ok != own || len(one.holds.Overdue(one.now())) > 0 {
@@ -261,13 +247,12 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 // A network may hold 20 of these 80 places. A hold counts with its current size, also after a repeat of the request
 // that made it smaller.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
-	const path = "/api/v1/events/evening/holds"
 	s := newTestCluster(t, floorSpec(80)).serve()
 	for i, status := range []int{200, 200, 429} {
 		b, key := newBrowser(t), fmt.Sprint("a-key-of-visitor-", i)
-		h := b.api(s, "POST", path, oneGeneralTicket, "Idempotency-Key", key).want(201).hold()
+		h := b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
 		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 8}}).want(status)
-		b.api(s, "POST", path, oneGeneralTicket, "Idempotency-Key", key).want(201)
+		b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
 	}
 }
 
@@ -285,7 +270,7 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	g, box := newTestCluster(t, presaleSpec(begin)), &mailbox{}
 	g.clock.advance(time.Until(begin))
 	g.putCode("GOLD", command.CodeTerms{Phase: 1})
-	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box })
+	s := g.serve(withMail(box))
 	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
 		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
 	}
@@ -295,7 +280,7 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 
 	b := newBrowser(t)
 	cookies := (&http.Response{Header: b.form(s, "/e/evening", "/signin/link", url.Values{"mail": {"ann@example.org"}}).header}).Cookies()
-	link, _ := url.Parse(s.base + regexp.MustCompile(`/signin/link\S+`).FindString(box.all()[0]))
+	link, _ := url.Parse(s.base + box.link(0))
 	tokensLeft(s.unusedLinks)
 	for range 3 {
 		b.http.Jar.SetCookies(link, cookies)
@@ -311,17 +296,11 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 func TestMailsToStrangersAreLimited(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	box := &mailbox{}
-	s := g.serve(withoutLimits, func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box })
+	s := g.serve(withoutLimits, withMail(box))
 	b := newBrowser(t)
-	r := b.formRequest(s, "/e/evening/seats", "/signin/link", nil)
-	if err := r.ParseForm(); err != nil {
-		t.Fatal(err)
-	}
+	token := b.get(s, "/e/evening/seats").find(csrfField)
 	ask := func(address string) int {
-		form := url.Values{"csrf": r.Form["csrf"], "mail": {address}}
-		r, _ := http.NewRequest("POST", s.base+"/signin/link", strings.NewReader(form.Encode()))
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		return b.send(r).status
+		return b.send(newFormRequest(t, s.base+"/signin/link", url.Values{"csrf": {token}, "mail": {address}})).status
 	}
 	for i := range 3 {
 		if status := ask("ann@example.org"); status != 303 {
@@ -374,9 +353,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	address := strings.TrimPrefix(s.base, "http://")
 	for i := range 250 {
 		conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 6, 6)}}).Dial("tcp", address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		defer conn.Close()
 		request := "POST /api/v1/events/evening/holds HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{"
 		if i%2 == 0 {
@@ -391,7 +368,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 		t.Errorf("one address has %d of 300 connections", open)
 	}
 	began := time.Now()
-	newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", oneGeneralTicket).want(201)
+	newBrowser(t).hold(s, oneGeneralTicket)
 	if took := time.Since(began); took > time.Second {
 		t.Errorf("another visitor waits %v for seats", took)
 	}
@@ -402,18 +379,13 @@ func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	b.do("GET", s.base+"/e/evening/seats", nil).want(200)
-	u, _ := url.Parse(s.base)
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{3}}).want(201).hold()
-	b.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieHold, MaxAge: -1}})
-	if a := b.do("GET", s.base+"/e/evening/checkout", nil).want(200); !strings.Contains(string(a.body), "Parkett") {
-		t.Errorf("the checkout does not show the seats: %s", a.body)
-	}
+	b.get(s, "/e/evening/seats").want(200)
+	h := b.hold(s, theSeats(3))
+	b.setCookie(s, &http.Cookie{Name: cookieHold, MaxAge: -1})
+	b.get(s, "/e/evening/checkout").want(200).wantText("Parkett")
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	b.form(s, "/e/evening/seats", "/e/evening/release", nil).want(303)
-	if a := b.do("GET", s.base+"/e/evening/seats", nil); !strings.Contains(string(a.body), "You have no reserved seats") {
-		t.Errorf("the page does not say that there was nothing to release: %s", a.body)
-	}
+	b.get(s, "/e/evening/seats").wantText("You have no reserved seats")
 }
 
 // A buyer whose hold expires must wait before holding seats again (the cool-down). Releasing the hold just before it
@@ -422,17 +394,12 @@ func TestLateReleaseIsFollowedByTheCoolDown(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	const path = "/api/v1/events/evening/holds"
-	for i, held := range []time.Duration{time.Second, 5*time.Minute - time.Second} {
-		h := b.api(s, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(201).hold()
+	for _, held := range []time.Duration{time.Second, 5*time.Minute - time.Second} {
+		h := b.hold(s, bestSeats(8))
 		g.cluster.Advance(held)
 		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
-		if i == 1 {
-			if a := b.api(s, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(429); a.code() != "buyer_cooling_down" {
-				t.Errorf("%s", a.body)
-			}
-		}
 	}
+	b.requestHold(s, bestSeats(8)).wantError(429, "buyer_cooling_down")
 }
 
 // Close waits for the requests that are being answered.

@@ -4,56 +4,40 @@ import (
 	"crypto/rand"
 	"net/http"
 	"net/url"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
-
-// admitAll runs the waiting room's lottery, admits count visitors, and waits until frontend s has seen them admitted.
-func (g *testCluster) admitAll(s *testFrontend, count int) {
-	g.t.Helper()
-	g.draw()
-	g.cluster.AdvanceQueue(g.event, count)
-	s.sees("everybody is called", func(q *client.QueueSummary) bool { return int(q.CalledUpTo) >= count })
-}
 
 // An attacker, Mallory, sends a link that contains her own queue token. A victim who opens it must not end up buying
 // under her identity, which would give her the tickets.
 func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 	for _, who := range []command.Identity{command.Anonymous, command.ByLink} {
 		t.Run(identityNames[who], func(t *testing.T) {
-			spec := queuedSpec("evening")
-			spec.Queue.Who = who
-			g := newTestCluster(t, spec)
-			s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", &mailbox{} })
+			g := newTestCluster(t, signInSpec(who))
+			s := g.serve(withMail(&mailbox{}))
 			mallory, victim := newBrowser(t), newBrowser(t)
 			if who == command.ByLink {
 				mallory.signInByMail(s, "mallory@example.org")
 			}
 			hers := mallory.join(s)
-			g.admitAll(s, 1)
+			s.admit(1)
 			mallory.poll(s)
 			link := s.base + "/e/evening/queue?" + url.Values{"token": {hers.Token}}.Encode()
 			victim.do("GET", link, nil).want(303)
 			// Plant the token in a cookie, as an earlier holdfast version could have done.
-			u, _ := url.Parse(s.base)
-			victim.http.Jar.SetCookies(u, []*http.Cookie{{Name: "hf_place_1", Value: hers.Token}})
-			hold := createHoldRequest{Best: &bestRequest{Count: 1}}
-			if a := victim.api(s, "POST", "/api/v1/events/evening/holds", hold); a.status < 400 {
+			victim.setCookie(s, &http.Cookie{Name: "hf_place_1", Value: hers.Token})
+			hold := bestSeats(1)
+			if a := victim.requestHold(s, hold); a.status < 400 {
 				t.Fatalf("the visitor holds seats in the sender's session: %s", a.body)
 			}
 			if who == command.ByLink {
-				if a := victim.do("GET", s.base+"/e/evening/queue", nil).want(200); !strings.Contains(string(a.body), "Sign in to buy tickets") {
-					t.Errorf("the page does not say how to buy: %s", a.body)
-				}
+				victim.get(s, "/e/evening/queue").want(200).wantText("Sign in to buy tickets")
 				victim.signInByMail(s, "victim@example.org")
 			}
 			if p := victim.join(s); p.Number == hers.Number || p.Key == hers.Key {
@@ -61,7 +45,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			}
 			g.cluster.AdvanceQueue(g.event, 1)
 			until(t, "the visitor is admitted", func() bool { return victim.poll(s).State == "admitted" })
-			h := victim.api(s, "POST", "/api/v1/events/evening/holds", hold).want(201).hold()
+			h := victim.hold(s, hold)
 			if mallory.api(s, "GET", "/api/v1/holds/"+h.ID, nil).status != 403 {
 				t.Error("the sender can read the visitor's hold")
 			}
@@ -71,10 +55,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 
 // If a browser with a queue entry opens a link to another entry, the visitor is asked before the entry is replaced.
 func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
-	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", &mailbox{} })
+	g := newTestCluster(t, signInSpec(command.ByLink))
+	s := g.serve(withMail(&mailbox{}))
 	var entries []queueEntryResponse
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
 		b := newBrowser(t)
@@ -83,8 +65,8 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	}
 	path := func(i int) string { return "/e/evening/queue?" + url.Values{"token": {entries[i].Token}}.Encode() }
 	phone := newBrowser(t)
-	phone.do("GET", s.base+path(0), nil).want(303)
-	asked := phone.do("GET", s.base+path(1), nil).want(200)
+	phone.get(s, path(0)).want(303)
+	asked := phone.get(s, path(1)).want(200)
 	if !strings.Contains(string(asked.body), "Use this place in the queue?") || phone.poll(s).Number != entries[0].Number {
 		t.Errorf("the entry was replaced without a question: %s", asked.body)
 	}
@@ -94,23 +76,20 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	}
 	carol := newBrowser(t)
 	carol.signInByMail(s, "carol@example.org")
-	carol.do("GET", s.base+path(0), nil).want(303)
+	carol.get(s, path(0)).want(303)
 	// Carol is signed in, so someone else's link must not give her their queue entry.
 	carol.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 }
 
 // A browser's queue token stops working once someone else signs in there with a different sign-in method.
 func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
-	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", &mailbox{} })
+	g := newTestCluster(t, signInSpec(command.ByLink))
+	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
 	b.signInByMail(s, "ann@example.org")
 	p := b.join(s)
-	u, _ := url.Parse(s.base)
 	other := s.encodeAccount(s.newAccount(command.ByAccount, "bob"), g.clock.now().Add(time.Hour))
-	b.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieAccount, Value: other}})
+	b.setCookie(s, &http.Cookie{Name: cookieAccount, Value: other})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.signInByMail(s, "ann@example.org")
 	if q := b.poll(s); q.Number != p.Number {
@@ -128,25 +107,19 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	owner.header.Set("Authorization", "Visitor "+b64.EncodeToString(secret))
 	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).entry()
 	program.header.Set("Authorization", "Queue "+p.Token)
-	g.admitAll(s, 1)
+	s.admit(1)
 	program.poll(s)
-	h := program.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{20}}).want(201).hold()
+	h := program.hold(s, theSeats(20))
 	hold := "/api/v1/holds/" + h.ID
 	unsigned := "Queue " + p.Token[:strings.LastIndexByte(p.Token, '.')]
 	for _, method := range []string{"GET", "DELETE"} {
 		newBrowser(t).api(s, method, hold, nil, "Authorization", unsigned).want(401)
 	}
 	newBrowser(t).api(s, "DELETE", "/api/v1/events/evening/waitlist", nil, "Authorization", unsigned).want(401)
-	var paid checkoutResponse
-	owner.api(s, "POST", hold+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&paid)
-	for _, a := range []answer{
-		program.api(s, "POST", hold+"/confirm", nil).want(200),
-		program.do("POST", s.base+hold+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200),
-	} {
-		if strings.Contains(string(a.body), "t=") {
-			t.Errorf("a queue token gets the link to the order: %s", a.body)
-		}
-	}
+	paid := owner.checkout(s, h, annsDetails)
+	// A queue token does not get the link to the order.
+	program.confirm(s, h).want(200).wantNoText("t=")
+	program.do("POST", s.base+hold+"/checkout", annsDetails).want(200).wantNoText("t=")
 	program.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(401)
 	owner.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200)
 	if !strings.Contains(paid.URL, "?t=") {
@@ -158,32 +131,23 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 
 // A sign-in link works once, and only in the browser that asked for it.
 func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByLink))
 	box := &mailbox{}
-	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box })
+	s := g.serve(withMail(box))
 	ann, other := newBrowser(t), newBrowser(t)
-	a := ann.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{"mail": {"ann@example.org"}}).want(303)
-	if a.header.Get("Location") != "/e/evening/queue" {
-		t.Errorf("after asking for a link the browser is sent to %s", a.header.Get("Location"))
+	ann.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{"mail": {"ann@example.org"}}).
+		wantRedirect("/e/evening/queue")
+	path := box.link(0)
+	open := func(b *browser) answer {
+		b.get(s, path).want(303)
+		return b.get(s, "/e/evening/queue").want(200)
 	}
-	path := regexp.MustCompile(`/signin/link\S+`).FindString(box.all()[0])
-	open := func(b *browser) string {
-		b.do("GET", s.base+path, nil).want(303)
-		return string(b.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
-	}
-	if page := open(other); !strings.Contains(page, "in the browser in which you asked for it") || !strings.Contains(page, `name="mail"`) {
-		t.Errorf("another browser is not told how to sign in: %s", page)
-	}
+	open(other).wantText("in the browser in which you asked for it", `name="mail"`)
 	open(ann)
 	ann.join(s)
-	if page := open(ann); strings.Contains(page, "Not possible") {
-		t.Errorf("the link is opened again where it was used: %s", page)
-	}
-	u, _ := url.Parse(s.base)
+	open(ann).wantNoText("Not possible") // opening the link again where it was used is no error
 	// Sign out, as if another person now used the browser. The used link must not sign them in.
-	ann.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieAccount, MaxAge: -1}})
+	ann.setCookie(s, &http.Cookie{Name: cookieAccount, MaxAge: -1})
 	open(ann)
 	ann.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 	other.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
@@ -193,24 +157,20 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 // such a link to a victim, visitors who did not arrive from that shop must confirm the sign-in.
 func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByAssertion
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByAssertion))
 	s := g.serve(func(c *Config) { c.Shops = []ShopConfig{{Issuer: "https://shop.test", HMAC: key}} })
 	claims := jwt.MapClaims{"iss": "https://shop.test", "sub": "mallory", "aud": "evening", "exp": g.clock.now().Add(time.Minute).Unix()}
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	fields := url.Values{"assertion": {text}, "event": {"evening"}, "to": {"/e/evening/queue"}}
 	path, b := "/signin/assertion?"+fields.Encode(), newBrowser(t)
 	for _, from := range []string{"", "https://evil.test/"} {
-		b.do("GET", s.base+path, nil, "Referer", from).want(200)
+		b.get(s, path, "Referer", from).want(200)
 		b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 	}
 	b.form(s, path, "/signin/assertion", fields).want(303)
 	b.join(s)
-	newBrowser(t).do("GET", s.base+path, nil, "Referer", "https://shop.test/").want(303)
+	newBrowser(t).get(s, path, "Referer", "https://shop.test/").want(303)
 }
 
 // If the shop uses TLS, its cookies must have the Secure attribute.

@@ -49,8 +49,8 @@ func TestTrustedProxies(t *testing.T) {
 
 // TestClassesAreShedInOrder checks over HTTP which classes of requests are refused at which load.
 func TestClassesAreShedInOrder(t *testing.T) {
-	gr := newTestCluster(t, queuedSpec("evening"))
-	s := gr.serve(func(c *Config) { c.Limits.InFlightMax = 100 })
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve(func(c *Config) { c.Limits.InFlightMax = 100 })
 	b := newBrowser(t)
 	b.join(s)
 	for _, c := range []struct {
@@ -58,21 +58,19 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		join, wait, view, hold int
 	}{{0, 200, 200, 200, 403}, {70, 429, 200, 200, 403}, {80, 429, 429, 200, 403}, {90, 429, 429, 429, 403}, {100, 429, 429, 429, 429}} {
 		for s.gate.InFlight() < c.busy {
-			if err := s.gate.Enter(overload.Buyer, netip.Addr{}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, s.gate.Enter(overload.Buyer, netip.Addr{}))
 		}
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(c.view)
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
-		b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(c.hold)
+		b.requestHold(s, bestSeats(1)).want(c.hold)
 		b.api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).want(c.join)
-		if a := newBrowser(t).do("GET", s.base+"/e/evening", nil).want(c.join); c.join == 429 && (a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
+		if a := newBrowser(t).get(s, "/e/evening").want(c.join); c.join == 429 && (a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
 			t.Errorf("the page of a refused arrival: %v", a.header)
 		}
 		if c.join == 429 && c.wait == 200 {
 			newBrowser(t).form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).want(429)
 		}
-		b.do("GET", s.base+"/livez", nil).want(200)
+		b.get(s, "/livez").want(200)
 		for _, path := range []string{"/webhooks/stripe", "/dashboard/", clusterPath + "Claims/Stream"} {
 			if a := b.do("POST", s.base+path, nil); a.status == 429 {
 				t.Errorf("%s was shed", path)
@@ -85,10 +83,9 @@ func TestClassesAreShedInOrder(t *testing.T) {
 }
 
 func TestLimitsOfOneAddress(t *testing.T) {
-	gr := newTestCluster(t, queuedSpec("evening"))
-	s := gr.serve(func(c *Config) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve(behindProxy, func(c *Config) {
 		c.Limits.AddressBurst, c.Limits.AddressPerSecond, c.Limits.AddressJoinsPerMinute = 40, 0.001, 5
-		c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	})
 	joined, refused := 0, 0
 	for range 10 {
@@ -117,35 +114,27 @@ func TestLimitsOfOneAddress(t *testing.T) {
 
 // A connection over the limit gets a response that says when to retry.
 func TestConnectionOverTheLimitGetsAResponse(t *testing.T) {
-	gr := newTestCluster(t, hallSpec("evening"))
-	s := gr.serve(func(c *Config) { c.Limits.ConnsMax = 2 })
-	var open []net.Conn
-	for range 2 {
+	g := newTestCluster(t, hallSpec("evening"))
+	s := g.serve(func(c *Config) { c.Limits.ConnsMax = 2 })
+	connect := func() (net.Conn, *http.Response) {
 		c, err := net.Dial("tcp", s.base[len("http://"):])
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
+		must(t, err)
+		t.Cleanup(func() { c.Close() })
 		fmt.Fprintf(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
-		if _, err := http.ReadResponse(bufio.NewReader(c), nil); err != nil {
-			t.Fatal(err)
-		}
-		open = append(open, c)
+		resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+		must(t, err)
+		return c, resp
 	}
-	c, err := net.Dial("tcp", s.base[len("http://"):])
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	fmt.Fprintf(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
-	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
-	if err != nil || resp.StatusCode != 503 || resp.Header.Get("Retry-After") == "" {
-		t.Fatalf("%v %v", resp, err)
+	first, _ := connect()
+	connect()
+	_, resp := connect()
+	if resp.StatusCode != 503 || resp.Header.Get("Retry-After") == "" {
+		t.Fatal(resp)
 	}
 	body, _ := io.ReadAll(resp.Body)
 	if !strings.Contains(string(body), `"retry_after_ms"`) || strconv.Itoa(len(body)) != resp.Header.Get("Content-Length") {
 		t.Errorf("%s", body)
 	}
-	open[0].Close()
+	first.Close()
 	until(t, "the slot of the closed connection is free", func() bool { return s.listener.Open() < 2 })
 }

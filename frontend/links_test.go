@@ -2,8 +2,8 @@ package frontend
 
 import (
 	"bytes"
-	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,7 +15,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/frontend/person"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -37,13 +36,7 @@ type form struct {
 }
 
 func (f *form) key() string {
-	names := slices.Sorted(func(yield func(string) bool) {
-		for name := range f.fields {
-			if !yield(name) {
-				return
-			}
-		}
-	})
+	names := slices.Sorted(maps.Keys(f.fields))
 	return f.action + " " + strings.Join(names, ",") + " " + f.fields.Get("action")
 }
 
@@ -121,14 +114,10 @@ func (c *crawler) addForm(n *html.Node, at string) {
 		}
 	}
 	for _, button := range buttons {
-		f := form{from: at, action: attribute(n, "action"), post: attribute(n, "method") == "post", fields: url.Values{}}
-		for _, from := range []url.Values{fields, button} {
-			for name, values := range from {
-				if name != "" {
-					f.fields[name] = values
-				}
-			}
-		}
+		f := form{from: at, action: attribute(n, "action"), post: attribute(n, "method") == "post"}
+		f.fields = maps.Clone(fields)
+		maps.Copy(f.fields, button)
+		f.fields.Del("") // elements without a name are not submitted
 		if !slices.ContainsFunc(c.forms, func(other form) bool { return other.key() == f.key() }) {
 			c.forms = append(c.forms, f)
 		}
@@ -170,13 +159,7 @@ func (c *crawler) submit() {
 			c.follow(f.action+"?"+f.fields.Encode(), f.from)
 			continue
 		}
-		r, err := http.NewRequestWithContext(context.Background(), "POST", c.s.base+f.action, strings.NewReader(f.fields.Encode()))
-		if err != nil {
-			c.t.Errorf("%s has a form to %q: %v", f.from, f.action, err)
-			continue
-		}
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		a := c.b.send(r)
+		a := c.b.send(newFormRequest(c.t, c.s.base+f.action, f.fields))
 		c.check("the form to "+f.action, f.from, a)
 		if to := a.header.Get("Location"); to != "" {
 			clear(c.visited) // the submission may have changed any page, so crawl them again
@@ -185,23 +168,50 @@ func (c *crawler) submit() {
 	}
 }
 
+// prepare brings the visitor and the event into a state, by steps that are separated by spaces. It returns the path at
+// which the crawl starts.
+func (c *crawler) prepare(money *bank, steps string) (start string) {
+	s, g, ctx := c.s, c.s.g, c.t.Context()
+	var h holdResponse
+	var begun checkoutResponse
+	start = "/"
+	for step := range strings.FieldsSeq(steps) {
+		switch step {
+		case "join":
+			c.b.join(s)
+		case "draw":
+			g.draw()
+		case "hold":
+			h = c.b.hold(s, theSeats(2))
+		case "checkout":
+			begun = c.b.checkout(s, h, annsDetails)
+		case "pay":
+			money.pay(begun.ClientSecret, "pm_card_visa")
+			start = strings.TrimPrefix(c.b.confirm(s, h).wantPayment("sold").URL, s.cfg.PublicURL)
+		case "pause":
+			must(c.t, g.client.PauseSale(ctx, g.event))
+		case "sell-out":
+			for seat := range holdfast.SeatIndex(46) {
+				_ = g.client.Block(ctx, g.event, seat)
+			}
+		case "close":
+			must(c.t, g.client.CloseSale(ctx, g.event))
+		default:
+			c.t.Fatalf("unknown step %q", step)
+		}
+	}
+	return start
+}
+
 // newDraft makes a cluster with an event whose sale is not open.
 func newDraft(t testing.TB, spec command.EventSpec) *testCluster {
 	t.Helper()
-	g := &testCluster{t: t, cluster: clienttest.New(t, clienttest.Config{}), clock: &testClock{}}
-	g.client = g.cluster.Client()
+	g := newEmptyCluster(t, clienttest.Config{})
 	applied, err := g.client.ApplyEvent(t.Context(), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	g.event = applied.EventRef
 	return g
 }
-
-// discardMailer accepts mails and drops them.
-type discardMailer struct{}
-
-func (discardMailer) Send(context.Context, string, string, string) error { return nil }
 
 // No link, form or button leads to a page that does not exist, in any state of an event, for any visitor.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
@@ -209,114 +219,44 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 		t.Skip("renders every page, one at a time")
 	}
 	const hour = int64(time.Hour / time.Millisecond)
-	hold := func(s *testFrontend, b *browser) string {
-		return b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{2}}).want(201).hold().ID
-	}
-	pay := func(s *testFrontend, b *browser, m *bank) (order string) {
-		id := hold(s, b)
-		var begun checkoutResponse
-		b.api(s, "POST", "/api/v1/holds/"+id+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&begun)
-		if m == nil {
-			return ""
-		}
-		m.pay(begun.ClientSecret, "pm_card_visa")
-		var status paymentStatusResponse
-		b.api(s, "POST", "/api/v1/holds/"+id+"/confirm", nil).want(200).into(&status)
-		return strings.TrimPrefix(status.URL, "http://shop")
-	}
-	join := func(s *testFrontend, b *browser) {
-		b.join(s)
-	}
-	queue := func(spec *command.EventSpec) { spec.Queue = command.QueueRules{Enabled: true} }
-	soldOut := func(t *testing.T, g *testCluster) {
-		for seat := range holdfast.SeatIndex(46) {
-			_ = g.client.Block(t.Context(), g.event, seat)
-		}
-	}
-	type visit = func(t *testing.T, g *testCluster, s *testFrontend, b *browser, m *bank) (start string)
-	begin := func(do func(s *testFrontend, b *browser)) visit {
-		return func(_ *testing.T, _ *testCluster, s *testFrontend, b *browser, _ *bank) string { do(s, b); return "/" }
-	}
-	nothing := begin(func(*testFrontend, *browser) {})
+	queue := command.QueueRules{Enabled: true}
+	now := time.Now().UnixMilli()
+	announced := command.QueueRules{Enabled: true, OpensMs: now + hour, DrawMs: now + 2*hour, SaleMs: now + 3*hour}
 	for name, c := range map[string]struct {
-		spec  func(*command.EventSpec)
-		draft bool
-		visit visit
+		queue command.QueueRules
+		steps string // see crawler.prepare
 	}{
-		"announced": {spec: func(s *command.EventSpec) {
-			now := time.Now().UnixMilli()
-			s.Queue = command.QueueRules{Enabled: true, OpensMs: now + hour, DrawMs: now + 2*hour, SaleMs: now + 3*hour}
-		}, draft: true, visit: nothing},
-		"open, a newcomer":       {visit: nothing},
-		"open, with a hold":      {visit: begin(func(s *testFrontend, b *browser) { hold(s, b) })},
-		"open, paying":           {visit: begin(func(s *testFrontend, b *browser) { pay(s, b, nil) })},
-		"open, with an order":    {visit: func(_ *testing.T, _ *testCluster, s *testFrontend, b *browser, m *bank) string { return pay(s, b, m) }},
-		"a queue, a newcomer":    {spec: queue, visit: nothing},
-		"a queue, before a draw": {spec: queue, visit: begin(join)},
-		"a queue, after a draw": {spec: queue, visit: func(_ *testing.T, g *testCluster, s *testFrontend, b *browser, _ *bank) string {
-			join(s, b)
-			g.draw()
-			return "/"
-		}},
-		"a queue, late": {spec: queue, visit: func(_ *testing.T, g *testCluster, s *testFrontend, b *browser, _ *bank) string {
-			g.draw()
-			return "/"
-		}},
-		"paused": {visit: func(t *testing.T, g *testCluster, s *testFrontend, b *browser, _ *bank) string {
-			hold(s, b)
-			if err := g.client.PauseSale(t.Context(), g.event); err != nil {
-				t.Fatal(err)
-			}
-			return "/"
-		}},
-		"sold out": {visit: func(t *testing.T, g *testCluster, _ *testFrontend, _ *browser, _ *bank) string {
-			soldOut(t, g)
-			return "/"
-		}},
-		"sold out, with a queue": {spec: queue, visit: func(t *testing.T, g *testCluster, s *testFrontend, b *browser, _ *bank) string {
-			join(s, b)
-			g.draw()
-			soldOut(t, g)
-			return "/"
-		}},
-		"ended, with an order": {visit: func(t *testing.T, g *testCluster, s *testFrontend, b *browser, m *bank) string {
-			order := pay(s, b, m)
-			if err := g.client.CloseSale(t.Context(), g.event); err != nil {
-				t.Fatal(err)
-			}
-			return order
-		}},
-		"ended, with a queue": {spec: queue, visit: func(t *testing.T, g *testCluster, s *testFrontend, b *browser, _ *bank) string {
-			join(s, b)
-			if err := g.client.CloseSale(t.Context(), g.event); err != nil {
-				t.Fatal(err)
-			}
-			return "/"
-		}},
+		"announced":              {queue: announced},
+		"open, a newcomer":       {},
+		"open, with a hold":      {steps: "hold"},
+		"open, paying":           {steps: "hold checkout"},
+		"open, with an order":    {steps: "hold checkout pay"},
+		"a queue, a newcomer":    {queue: queue},
+		"a queue, before a draw": {queue: queue, steps: "join"},
+		"a queue, after a draw":  {queue: queue, steps: "join draw"},
+		"a queue, late":          {queue: queue, steps: "draw"},
+		"paused":                 {steps: "hold pause"},
+		"sold out":               {steps: "sell-out"},
+		"sold out, with a queue": {queue: queue, steps: "join draw sell-out"},
+		"ended, with an order":   {steps: "hold checkout pay close"},
+		"ended, with a queue":    {queue: queue, steps: "join close"},
 	} {
 		for _, mails := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, mails %t", name, mails), func(t *testing.T) {
-				spec := pricedSpec()
-				if c.spec != nil {
-					c.spec(&spec)
+				spec, newCluster := pricedSpec(), newTestCluster
+				if spec.Queue = c.queue; c.queue == announced {
+					newCluster = newDraft
 				}
-				g := newDraft(t, spec)
-				if !c.draft {
-					g = newTestCluster(t, spec)
+				g := newCluster(t, spec)
+				money := newBank(g)
+				options := []func(*Config){money.payments}
+				if mails {
+					options = append(options, withMail(&mailbox{}), withPersons)
 				}
-				m := newBank(g)
-				settlement := m.settlement()
-				s := g.serve(func(cfg *Config) {
-					cfg.Payments = settlement
-					if mails {
-						cfg.Mail, cfg.PublicURL = discardMailer{}, "http://shop"
-						cfg.Persons = person.NewVault(person.RandomMasterKeys(), g.cluster.Client())
-					}
-				})
-				b := newBrowser(t)
-				start := c.visit(t, g, s, b, m)
-				until(t, "the frontend knows the event", func() bool { return b.do("GET", s.base+"/e/evening", nil).status == 200 })
+				s, b := g.serve(options...), newBrowser(t)
 				crawl := &crawler{t: t, s: s, b: b, visited: map[string]bool{}}
+				start := crawl.prepare(money, c.steps)
+				until(t, "the frontend knows the event", func() bool { return b.get(s, "/e/evening").status == 200 })
 				crawl.follow(start, "/")
 				for _, path := range []string{"/", "/e/evening", "/e/evening/seats", "/e/evening/checkout"} {
 					crawl.follow(path, "/")
@@ -337,21 +277,18 @@ func TestDraftsAreNotPublic(t *testing.T) {
 	g := newDraft(t, spec)
 	s, b := g.serve(), newBrowser(t)
 	public := func(path string) bool {
-		a := b.do("GET", s.base+path, nil)
+		a := b.get(s, path)
 		return a.status == http.StatusOK && bytes.Contains(a.body, []byte("Reunion"))
 	}
 	paths := []string{"/", "/api/v1/events", "/e/secret-reunion", "/e/evt_1", "/api/v1/events/secret-reunion", "/api/v1/events/evt_1"}
 	for _, path := range append(paths, "/api/v1/events/evt_1/map", "/api/v1/events/evt_1/seats") {
-		if a := b.do("GET", s.base+path, nil); bytes.Contains(a.body, []byte("Reunion")) || a.status == http.StatusOK && strings.Contains(path, "evt_1") {
+		if a := b.get(s, path); bytes.Contains(a.body, []byte("Reunion")) || a.status == http.StatusOK && strings.Contains(path, "evt_1") {
 			t.Errorf("a draft is public on %s", path)
 		}
 	}
-	if a := b.do("GET", s.base+"/e/secret-reunion", nil); bytes.Contains(a.body, []byte(`href="/e/`)) {
-		t.Errorf("the error page links to an event that visitors cannot see:\n%s", a.body)
-	}
-	if err := g.client.OpenSale(t.Context(), g.event); err != nil {
-		t.Fatal(err)
-	}
+	// The error page must not link to an event that visitors cannot see.
+	b.get(s, "/e/secret-reunion").wantNoText(`href="/e/`)
+	must(t, g.client.OpenSale(t.Context(), g.event))
 	for _, path := range paths {
 		until(t, path+" shows the event", func() bool { return public(path) })
 	}

@@ -32,27 +32,31 @@ func (m *mailbox) all() []string {
 	return append([]string(nil), m.sent...)
 }
 
+// link returns the path and query of the first link in the i-th mail.
+func (m *mailbox) link(i int) string {
+	_, link, _ := strings.Cut(m.all()[i], "http://shop.test")
+	link, _, _ = strings.Cut(link, "\n")
+	return link
+}
+
+// withMail makes the frontend send mails to box.
+func withMail(box *mailbox) func(*Config) {
+	return func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box }
+}
+
+// withPersons makes the frontend store names and mail addresses.
+func withPersons(c *Config) { c.Persons = person.NewVault(person.RandomMasterKeys(), c.Client) }
+
 // The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
 // must not store the buyer's address or name in plain text.
 func TestFindOrdersByMailAddress(t *testing.T) {
-	g := newTestCluster(t, pricedSpec())
-	money := newBank(g)
-	settlement := money.settlement()
 	box := &mailbox{}
-	s := g.serve(func(c *Config) {
-		c.Payments, c.PublicURL, c.Mail = settlement, "http://shop.test", box
-		c.Persons = person.NewVault(person.RandomMasterKeys(), g.cluster.Client())
-	})
-	b := newBrowser(t)
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-	var c checkoutResponse
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}).want(200).into(&c)
+	s, money := newPaidShop(t, pricedSpec(), withMail(box), withPersons)
+	g, b := s.g, newBrowser(t)
+	h := b.hold(s, bestSeats(1))
+	c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"})
 	money.pay(c.ClientSecret, "pm_card_visa")
-	var k paymentStatusResponse
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&k)
-	if k.State != "sold" {
-		t.Fatalf("%+v", k)
-	}
+	k := b.confirm(s, h).wantPayment("sold")
 	ask := func(address string) string {
 		return string(newBrowser(t).form(s, "/find", "/find", url.Values{"mail": {address}}).want(200).body)
 	}
@@ -70,12 +74,10 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	if len(mails) != 1 || !strings.HasPrefix(mails[0], "ann@example.org\n") || !strings.Contains(mails[0], "http://shop.test/o/ord_") {
 		t.Fatalf("%q", mails)
 	}
-	_, link, _ := strings.Cut(mails[0], "http://shop.test")
-	link, _, _ = strings.Cut(link, "\n")
-	page := newBrowser(t).do("GET", s.base+link, nil).want(200)
-	if lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0); strings.Contains(string(page.body), lasting) {
-		t.Error("the page that opened for an hour contains a link that does not end")
-	}
+	link := box.link(0)
+	// The page that opened for an hour must not contain a link that does not end.
+	lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).get(s, link).want(200).wantNoText(lasting)
 	var order orderResponse
 	newBrowser(t).api(s, "GET", "/api/v1/orders/"+k.Order+link[strings.Index(link, "?"):], nil).want(200).into(&order)
 	if !strings.HasSuffix(order.URL, link) {
@@ -85,12 +87,12 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	// The buyer corrects the address on the order's page, and finds the order by the new one.
 	at := "/o/" + k.Order
 	mailed := s.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, k.Order), 0)
-	newBrowser(t).do("GET", s.base+mailed, nil).want(200)
+	newBrowser(t).get(s, mailed).want(200)
 	next := b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303).header.Get("Location")
-	newBrowser(t).do("GET", s.base+next, nil).want(200)
+	newBrowser(t).get(s, next).want(200)
 	for _, revoked := range []string{mailed, link} {
-		newBrowser(t).do("GET", s.base+revoked, nil).want(401)
-		b.do("GET", s.base+revoked, nil).want(200) // the buyer's own browser still has access through its cookie
+		newBrowser(t).get(s, revoked).want(401)
+		b.get(s, revoked).want(200) // the buyer's own browser still has access through its cookie
 	}
 	ask("anna@example.org")
 	until(t, "the mail is sent to the new address", func() bool { return len(box.all()) > 1 })
@@ -98,10 +100,10 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 		t.Errorf("%q", mails)
 	}
 
-	_, link, _ = strings.Cut(strings.TrimSpace(box.all()[1]), "http://shop.test")
-	newBrowser(t).do("GET", s.base+link, nil).want(200)
+	link = box.link(1)
+	newBrowser(t).get(s, link).want(200)
 	g.clock.advance(foundLinkLife + time.Second)
-	newBrowser(t).do("GET", s.base+link, nil).want(401)
+	newBrowser(t).get(s, link).want(401)
 	// A link that expires while its request is being served must not lead to a permanent one.
 	late := httptest.NewRequest("GET", link, nil)
 	if s.linkToken(&request{Request: late}, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), Serial: 1}) !=

@@ -2,11 +2,9 @@ package frontend
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
@@ -29,10 +27,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	}
 	g.cluster.AdvanceQueue(g.event, called)
 	s.sees("five are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo == called })
-	event, err := s.events.Get(t.Context(), "evening")
-	if err != nil {
-		t.Fatal(err)
-	}
+	event := s.cachedEvent()
 	// Feed the estimator a known admission rate. Future timestamps make these samples supersede the real ones.
 	late := time.Now().Add(time.Hour)
 	event.Wait.Observe(late.Add(-20*time.Second), 0, queue.WaitNormal)
@@ -40,7 +35,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 
 	for i, b := range crowd {
 		// Load the page first: polling would move an admitted visitor on to choosing seats.
-		page := string(b.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
+		page := b.get(s, "/e/evening/queue").want(200)
 		p := b.poll(s)
 		if i < called {
 			if p.Page != "admitted" || p.Ahead != 0 {
@@ -57,12 +52,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		if p.Page != "waiting" || p.Ahead != ahead || p.WaitMinMs != wait || p.WaitMaxMs != wait || p.CalledUpTo != called || p.Joined != people {
 			t.Errorf("position %d: %+v, want %d visitors ahead and %d ms", *p.Position, p, ahead, wait)
 		}
-		for _, want := range []string{fmt.Sprintf(`data-show="ahead">%d<`, ahead), fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
-			fmt.Sprintf(`"number">%d</span> <small>of <span data-show="joined">9<`, p.Number+1), `data-show="wait">about a minute or less<`} {
-			if !strings.Contains(page, want) {
-				t.Errorf("position %d: the page does not show %s", *p.Position, want)
-			}
-		}
+		page.wantText(fmt.Sprintf(`data-show="ahead">%d<`, ahead), fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
+			fmt.Sprintf(`"number">%d</span> <small>of <span data-show="joined">9<`, p.Number+1), `data-show="wait">about a minute or less<`)
 	}
 }
 
@@ -72,7 +63,7 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{2, 3, 4}}).want(201).hold()
+	h := b.hold(s, theSeats(2, 3, 4))
 	if h.Amount.AmountMinor != 150_00 {
 		t.Errorf("three seats at 50.00 cost %v", h.Amount)
 	}
@@ -90,7 +81,5 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 	if e.Total != 46 || e.Free != 41 || e.Held != 3 || e.Sold != 0 || *e.Tiers[0].Free != 15 || *e.Tiers[1].Free != 26 {
 		t.Errorf("46 units, 3 held, 2 restricted: %+v", e)
 	}
-	if page := string(b.do("GET", s.base+"/e/evening/checkout", nil).want(200).body); !strings.Contains(page, "€150.00") || !strings.Contains(page, ">3:5") {
-		t.Errorf("the checkout shows neither €150.00 nor about 3:59:\n%s", page)
-	}
+	b.get(s, "/e/evening/checkout").want(200).wantText("€150.00", ">3:5")
 }

@@ -6,15 +6,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -27,35 +24,23 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 		Starts: command.LocalTime{UnixMs: 1_804_894_200_000, Local: "2027-03-12 18:30"}, // 23:30 UTC
 		Doors:  command.LocalTime{UnixMs: 1_804_891_200_000, Local: "2027-03-12 17:40"}, Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}}
 	g := newTestCluster(t, spec)
-	if err := g.client.PutPicture(t.Context(), g.event, picture); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.PutPicture(t.Context(), g.event, picture))
 	s, b := g.serve(), newBrowser(t)
 	for _, path := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats"} {
-		if body := string(b.do("GET", s.base+path, nil).want(200).body); !strings.Contains(body, "Friday, 12 March 2027, 18:30") || !strings.Contains(body, "Old Theatre, 4 Harbour Street, Boston") {
-			t.Errorf("%s has no date or venue:\n%s", path, body)
-		}
+		b.get(s, path).want(200).wantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")
 	}
-	body := string(b.do("GET", s.base+"/e/evening", nil).want(200).body)
-	for _, want := range []string{"<p>A <em>new</em> play.</p>", `"startDate":"2027-03-12T18:30:00-05:00"`, `width="1600" height="900"`} {
-		if !strings.Contains(body, want) {
-			t.Errorf("the event's page has no %s:\n%s", want, body)
-		}
-	}
-	for _, want := range []string{`"starts_at":"2027-03-12T18:30:00-05:00"`, `"venue":"Old Theatre"`} {
-		if a := b.do("GET", s.base+"/api/v1/events/evening", nil).want(200); !strings.Contains(string(a.body), want) {
-			t.Errorf("the API has no %s: %s", want, a.body)
-		}
-	}
-	if a := b.do("GET", s.base+"/e/evening/calendar.ics", nil).want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") || !strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
+	event := b.get(s, "/e/evening").want(200)
+	event.wantText("<p>A <em>new</em> play.</p>", `"startDate":"2027-03-12T18:30:00-05:00"`, `width="1600" height="900"`)
+	b.get(s, "/api/v1/events/evening").want(200).
+		wantText(`"starts_at":"2027-03-12T18:30:00-05:00"`, `"venue":"Old Theatre"`)
+	if a := b.get(s, "/e/evening/calendar.ics").want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") || !strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
 		t.Errorf("the calendar entry is %v\n%s", a.header, a.body)
 	}
-	address := regexp.MustCompile(`/e/evening/picture\?v=\w+`).FindString(body)
-	a := b.do("GET", s.base+address, nil).want(200)
+	a := b.get(s, event.find(`(/e/evening/picture\?v=\w+)`)).want(200)
 	if !bytes.Equal(a.body, picture) || a.header.Get("Content-Type") != "image/jpeg" || !strings.Contains(a.header.Get("Cache-Control"), "immutable") {
 		t.Errorf("the picture is %v", a.header)
 	}
-	if a := b.do("GET", s.base+"/e/evening/picture?v=old", nil).want(200); a.header.Get("Cache-Control") != "no-store" {
+	if a := b.get(s, "/e/evening/picture?v=old").want(200); a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("an old address: %v", a.header)
 	}
 }
@@ -66,49 +51,32 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	for _, page := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats", "/e/evening/waitlist", "/e/evening/draw", "/find"} {
-		a := b.do("GET", s.base+page, nil).want(200)
+		a := b.get(s, page).want(200)
 		policy := a.header.Get("Content-Security-Policy")
 		if !strings.Contains(policy, "'nonce-") || strings.Contains(policy, "unsafe") || !strings.Contains(policy, "default-src 'none'") ||
 			a.header.Get("X-Content-Type-Options") != "nosniff" || a.header.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %v", page, a.header)
 		}
 	}
-	if a := b.form(s, "/e/evening/queue", "/e/evening/queue", nil); a.status != 303 || a.header.Get("Location") != "/e/evening/queue" {
-		t.Fatalf("joining: %d %s %s", a.status, a.header.Get("Location"), a.body)
-	}
-	if a := b.do("GET", s.base+"/e/evening/queue", nil).want(200); !strings.Contains(string(a.body), "You're in the queue") {
-		t.Errorf("the waiting room after joining: %s", a.body)
-	}
-	g.draw()
-	g.cluster.AdvanceQueue(g.event, 1)
-	s.sees("the visitor is called", func(l *client.QueueSummary) bool { return l.CalledUpTo == 1 })
-	if a := b.do("GET", s.base+"/e/evening/queue", nil).want(200); !strings.Contains(string(a.body), "It's your turn") {
-		t.Errorf("the waiting room when called: %s", a.body)
-	}
-	if a := b.form(s, "/e/evening/queue", "/e/evening/queue", nil); a.header.Get("Location") != "/e/evening/seats" {
-		t.Fatalf("entering the sale: %d %s", a.status, a.header.Get("Location"))
-	}
-	if a := b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"3"}, "section": {"1"}}); a.header.Get("Location") != "/e/evening/checkout" {
-		t.Fatalf("holding: %d %s", a.status, a.header.Get("Location"))
-	}
-	a := b.do("GET", s.base+"/e/evening/checkout", nil).want(200)
-	if !strings.Contains(string(a.body), "Balcony, row A") {
-		t.Errorf("the checkout: %s", a.body)
-	}
-	if a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"nonsense"}, "name": {"Ann"}}); a.status != 200 || !strings.Contains(string(a.body), "not a mail address") {
-		t.Errorf("an invalid address: %d %s", a.status, a.body)
-	}
-	a = b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}})
+	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/queue")
+	b.get(s, "/e/evening/queue").want(200).wantText("You're in the queue")
+	s.admit(1)
+	b.get(s, "/e/evening/queue").want(200).wantText("It's your turn")
+	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/seats")
+	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"3"}, "section": {"1"}}).
+		wantRedirect("/e/evening/checkout")
+	b.get(s, "/e/evening/checkout").want(200).wantText("Balcony, row A")
+	invalid := url.Values{"mail": {"nonsense"}, "name": {"Ann"}}
+	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("not a mail address")
+	a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}})
 	order := a.header.Get("Location")
 	if a.status != 303 || !strings.HasPrefix(order, "/o/ord_") {
 		t.Fatalf("buying: %d %s %s", a.status, order, a.body)
 	}
-	if a := newBrowser(t).do("GET", s.base+order, nil).want(200); strings.Count(string(a.body), "Balcony") < 3 || !strings.Contains(string(a.body), "data:image/svg") {
+	if a := newBrowser(t).get(s, order).want(200); strings.Count(string(a.body), "Balcony") < 3 || !strings.Contains(string(a.body), "data:image/svg") {
 		t.Errorf("the tickets: %s", a.body)
 	}
-	if a := b.do("GET", s.base+"/e/evening/checkout", nil).want(303); a.header.Get("Location") != order {
-		t.Errorf("back at the checkout: %s", a.header.Get("Location"))
-	}
+	b.get(s, "/e/evening/checkout").wantRedirect(order)
 }
 
 func TestReleaseForm(t *testing.T) {
@@ -118,21 +86,12 @@ func TestReleaseForm(t *testing.T) {
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}}).want(303)
 	// A second submission replaces the held seats with places in the Floor section.
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"2"}}).want(303)
-	if a := b.do("GET", s.base+"/e/evening/seats", nil).want(200); !strings.Contains(string(a.body), "Floor") {
-		t.Errorf("%s", a.body)
-	}
+	b.get(s, "/e/evening/seats").want(200).wantText("Floor")
 	b.form(s, "/e/evening/checkout", "/e/evening/release", nil).want(303)
-	a := b.do("GET", s.base+"/e/evening/seats", nil).want(200)
-	if !strings.Contains(string(a.body), "Your seats were released") {
-		t.Errorf("the notice is missing: %s", a.body)
-	}
-	if a := b.do("GET", s.base+"/e/evening/seats", nil).want(200); strings.Contains(string(a.body), "Your seats were released") {
-		t.Error("the notice is shown twice")
-	}
+	b.get(s, "/e/evening/seats").want(200).wantText("Your seats were released")
+	b.get(s, "/e/evening/seats").want(200).wantNoText("Your seats were released") // a notice is shown once
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"64"}}).want(303)
-	if a := b.do("GET", s.base+"/e/evening/seats", nil).want(200); !strings.Contains(string(a.body), "Not possible.") {
-		t.Errorf("the refusal is not shown: %s", a.body)
-	}
+	b.get(s, "/e/evening/seats").want(200).wantText("Not possible.")
 }
 
 // Forms require the visitor's own CSRF token, and cross-site requests are refused. A site listed in Config.Origins may
@@ -141,30 +100,20 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) { c.Origins = []string{"https://shop.test"} })
 	b := newBrowser(t)
-	b.do("GET", s.base+"/e/evening/seats", nil).want(200)
-	post := func(path string, fields url.Values, headers ...string) answer {
-		r, _ := http.NewRequest("POST", s.base+path, strings.NewReader(fields.Encode()))
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		for i := 0; i+1 < len(headers); i += 2 {
-			r.Header.Set(headers[i], headers[i+1])
-		}
-		return b.send(r)
-	}
+	b.get(s, "/e/evening/seats").want(200)
+	post := func(path string, fields url.Values) answer { return b.send(newFormRequest(t, s.base+path, fields)) }
 	post("/e/evening/hold", url.Values{"count": {"1"}}).want(403)
 	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {"AAAA"}}).want(403)
-	other := newBrowser(t)
-	foreign := other.do("GET", s.base+"/e/evening/seats", nil)
-	_, token, _ := strings.Cut(string(foreign.body), `name="csrf" value="`)
-	token, _, _ = strings.Cut(token, `"`)
+	token := newBrowser(t).get(s, "/e/evening/seats").find(csrfField)
 	// Another visitor's CSRF token is refused.
 	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {token}}).want(403)
-	in := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
-	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.test").want(403)
+	in := theSeats(0)
+	b.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.test").want(403)
 	// Even a site listed in Config.Origins is refused if its request relies on cookies.
-	b.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
+	b.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
 	guest := newBrowser(t)
 	secret := "Visitor " + strings.Repeat("ab", 32)
-	a := guest.api(s, "POST", "/api/v1/events/evening/holds", in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test", "Authorization", secret).want(201)
+	a := guest.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test", "Authorization", secret).want(201)
 	if a.header.Get("Access-Control-Allow-Origin") != "https://shop.test" || a.header.Get("Access-Control-Allow-Credentials") != "" {
 		t.Errorf("%v", a.header)
 	}
@@ -192,21 +141,21 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	a := b.do("GET", s.base+"/e/nothing", nil).want(404)
+	a := b.get(s, "/e/nothing").want(404)
 	if !strings.Contains(a.header.Get("Content-Type"), "text/html") || a.header.Get("Content-Security-Policy") == "" {
 		t.Errorf("%v %s", a.header, a.body)
 	}
-	b.do("GET", s.base+"/nothing", nil).want(404)
-	b.do("GET", s.base+"/o/ord_00000000000000000000000000000000.1?t=AAAA", nil).want(404)
-	b.do("GET", s.base+"/readyz", nil).want(200)
-	b.do("GET", s.base+"/metrics", nil).want(404) // metrics are served only on the admin port
+	b.get(s, "/nothing").want(404)
+	b.get(s, "/o/ord_00000000000000000000000000000000.1?t=AAAA").want(404)
+	b.get(s, "/readyz").want(200)
+	b.get(s, "/metrics").want(404) // metrics are served only on the admin port
 	metrics := httptest.NewRecorder()
 	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
 	if a := metrics.Body.String(); !strings.Contains(a, `holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`) {
 		t.Error(a)
 	}
 	s.draining.Store(true)
-	b.do("GET", s.base+"/readyz", nil).want(503)
+	b.get(s, "/readyz").want(503)
 }
 
 // Pages use the browser's language until the visitor chooses another. The choice also applies to API errors.
@@ -217,9 +166,7 @@ func TestLanguageOfPages(t *testing.T) {
 	b.header = http.Header{"Accept-Language": {"de-AT,de;q=0.9"}}
 	reads := func(path, tag, text string) {
 		t.Helper()
-		if a := b.do("GET", s.base+path, nil); !strings.Contains(string(a.body), `<html lang="`+tag+`">`) || !strings.Contains(string(a.body), text) {
-			t.Errorf("%s is not in the language %s, or lacks %q: %s", path, tag, text, a.body)
-		}
+		b.get(s, path).wantText(`<html lang="`+tag+`">`, text)
 	}
 	reads("/e/evening/queue", "de", "Warteraum")
 	reads("/e/evening/queue", "de", `hreflang="en" href="/e/evening/queue?lang=en"`)
@@ -246,8 +193,6 @@ func TestPagesShowTimesOfVenue(t *testing.T) {
 	spec.Queue.DrawMs, spec.Queue.SaleMs = spec.Queue.OpensMs+3_600_000, spec.Queue.OpensMs+7_200_000
 	s := newTestCluster(t, spec).serve()
 	for path, want := range map[string]string{"/e/evening": "15 December 2027, 10:00", "/e/evening?lang=de": "15. Dezember 2027, 10:00 Uhr"} {
-		if a := newBrowser(t).do("GET", s.base+path, nil).want(200); !strings.Contains(string(a.body), want) {
-			t.Errorf("%s lacks %q: %s", path, want, a.body)
-		}
+		newBrowser(t).get(s, path).want(200).wantText(want)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 )
 
 // Each test checks that holdfast avoids one well-known failure of ticket sales.
@@ -96,8 +95,7 @@ func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 		crowd[i] = newBrowser(t)
 		crowd[i].join(s)
 	}
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.draw()
 	inOrder := 0
 	for i, b := range crowd {
 		if p := b.poll(s); *p.Position == uint32(i) {
@@ -109,14 +107,13 @@ func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 	}
 	free := newTestCluster(t, hallSpec("matinee"))
 	f := free.serve()
-	one := 1
 	ann := newBrowser(t)
-	h := ann.api(f, "POST", "/api/v1/events/matinee/holds", createHoldRequest{Best: &bestRequest{Count: 2, Section: &one}, Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).want(201).hold()
+	h := ann.hold(f, createHoldRequest{Best: &bestRequest{Count: 2, Section: new(1)}, Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}})
 	if len(h.Seats) != 6 {
 		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
 	}
 	bob := newBrowser(t)
-	bob.api(f, "POST", "/api/v1/events/matinee/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).want(409)
+	bob.requestHold(f, createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).want(409)
 	if e, err := free.client.Event(t.Context(), free.event); err != nil || e.Total.Held != 6 {
 		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)
 	}
@@ -142,9 +139,7 @@ func TestPain13BotsGainNothing(t *testing.T) {
 		t.Errorf("20 tabs have %d queue entries", l.Joined)
 	}
 	for range 10 {
-		if a := bot.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(403); a.code() != "session_required" {
-			t.Errorf("%s", a.body)
-		}
+		bot.requestHold(s, bestSeats(1)).wantError(403, "session_required")
 	}
 	before := g.logIndex()
 	for range 50 {
@@ -157,21 +152,15 @@ func TestPain13BotsGainNothing(t *testing.T) {
 	free := newTestCluster(t, hallSpec("matinee"))
 	f := free.serve()
 	freezer := newBrowser(t)
-	path := "/api/v1/events/matinee/holds"
-	freezer.api(f, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(201)
+	freezer.hold(f, bestSeats(8))
 	free.cluster.Advance(5*time.Minute + time.Second)
-	a := freezer.api(f, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(429)
-	if a.code() != "buyer_cooling_down" || a.header.Get("Retry-After") == "" {
-		t.Errorf("a new hold right after an expired one: %s", a.body)
-	}
-	newBrowser(t).api(f, "POST", path, createHoldRequest{Best: &bestRequest{Count: 8}}).want(201)
+	freezer.requestHold(f, bestSeats(8)).wantError(429, "buyer_cooling_down") // checkAnswer requires a Retry-After
+	newBrowser(t).hold(f, bestSeats(8))
 }
 
 // logIndex returns the shard's current log index. Tests use it to check that polls write nothing to the log.
 func (g *testCluster) logIndex() uint64 {
 	e, err := g.client.Event(g.t.Context(), g.event)
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, err)
 	return e.LogPosition.Index
 }

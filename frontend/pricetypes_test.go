@@ -23,12 +23,7 @@ func familySpec() command.EventSpec {
 func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	g := newTestCluster(t, familySpec())
 	s, b := g.serve(), newBrowser(t)
-	event := string(b.do("GET", s.base+"/e/family", nil).want(200).body)
-	for _, want := range []string{"€21.00", "Child €13.00"} {
-		if !strings.Contains(event, want) {
-			t.Errorf("the event's page lacks %q", want)
-		}
-	}
+	b.get(s, "/e/family").want(200).wantText("€21.00", "Child €13.00")
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(http.StatusSeeOther)
 	checkout := func(page answer, wants ...string) []string {
 		t.Helper()
@@ -44,16 +39,14 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 		}
 		return fields
 	}
-	fields := checkout(b.do("GET", s.base+"/e/family/checkout", nil), "Adult × 3 €60.00", "Booking fee €3.00", "Total €63.00")
+	fields := checkout(b.get(s, "/e/family/checkout"), "Adult × 3 €60.00", "Booking fee €3.00", "Total €63.00")
 	if len(fields) != 3 {
 		t.Fatalf("the checkout has the fields %v", fields)
 	}
 	children := url.Values{"action": {"prices"}, "mail": {"ada@example.org"}, fields[0]: {"0"}, fields[1]: {"1"}, fields[2]: {"1"}}
 	page := b.form(s, "/e/family/checkout", "/e/family/checkout", children)
 	checkout(page, "Adult × 1 €20.00", "Child × 2 €24.00", "Booking fee €3.00", "Total €47.00")
-	if !strings.Contains(string(page.body), `value="ada@example.org"`) {
-		t.Error("the mail address is lost")
-	}
+	page.wantText(`value="ada@example.org"`)
 	children.Set(fields[0], "1")
 	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", children), "More tickets at this price than an order may have", "Total €47.00")
 
@@ -64,7 +57,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 func TestPriceTypesInTheAPI(t *testing.T) {
 	g := newTestCluster(t, familySpec())
 	s, b := g.serve(), newBrowser(t)
-	h := b.api(s, "POST", "/api/v1/events/family/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
+	h := b.hold(s, bestSeats(2))
 	if h.Amount.AmountMinor != 4200 || h.Seats[1].PriceType != "Adult" || h.Seats[1].PriceMinor != 2100 {
 		t.Errorf("a new hold: %+v", h)
 	}
@@ -76,11 +69,9 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	if h.Amount.AmountMinor != 3400 || h.Seats[0].PriceType != "Adult" || h.Seats[1].PriceType != "Child" || h.Seats[1].PriceMinor != 1300 {
 		t.Errorf("with a child: %+v", h)
 	}
-	if a := b.api(s, "POST", path+"/price-types", child("Senior")).want(400); !strings.Contains(string(a.body), "seats[0].price_type") {
-		t.Errorf("an unknown type: %s", a.body)
-	}
+	b.api(s, "POST", path+"/price-types", child("Senior")).want(400).wantText("seats[0].price_type")
 	// A replacement seat inherits the child price type of the seat it replaces.
-	h = b.api(s, "PATCH", path, createHoldRequest{Seats: []holdfast.SeatIndex{h.Seats[0].Index, 9}}).want(200).hold()
+	h = b.api(s, "PATCH", path, theSeats(h.Seats[0].Index, 9)).want(200).hold()
 	if h.Amount.AmountMinor != 3400 || h.Seats[1].PriceType != "Child" {
 		t.Errorf("after a change of seats: %+v", h)
 	}

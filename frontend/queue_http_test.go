@@ -3,9 +3,7 @@ package frontend
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"net/http"
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,30 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
-
-// join joins the event's queue.
-func (b *browser) join(s *testFrontend) queueEntryResponse {
-	b.t.Helper()
-	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/queue", map[string]any{}).entry()
-}
-
-func (b *browser) poll(s *testFrontend) queueEntryResponse {
-	b.t.Helper()
-	return b.api(s, "GET", "/api/v1/events/"+s.g.event.Name+"/queue/entry", nil).entry()
-}
-
-// sees waits until the frontend's cached queue summary satisfies ok.
-func (s *testFrontend) sees(what string, ok func(*client.QueueSummary) bool) {
-	s.g.t.Helper()
-	until(s.g.t, what, func() bool {
-		c, err := s.events.Get(s.g.t.Context(), s.g.event.Name)
-		if err != nil {
-			s.g.t.Fatal(err)
-		}
-		l := c.Queue()
-		return l != nil && ok(l)
-	})
-}
 
 // TestQueueToTickets runs a whole purchase over HTTP: join, draw, turn, hold, payment, order and tickets.
 func TestQueueToTickets(t *testing.T) {
@@ -54,8 +28,7 @@ func TestQueueToTickets(t *testing.T) {
 	if q := b.poll(s); q.Number != p.Number || q.Page != "before_draw" {
 		t.Fatalf("polled: %+v", q)
 	}
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.draw()
 	if q := b.poll(s); q.Page != "waiting" || q.Position == nil || *q.Position != 0 {
 		t.Fatalf("drawn: %+v", q)
 	}
@@ -64,7 +37,7 @@ func TestQueueToTickets(t *testing.T) {
 	if err := draw.Verify(record); err != nil {
 		t.Fatalf("the published record of the draw is invalid: %v", err)
 	}
-	b.api(s, "POST", event+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{0}}).want(403)
+	b.requestHold(s, theSeats(0)).want(403)
 	g.cluster.AdvanceQueue(g.event, 1)
 	s.sees("it is the visitor's turn", func(l *client.QueueSummary) bool { return l.CalledUpTo > 0 })
 	q := b.poll(s)
@@ -74,24 +47,21 @@ func TestQueueToTickets(t *testing.T) {
 	if again := b.poll(s); again.Page != "admitted" {
 		t.Fatalf("inside: %+v", again)
 	}
-	h := b.api(s, "POST", event+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{20, 21}}, "Idempotency-Key", "k1").want(201).hold()
+	h := b.hold(s, theSeats(20, 21), "Idempotency-Key", "k1")
 	if len(h.Seats) != 2 || h.Seats[0].Row != "A" || h.Seats[0].Number != "5" || h.RemainingMs <= 0 || h.Amount.AmountMinor != 0 {
 		t.Fatalf("held: %+v", h)
 	}
-	h = b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{Seats: []holdfast.SeatIndex{21, 22}}).want(200).hold()
+	h = b.api(s, "PATCH", "/api/v1/holds/"+h.ID, theSeats(21, 22)).want(200).hold()
 	if h.Seats[1].Index != 22 {
 		t.Fatalf("swapped: %+v", h)
 	}
 	b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "no address", Name: "Ann"}).want(400)
-	var paid checkoutResponse
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&paid)
+	b.requestCheckout(s, h, checkoutRequest{Mail: "no address", Name: "Ann"}).want(400)
+	paid := b.checkout(s, h, annsDetails)
 	if paid.Order == "" {
 		t.Fatalf("an order that costs nothing is not paid at once: %+v", paid)
 	}
-	var confirmed paymentStatusResponse
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&confirmed)
-	if confirmed.Order != paid.Order || confirmed.State != "sold" {
+	if confirmed := b.confirm(s, h).wantPayment("sold"); confirmed.Order != paid.Order {
 		t.Fatalf("confirmed: %+v", confirmed)
 	}
 	b.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(200)
@@ -112,9 +82,7 @@ func TestQueueToTickets(t *testing.T) {
 func mustOrder(t *testing.T, name string) holdfast.OrderID {
 	t.Helper()
 	id, err := holdfast.ParseOrderID(name[:len("ord_")+32])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return id
 }
 
@@ -127,8 +95,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 		crowd[i] = newBrowser(t)
 		crowd[i].join(one)
 	}
-	g.draw()
-	one.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	one.draw()
 	first, second := crowd[0], crowd[0]
 	a, w := first.poll(one), first.poll(one)
 	for _, b := range crowd { // find the first and last visitors in draw order
@@ -145,10 +112,8 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	if p := first.poll(one); p.Page != "admitted" {
 		t.Fatalf("called: %+v", p)
 	}
-	h := first.api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{20}}).want(201).hold()
-	if err := one.Close(); err != nil {
-		t.Fatal(err)
-	}
+	h := first.hold(one, theSeats(20))
+	must(t, one.Close())
 	first.move(one, two)
 	second.move(one, two)
 	if p := second.poll(two); p.Number != w.Number || p.Page != "waiting" {
@@ -169,7 +134,7 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	if p := second.poll(two); p.Page != "admitted" {
 		t.Errorf("called after the frontend was stopped: %+v", p)
 	}
-	first.api(two, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
+	first.checkout(two, h, annsDetails)
 }
 
 // Tokens that are forged, altered, expired, or of another event are refused.
@@ -198,9 +163,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	bare.api(s, "GET", path, nil, "Authorization", "Queue "+unsigned).want(200)
 	bare.api(s, "DELETE", path, nil, "Authorization", "Queue "+unsigned).want(401)
 	g.clock.advance(queue.TokenLife + time.Second)
-	if a := bare.api(s, "GET", path, nil, "Authorization", "Queue "+p.Token).want(401); a.code() != "token_expired" {
-		t.Errorf("an expired token: %s", a.body)
-	}
+	bare.api(s, "GET", path, nil, "Authorization", "Queue "+p.Token).wantError(401, "token_expired")
 	// Joining again with the expired token keeps the queue entry and returns a fresh token.
 	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).entry()
 	if again.Number != p.Number || again.Token == p.Token {
@@ -233,14 +196,10 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Who, spec.Rules.SeatsPerBuyer = command.ByLink, 4
 	g := newTestCluster(t, spec)
-	s := g.serve(func(c *Config) { c.PublicURL = "http://shop.test"; c.Mail = &mailbox{} })
+	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
-	if a := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401); a.code() != "identity_required" {
-		t.Errorf("%s", a.body)
-	}
-	if a := b.do("GET", s.base+"/e/evening", nil); !strings.Contains(string(a.body), "Limit: 4 tickets per person.") {
-		t.Errorf("the page does not show the limit: %s", a.body)
-	}
+	b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).wantError(401, "identity_required")
+	b.get(s, "/e/evening").wantText("Limit: 4 tickets per person.")
 	b.signInByMail(s, "ann@example.org")
 	p := b.join(s)
 	other := newBrowser(t) // the same person signs in on another device
@@ -248,42 +207,34 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	if q := other.join(s); q.Number != p.Number {
 		t.Errorf("the same person has the queue numbers %d and %d", p.Number, q.Number)
 	}
-	b.do("GET", s.base+"/signin/link?t=AAAA&to=/", nil).want(303)
+	b.get(s, "/signin/link?t=AAAA&to=/").want(303)
 	secret := make([]byte, 32)
 	away, _ := url.Parse(s.signInLink("a@example.org", "https://evil.test/", secret))
-	b.do("GET", s.base+away.RequestURI(), nil, "Cookie", cookieLink+"="+b64.EncodeToString(secret)).want(400)
+	b.get(s, away.RequestURI(), "Cookie", cookieLink+"="+b64.EncodeToString(secret)).want(400)
 }
 
 // A mailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
 // after the draw, and after the queue token has expired.
 func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByLink))
 	box := &mailbox{}
-	set := func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box }
-	one, two := g.serve(set), g.serve(set)
+	one, two := g.serve(withMail(box)), g.serve(withMail(box))
 	b := newBrowser(t)
 	b.signInByMail(one, "ann@example.org")
 	p := b.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
 	b.join(one) // joining again returns the same entry and sends no second mail
-	g.draw()
-	two.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	two.draw()
 	g.clock.advance(2 * time.Hour)
-	_, way, _ := strings.Cut(box.all()[0], "http://shop.test")
-	way, _, _ = strings.Cut(way, "\n")
 	phone := newBrowser(t)
-	if a := phone.do("GET", two.base+way, nil).want(303); a.header.Get("Location") != "/e/evening/queue" {
-		t.Errorf("%s", a.header.Get("Location"))
-	}
+	phone.get(two, box.link(0)).wantRedirect("/e/evening/queue")
 	if q := phone.poll(two); q.Number != p.Number || q.Position == nil || *q.Position != 0 {
 		t.Errorf("on the phone: %+v, was %d", q, p.Number)
 	}
 	if len(box.all()) != 1 {
 		t.Errorf("%d mails", len(box.all()))
 	}
-	newBrowser(t).do("GET", two.base+"/e/evening/queue?token=hf1.AAAA.AAAA.AAAA", nil).want(303)
+	newBrowser(t).get(two, "/e/evening/queue?token=hf1.AAAA.AAAA.AAAA").want(303)
 	if _, ok := one.decryptAddress(account{}, one.encryptAddress(account{}, "ann@example.org")[1:]); ok {
 		t.Error("an altered address is accepted")
 	}
@@ -299,9 +250,7 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	s := g.serve()
 	b := newBrowser(t)
 	path := "/api/v1/events/evening/queue"
-	if a := b.api(s, "POST", path, map[string]any{}).want(403); a.code() != "challenge_required" {
-		t.Errorf("%s", a.body)
-	}
+	b.api(s, "POST", path, map[string]any{}).wantError(403, "challenge_required")
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
 	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: "x"}}).want(403)
@@ -311,9 +260,8 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 
 	slow := newBrowser(t)
 	slow.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	if a := slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).want(429); a.code() != "challenge_wait" {
-		t.Errorf("%s", a.body)
-	}
+	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).
+		wantError(429, "challenge_wait")
 	g.clock.advance(time.Duration(c.DelayMs) * time.Millisecond)
 	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).want(200)
 }
@@ -332,25 +280,18 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	gone := newBrowser(t) // this visitor leaves the queue, but keeps the token
 	left := gone.join(one)
 	text := left.Token
-	if err := g.client.LeaveQueue(t.Context(), g.proof(t, left)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.LeaveQueue(t.Context(), g.proof(t, left)))
 	g.draw()
 	truth := func(i int) holdfast.QueueEntryState {
 		entry, err := g.client.QueueEntry(t.Context(), proofs[i])
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return entry.State
 	}
 	call := func(enough func() bool) {
 		for !enough() {
 			g.cluster.AdvanceQueue(g.event, 1)
 		}
-		queue, err := g.client.Queue(t.Context(), g.event)
-		if err != nil {
-			t.Fatal(err)
-		}
+		queue := g.queue()
 		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= queue.CalledUpTo })
 	}
 	// The first visitor gets a turn and buys. Some others miss their turn, and the rest never get one.
@@ -359,13 +300,11 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	if p := buyer.poll(one); p.State != "admitted" {
 		t.Fatalf("%+v", p)
 	}
-	h := buyer.api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{General: &generalRequest{Section: 2, Count: 1}}).want(201).hold()
-	buyer.api(one, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
+	h := buyer.hold(one, createHoldRequest{General: &generalRequest{Section: 2, Count: 1}})
+	buyer.checkout(one, h, annsDetails)
 	call(func() bool { return truth(1) == holdfast.EntryCalled })
 	g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
-	if err := g.client.CloseSale(t.Context(), g.event); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.CloseSale(t.Context(), g.event))
 	for _, s := range []*testFrontend{one, two} {
 		until(t, "the frontend knows the end of the sale", func() bool {
 			c, err := s.events.Get(t.Context(), "evening")
@@ -414,18 +353,13 @@ func TestMissedCallIsRequeued(t *testing.T) {
 	for range 30 {
 		newBrowser(t).join(s)
 	}
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	s.draw()
 	position := *b.poll(s).Position
 	// Advance the queue and let each turn expire, until this visitor's turn has passed too.
 	for called := false; !called; {
 		g.cluster.AdvanceQueue(g.event, 10)
 		g.cluster.Advance(command.CallMsDefault*time.Millisecond + time.Second)
-		queue, err := g.client.Queue(t.Context(), g.event)
-		if err != nil {
-			t.Fatal(err)
-		}
-		called = uint32(queue.CalledUpTo) > position
+		called = uint32(g.queue().CalledUpTo) > position
 	}
 	g.cluster.AdvanceQueue(g.event, 1)
 	s.sees("the turn is over", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > position })
@@ -444,9 +378,7 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	s := g.serve(func(c *Config) { c.LeaderTimeout = 0 })
 	b := newBrowser(t)
 	b.join(s)
-	if err := g.client.SetQueue(t.Context(), g.event, command.QueuePause, 0); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.SetQueue(t.Context(), g.event, command.QueuePause, 0))
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
 	// To the frontend, a clock jump looks like 2 s of silence from the cluster, unless a heartbeat follows at once.
 	until(t, "the lost leader is shown, and the visitor keeps the entry", func() bool {
@@ -456,8 +388,5 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	})
 	g.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 	late := newBrowser(t)
-	a := late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{})
-	if a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" {
-		t.Errorf("joining without a leader: %d %s", a.status, a.body)
-	}
+	late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(503) // checkAnswer requires a Retry-After
 }

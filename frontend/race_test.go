@@ -32,8 +32,7 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 	if testing.Short() {
 		events, visitors = 8, 3
 	}
-	g := &testCluster{t: t, cluster: clienttest.New(t, clienttest.Config{Shards: 2}), clock: &testClock{}}
-	g.client = g.cluster.Client()
+	g := newEmptyCluster(t, clienttest.Config{Shards: 2})
 	sites := []*testFrontend{g.serve(withoutLimits), g.serve(withoutLimits)}
 	var work sync.WaitGroup
 	orders := make(chan string, events*visitors)
@@ -183,20 +182,20 @@ func (v *shopper) visit(queued bool) (order string) {
 	}
 	v.stream(api + "/stream")
 	for range 50 {
-		a := v.ask("POST", api+"/holds", createHoldRequest{Seats: []holdfast.SeatIndex{v.seat}})
+		a := v.ask("POST", api+"/holds", theSeats(v.seat))
 		if a.status != http.StatusCreated {
 			time.Sleep(2 * time.Millisecond) // the sale may be paused, so wait and retry
 			continue
 		}
 		hold := "/api/v1/holds/" + a.hold().ID
-		v.ask("PATCH", hold, createHoldRequest{Seats: []holdfast.SeatIndex{v.seat}})
+		v.ask("PATCH", hold, theSeats(v.seat))
 		if v.seat%3 == 0 {
 			v.ask("DELETE", hold, nil)
 			v.ask("DELETE", api+"/queue/entry", nil)
 			return ""
 		}
 		var paid checkoutResponse
-		if a := v.ask("POST", hold+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}); a.status == http.StatusOK {
+		if a := v.ask("POST", hold+"/checkout", annsDetails); a.status == http.StatusOK {
 			a.into(&paid)
 			v.ask("GET", "/api/v1/orders/"+paid.Order+"/tickets", nil)
 		}

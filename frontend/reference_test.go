@@ -20,14 +20,10 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	const path = "../docs/reference/http.md"
 	want := reference(t)
 	if *rewrite {
-		if err := os.WriteFile(path, want, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(path, want, 0o644))
 	}
 	got, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if !bytes.Equal(got, want) {
 		t.Errorf("%s differs from openapi.yaml; update it with go test ./frontend -run Reference -rewrite", path)
 	}
@@ -70,9 +66,7 @@ func (n node) each(f func(key string, v node)) {
 
 func reference(t *testing.T) []byte {
 	var doc yaml.Node
-	if err := yaml.Unmarshal(openAPIYAML, &doc); err != nil {
-		t.Fatal(err)
-	}
+	must(t, yaml.Unmarshal(openAPIYAML, &doc))
 	root := node{doc.Content[0]}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "# The HTTP API\n\nWritten from `frontend/openapi.yaml` by `go test ./frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../frontend.md).\n\n%s\n\n## Methods\n", root.get("info", "description").text())

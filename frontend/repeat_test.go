@@ -65,12 +65,12 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 
 // A request cancels or joins a payment, and the buyer goes on. A late duplicate must leave the later state alone.
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
-	ann := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "ann@example.org", Name: "Ann"}}
+	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
 	bob := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "bob@example.org", Name: "Bob"}}
 	promo := sentRequest{method: "POST", path: "/checkout",
 		body: checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
-	change := sentRequest{method: "PATCH", body: createHoldRequest{Seats: []holdfast.SeatIndex{0, 1}}}
-	free := sentRequest{method: "PATCH", body: createHoldRequest{Seats: []holdfast.SeatIndex{20}}}
+	change := sentRequest{method: "PATCH", body: theSeats(0, 1)}
+	free := sentRequest{method: "PATCH", body: theSeats(20)}
 	child := sentRequest{method: "POST", path: "/price-types",
 		body: priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}}
 	for name, c := range map[string]struct {
@@ -87,8 +87,7 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, b := newRepeatWorld(t), newBrowser(t)
 			s := w.frontends[0]
-			seat := createHoldRequest{Seats: []holdfast.SeatIndex{0}}
-			w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+			w.holds = []string{b.hold(s, theSeats(0)).ID}
 			send := func(i int) answer {
 				r := c.requests[i]
 				return b.api(s, r.method, "/api/v1/holds/"+w.holds[0]+r.path, r.body, "Idempotency-Key", fmt.Sprint(i))
@@ -113,8 +112,8 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 // A checkout that is refused must leave the payment under way alone, and its key must not begin a payment later.
 func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
-	s, seat := w.frontends[0], createHoldRequest{Seats: []holdfast.SeatIndex{0}}
-	w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+	s := w.frontends[0]
+	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	refused := func(in checkoutRequest, key string) {
 		t.Helper()
 		before := w.state()
@@ -123,7 +122,7 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 			t.Errorf("%+v was answered with %s, and changed\n%v to\n%v", in, a.body, before, after)
 		}
 	}
-	ann := checkoutRequest{Mail: "ann@example.org", Name: "Ann"}
+	ann := annsDetails
 	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
 	refused(ann, "first")
 	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
@@ -326,16 +325,14 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 // would send them after the buyer has gone on.
 func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
-	s, seat := w.frontends[0], createHoldRequest{Seats: []holdfast.SeatIndex{0}}
-	w.holds = []string{b.api(s, "POST", "/api/v1/events/evening/holds", seat).want(201).hold().ID}
+	s := w.frontends[0]
+	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
-	b.api(s, "POST", path, checkoutRequest{Mail: "ann@example.org", Name: "Ann"}, "Idempotency-Key", "first").want(200)
+	b.api(s, "POST", path, annsDetails, "Idempotency-Key", "first").want(200)
 	b.api(s, "POST", path, checkoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
 	id, _ := holdfast.ParseHoldID(strings.TrimSuffix(w.holds[0], ".1"))
 	h, err := w.client.GetHold(t.Context(), w.event, id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
 	_, err = w.client.CancelPaymentBefore(t.Context(), command.KindBeginPayment, ref)
 	for _, err := range []error{err, w.client.PutPersonBefore(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {

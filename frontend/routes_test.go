@@ -38,9 +38,7 @@ func TestWrongMethodIsAnsweredWithAllow(t *testing.T) {
 			t.Errorf("%s %s: Allow is %q, want %q", c.method, c.path, got, c.allow)
 		}
 	}
-	if a := b.do("PUT", s.base+"/api/v1/events/evening/queue", nil); a.code() != "method_not_allowed" {
-		t.Errorf("%s", a.body)
-	}
+	b.do("PUT", s.base+"/api/v1/events/evening/queue", nil).wantError(405, "method_not_allowed")
 	for _, path := range []string{"/api/v1/nothing", "/e/evening/nothing", "/nothing"} {
 		if a := b.do("PUT", s.base+path, nil).want(404); a.header.Get("Allow") != "" {
 			t.Errorf("%s exists", path)
@@ -84,40 +82,38 @@ func (w *cuttableConn) set(cut bool) {
 // A frontend that loses the cluster becomes unready, but only once the outage has lasted longer than an election. It
 // keeps serving cached data, and requests do not queue up behind each other's timeouts.
 func TestReadyzWithoutTheCluster(t *testing.T) {
-	g := &testCluster{t: t, cluster: clienttest.New(t, clienttest.Config{Loopback: true}), clock: &testClock{}}
-	g.event, g.client = g.cluster.LoadEvent(hallSpec("evening")), g.cluster.Client()
+	g := newEmptyCluster(t, clienttest.Config{Loopback: true})
+	g.event = g.load(hallSpec("evening"))
 	var w cuttableConn
 	cl, err := client.New(g.cluster.Endpoints(), client.WithDialOptions(grpc.WithContextDialer(w.dial)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer cl.Close()
 	s := g.serve(func(c *Config) { c.Client = cl })
 	b := newBrowser(t)
-	b.do("GET", s.base+"/readyz", nil).want(200)
+	b.get(s, "/readyz").want(200)
 	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
 	w.set(true)
 	// Let the cached event list go stale. Refreshing it fails, but the frontend must still report ready.
 	g.clock.advance(3 * time.Second)
-	b.do("GET", s.base+"/readyz", nil).want(200)
+	b.get(s, "/readyz").want(200)
 	began := time.Now()
 	var all sync.WaitGroup
 	statuses := make([]int, 20)
 	for i := range statuses {
-		all.Go(func() { statuses[i] = newBrowser(t).do("GET", s.base+"/api/v1/events", nil).status })
+		all.Go(func() { statuses[i] = newBrowser(t).get(s, "/api/v1/events").status })
 	}
 	all.Wait()
 	if slices.ContainsFunc(statuses, func(status int) bool { return status != 200 }) || time.Since(began) > 4*time.Second {
 		t.Errorf("%v after %v", statuses, time.Since(began))
 	}
 	g.clock.advance(clusterTimeout)
-	b.do("GET", s.base+"/readyz", nil).want(503)
-	b.do("GET", s.base+"/livez", nil).want(200)
+	b.get(s, "/readyz").want(503)
+	b.get(s, "/livez").want(200)
 	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
 	w.set(false)
 	until(t, "the frontend is ready again", func() bool {
 		g.clock.advance(2 * time.Second)
-		return b.do("GET", s.base+"/readyz", nil).status == 200
+		return b.get(s, "/readyz").status == 200
 	})
 }
 

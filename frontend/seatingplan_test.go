@@ -38,9 +38,6 @@ func arenaSpec(name string) command.EventSpec {
 func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	g := newTestCluster(t, arenaSpec("handball"))
 	s := g.serve()
-	hold := func(in createHoldRequest) answer {
-		return newBrowser(t).api(s, "POST", "/api/v1/events/handball/holds", in)
-	}
 	labels := func(h holdResponse) (all []string) {
 		for _, seat := range h.Seats {
 			all = append(all, seat.Label)
@@ -52,16 +49,16 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 		in   createHoldRequest
 		want []string // the expected seats, or nil if the request must be refused
 	}{
-		{"a wheelchair space without asking for it", createHoldRequest{Seats: []holdfast.SeatIndex{12}}, nil},
+		{"a wheelchair space without asking for it", theSeats(12), nil},
 		{"a wheelchair space", createHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},
 		{"the best wheelchair space", createHoldRequest{Best: &bestRequest{Count: 1}, Accessible: true}, []string{"Block D, row 6, seat 13"}},
 		{"with other seats in the same hold", createHoldRequest{Seats: []holdfast.SeatIndex{10, 13}, Accessible: true}, []string{"Block D, row 6, seat 11", "Block D, row 6, seat 17"}},
-		{"ten seats beside one another", createHoldRequest{Best: &bestRequest{Count: 10}}, []string{"Block D, row 6, seat 1", "…", "Block D, row 6, seat 10"}},
-		{"two seats on one side of the aisle", createHoldRequest{Best: &bestRequest{Count: 2}}, []string{"Block D, row 7, seat 3", "Block D, row 7, seat 1"}},
-		{"two more", createHoldRequest{Best: &bestRequest{Count: 2}}, []string{"Block D, row 7, seat 2", "Block D, row 7, seat 4"}},
-		{"two single seats are not side by side", createHoldRequest{Best: &bestRequest{Count: 2}}, nil},
+		{"ten seats beside one another", bestSeats(10), []string{"Block D, row 6, seat 1", "…", "Block D, row 6, seat 10"}},
+		{"two seats on one side of the aisle", bestSeats(2), []string{"Block D, row 7, seat 3", "Block D, row 7, seat 1"}},
+		{"two more", bestSeats(2), []string{"Block D, row 7, seat 2", "Block D, row 7, seat 4"}},
+		{"two single seats are not side by side", bestSeats(2), nil},
 	} {
-		got := hold(c.in)
+		got := newBrowser(t).requestHold(s, c.in)
 		if c.want == nil {
 			if !slices.Contains([]string{"seat_restricted", "not_enough", "sold_out"}, got.code()) {
 				t.Errorf("%s: %s", c.what, got.body)
@@ -76,10 +73,8 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 			t.Errorf("%s: %v, want %v", c.what, all, c.want)
 		}
 	}
-	page := string(newBrowser(t).do("GET", s.base+"/e/handball/seats", nil).want(200).body)
-	if !strings.Contains(page, `name="accessible"`) || strings.Contains(page, `name="code"`) {
-		t.Error("the page must ask who needs a wheelchair space, without a code")
-	}
+	// The page must ask who needs a wheelchair space, without a code.
+	newBrowser(t).get(s, "/e/handball/seats").want(200).wantText(`name="accessible"`).wantNoText(`name="code"`)
 	newBrowser(t).api(s, "GET", "/api/v1/events/handball/map", nil).want(200)
 }
 
@@ -95,14 +90,10 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, b := g.serve(), newBrowser(t)
-	wantTexts(t, b.api(s, "GET", "/api/v1/events/handball/map", nil),
-		`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
+	b.api(s, "GET", "/api/v1/events/handball/map", nil).
+		wantText(`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
 	for _, path := range []string{"/", "/e/handball", "/e/handball/seats"} {
-		page := string(b.do("GET", s.base+path, nil).want(200).body)
-		if !strings.Contains(page, "€18.00") || strings.Contains(page, "5.00") || strings.Contains(page, "Terrace") {
-			t.Errorf("%s shows what was removed:\n%s", path, page)
-		}
+		b.get(s, path).want(200).wantText("€18.00").wantNoText("5.00", "Terrace")
 	}
-	in := createHoldRequest{Seats: []holdfast.SeatIndex{30, 15}}
-	wantTexts(t, b.api(s, "POST", "/api/v1/events/handball/holds", in), "row 7, seat 7", "row 7, seat 5")
+	b.requestHold(s, theSeats(30, 15)).wantText("row 7, seat 7", "row 7, seat 5")
 }

@@ -19,9 +19,7 @@ func TestKeysDifferByPurposeAndEvent(t *testing.T) {
 // The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
 // sign-ins, open forms, holds and order links must all stay valid.
 func TestSecretIsReplacedDuringTheSale(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByLink))
 	old, added := secretfile.Secret{1}, secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
 	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, Changed: time.Now()}
@@ -36,9 +34,9 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	b := newBrowser(t)
 	b.signInByMail(one, "ann@example.org")
 	p := b.join(one)
-	g.admitAll(one, 1)
+	one.admit(1)
 	b.poll(one)
-	h := b.api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}, Seats: nil}).want(201).hold()
+	h := b.hold(one, bestSeats(1))
 	path := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0)
 	at := one
 	for _, step := range []struct {
@@ -57,7 +55,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			b.form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).want(303)
 			b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
 			// The link's token is accepted; the 404 is only because the order does not exist.
-			newBrowser(t).do("GET", s.base+path, nil).want(404)
+			newBrowser(t).get(s, path).want(404)
 		}
 		if signs := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
 			t.Errorf("%s: the new secret signs: %t", step.name, signs)

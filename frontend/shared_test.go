@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/hex"
-	"encoding/json"
 	"io"
 	"net/http/httptest"
 	"net/url"
@@ -41,7 +40,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 			g.draw()
 		}
 		b := newBrowser(t)
-		joined[b] = b.api(s, "POST", path, joinQueueRequest{}).entry()
+		joined[b] = b.join(s)
 	}
 	g.cluster.AdvanceQueue(g.event, 4)
 	var d queue.Document
@@ -54,7 +53,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	for b, entry := range joined {
 		key, _ := hex.DecodeString(entry.Key)
 		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
-		o, told := d.Outlook(position), b.api(s, "GET", path+"/entry", nil).entry()
+		o, told := d.Outlook(position), b.poll(s)
 		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.Called != (told.State == "admitted") {
 			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
 		}
@@ -66,25 +65,18 @@ func TestLeavingWritesToTheLogOnlyAfterTheCall(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s, first, second := g.serve(), newBrowser(t), newBrowser(t)
 	g.draw()
-	first.api(s, "POST", path, joinQueueRequest{}).entry()
-	second.api(s, "POST", path, joinQueueRequest{}).entry()
+	first.join(s)
+	second.join(s)
 	g.cluster.AdvanceQueue(g.event, 1)
-	until(t, "the first is admitted", func() bool { return first.api(s, "GET", path+"/entry", nil).entry().State == "admitted" })
-	read := func() client.Queue {
-		q, err := g.client.Queue(t.Context(), g.event, client.AllowStale())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return q
-	}
-	before := read().LogPosition.Index
+	until(t, "the first is admitted", func() bool { return first.poll(s).State == "admitted" })
+	before := g.queue(client.AllowStale()).LogPosition.Index
 	second.api(s, "DELETE", path+"/entry", nil).want(204)
 	second.api(s, "GET", path+"/entry", nil).want(401)
-	if after := read().LogPosition.Index; after != before {
+	if after := g.queue(client.AllowStale()).LogPosition.Index; after != before {
 		t.Errorf("the log grew from %d to %d", before, after)
 	}
 	first.api(s, "DELETE", path+"/entry", nil).want(204)
-	if q := read(); q.Sessions != 0 || q.LogPosition.Index == before {
+	if q := g.queue(client.AllowStale()); q.Sessions != 0 || q.LogPosition.Index == before {
 		t.Errorf("the session has not ended: %+v", q)
 	}
 }
@@ -94,12 +86,12 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	now := time.Now()
 	s := g.serve(func(c *Config) { c.Now = func() time.Time { return now } })
 	for range httpcache.RushPerSecond {
-		if h := newBrowser(t).do("GET", s.base+"/e/evening", nil).header; h.Get("Cache-Control") != "no-store" {
+		if h := newBrowser(t).get(s, "/e/evening").header; h.Get("Cache-Control") != "no-store" {
 			t.Fatalf("without a rush: %v", h)
 		}
 	}
 	b := newBrowser(t)
-	a := b.do("GET", s.base+"/e/evening?campaign=private", nil)
+	a := b.get(s, "/e/evening?campaign=private")
 	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
@@ -110,13 +102,12 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	b.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(200)
 	b.do("POST", s.base+"/e/evening/queue/leave", url.Values{"csrf": {page.SharedCSRF}}).want(403)
-	if h := b.do("GET", s.base+"/e/evening", nil).header; h.Get("Cache-Control") != "no-store" {
+	if h := b.get(s, "/e/evening").header; h.Get("Cache-Control") != "no-store" {
 		t.Errorf("the page of a visitor in the queue: %v", h)
 	}
-	a = b.do("GET", s.base+"/e/evening/queue/shared?lang=de", nil)
-	if wantShared(t, a); bytes.Contains(a.body, []byte("data-entry-key")) || !bytes.Contains(a.body, []byte(`<html lang="de">`)) {
-		t.Errorf("%s", a.body)
-	}
+	a = b.get(s, "/e/evening/queue/shared?lang=de")
+	wantShared(t, a)
+	a.wantText(`<html lang="de">`).wantNoText("data-entry-key")
 }
 
 // Behind a CDN, a frontend sees the joins of new visitors, but not their requests for the page.
@@ -127,13 +118,13 @@ func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
 	s := g.serve(func(c *Config) {
 		c.Now = func() time.Time { return began.Add(time.Duration(seconds.Load()) * time.Second) }
 	})
-	open := func() answer { return newBrowser(t).do("GET", s.base+"/e/evening", nil) }
+	open := func() answer { return newBrowser(t).get(s, "/e/evening") }
 	for range httpcache.RushPerSecond + 1 {
 		open()
 	}
 	seconds.Store(50)
 	for range httpcache.RushPerSecond + 1 {
-		newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).entry()
+		newBrowser(t).join(s)
 	}
 	seconds.Store(100)
 	wantShared(t, open())
@@ -168,9 +159,7 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 			t.Fatal("it is hardly compressed")
 		}
 		r, err := gzip.NewReader(packed)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if unpacked, err := io.ReadAll(r); err != nil || !bytes.Equal(unpacked, plain.Bytes()) {
 			t.Errorf("the two encodings differ: %v", err)
 		}
@@ -179,10 +168,7 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 
 func TestQueuesShareThePollBudget(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
-	other := g.cluster.LoadEvent(queuedSpec("matinee"))
-	if err := g.client.OpenQueue(t.Context(), other); err != nil {
-		t.Fatal(err)
-	}
+	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[client.EventRef]int{g.event: 1000, other: 3000} {
 		if _, _, err := g.client.JoinBatch(t.Context(), client.JoinBatchRequest{Event: event, Count: visitors}); err != nil {
 			t.Fatal(err)
@@ -192,8 +178,8 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	// Half of a queue's share goes to the back: 100 and 300 polls a second. So every visitor polls every 10 s.
 	until(t, "both queues have the same interval", func() bool {
 		var evening, matinee queue.Document
-		_ = json.Unmarshal(newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).body, &evening)
-		_ = json.Unmarshal(newBrowser(t).api(s, "GET", "/api/v1/events/matinee/queue", nil).want(200).body, &matinee)
+		newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).into(&evening)
+		newBrowser(t).api(s, "GET", "/api/v1/events/matinee/queue", nil).want(200).into(&matinee)
 		return evening.PollMaxMs == 10_000 && matinee.PollMaxMs == 10_000
 	})
 }

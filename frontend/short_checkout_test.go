@@ -33,9 +33,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	money := newBank(g)
 	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
 		Step: func(_ context.Context, step string) error { count(step); return nil }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
 		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), c)
@@ -52,20 +50,14 @@ func TestCheckoutIsShort(t *testing.T) {
 	}))
 	t.Cleanup(late.Close)
 	for range 2 {
-		if err := money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, money.AddEndpoint(sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")}))
 	}
 	b := newBrowser(t)
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
-	var begun checkoutResponse
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200).into(&begun)
+	h := b.hold(s, bestSeats(2))
+	begun := b.checkout(s, h, annsDetails)
 	money.pay(begun.ClientSecret, "pm_card_visa_chargeDeclined")
 	money.pay(begun.ClientSecret, "pm_card_visa")
-	var status paymentStatusResponse
-	if b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil).want(200).into(&status); status.State != "sold" {
-		t.Fatalf("%+v", status)
-	}
+	b.confirm(s, h).wantPayment("sold")
 	want := func(want map[string]int) {
 		t.Helper()
 		mu.Lock()
@@ -88,16 +80,15 @@ func TestCheckoutIsShort(t *testing.T) {
 func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	spec := pricedSpec()
 	spec.Queue.Enabled = true
-	g := newTestCluster(t, spec)
-	payments := newBank(g).settlement()
-	s, b := g.serve(func(c *Config) { c.Payments = payments }), newBrowser(t)
+	s, _ := newPaidShop(t, spec)
+	g, b := s.g, newBrowser(t)
 	g.draw()
 	b.join(s)
 	g.cluster.AdvanceQueue(g.event, 1)
 	until(t, "the visitor is admitted", func() bool { return b.poll(s).State == "admitted" })
-	h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
+	h := b.hold(s, bestSeats(2))
 	until(t, "the hold is reported", func() bool { r := g.cluster.Latency(g.event); return r.Holds == 1 && r.Hold > 0 })
-	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
+	b.checkout(s, h, annsDetails)
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)
 		return r.Checkouts == 1 && r.Checkout > 0 && math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/rsa"
@@ -20,7 +21,6 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
@@ -39,9 +39,7 @@ type issuer struct {
 func newIssuer(t *testing.T) *issuer {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	i := &issuer{key: key, subject: "ann", codes: map[string]url.Values{}}
 	answer := func(w http.ResponseWriter, v any) {
 		w.Header().Set("Content-Type", "application/json")
@@ -62,10 +60,7 @@ func newIssuer(t *testing.T) *issuer {
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
-		nonce := asked.Get("nonce")
-		if i.nonce != "" {
-			nonce = i.nonce
-		}
+		nonce := cmp.Or(i.nonce, asked.Get("nonce"))
 		token := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.MapClaims{"iss": i.URL, "aud": asked.Get("client_id"), "sub": i.subject, "nonce": nonce, "email": i.mail, "email_verified": i.checked,
 			"exp": time.Now().Add(time.Minute).Unix(), "iat": time.Now().Unix()})
 		token.Header["kid"] = "1"
@@ -83,51 +78,50 @@ func newIssuer(t *testing.T) *issuer {
 	return i
 }
 
-// signIn runs the OIDC flow, starting at the first frontend and returning to the second. It returns the callback's
-// response.
-func (i *issuer) signIn(b *browser, from, back *testFrontend) answer {
-	a := b.do("GET", from.base+"/signin/oidc?to=/e/evening/queue", nil).want(303)
-	to, _ := url.Parse(a.header.Get("Location"))
-	i.codes["c1"] = to.Query()
-	return b.do("GET", back.base+"/signin/oidc/callback?"+url.Values{"code": {"c1"}, "state": {to.Query().Get("state")}}.Encode(), nil)
+// configure makes a frontend use the provider.
+func (i *issuer) configure(c *Config) {
+	c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
 }
+
+// begin starts a sign-in at path, and lets the provider accept the code "c1" for it. It returns the parameters that the
+// frontend sent to the provider.
+func (i *issuer) begin(b *browser, s *testFrontend, path string) url.Values {
+	to, _ := url.Parse(b.get(s, path).want(303).header.Get("Location"))
+	i.codes["c1"] = to.Query()
+	return to.Query()
+}
+
+// signIn runs the whole OIDC flow, and returns the callback's response.
+func (i *issuer) signIn(b *browser, s *testFrontend) answer {
+	return b.get(s, callback+i.begin(b, s, "/signin/oidc?to=/e/evening/queue").Get("state"))
+}
+
+// callback is the address to which the provider sends a browser back, without the value of the state.
+const callback = "/signin/oidc/callback?code=c1&state="
 
 // A sign-in can begin at one frontend and end at another. Two devices signed in to one account share a queue entry.
 func TestAccountHasOneQueueEntry(t *testing.T) {
 	provider := newIssuer(t)
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByAccount
-	g := newTestCluster(t, spec)
-	set := func(c *Config) {
-		c.PublicURL = "http://shop.test"
-		c.OIDC = &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
-	}
-	one, two := g.serve(set), g.serve(set)
+	g := newTestCluster(t, signInSpec(command.ByAccount))
+	one, two := g.serve(provider.configure), g.serve(provider.configure)
 	b := newBrowser(t)
 	b.api(one, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
-	if a := b.do("GET", one.base+"/e/evening/queue", nil).want(200); !strings.Contains(string(a.body), "/signin/oidc") {
-		t.Errorf("the waiting room does not ask to sign in: %s", a.body)
+	b.get(one, "/e/evening/queue").want(200).wantText("/signin/oidc")
+	asked := provider.begin(b, one, "/signin/oidc?to=/e/evening/queue")
+	if asked.Get("code_challenge_method") != "S256" || asked.Get("nonce") == "" {
+		t.Errorf("the sign-in request has no PKCE challenge or no nonce: %v", asked)
 	}
-	a := b.do("GET", one.base+"/signin/oidc?to=/e/evening/queue", nil).want(303)
-	to, _ := url.Parse(a.header.Get("Location"))
-	if to.Query().Get("code_challenge_method") != "S256" || to.Query().Get("nonce") == "" {
-		t.Errorf("the sign-in request has no PKCE challenge or no nonce: %s", to)
-	}
-	provider.codes["c1"] = to.Query()
 	b.move(one, two)
-	callback := "/signin/oidc/callback?" + url.Values{"code": {"c1"}, "state": {to.Query().Get("state")}}.Encode()
-	if a := b.do("GET", two.base+callback, nil); a.status != 303 || a.header.Get("Location") != "/e/evening/queue" {
-		t.Fatalf("after signing in: %d %s", a.status, a.body)
-	}
+	b.get(two, callback+asked.Get("state")).wantRedirect("/e/evening/queue")
 	p := b.join(two)
 	other := newBrowser(t)
-	provider.signIn(other, two, two).want(303)
+	provider.signIn(other, two).want(303)
 	if q := other.join(two); q.Number != p.Number {
 		t.Errorf("the same account has the queue numbers %d and %d", p.Number, q.Number)
 	}
 	provider.subject = "bob"
 	bob := newBrowser(t)
-	provider.signIn(bob, two, two).want(303)
+	provider.signIn(bob, two).want(303)
 	if q := bob.join(two); q.Number == p.Number {
 		t.Error("another account has the same queue entry")
 	}
@@ -137,19 +131,13 @@ func TestAccountHasOneQueueEntry(t *testing.T) {
 // and after the draw. For a visitor who is already admitted, signing in is enough.
 func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByAccount
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByAccount))
 	box := &mailbox{}
-	set := func(c *Config) {
-		c.PublicURL, c.Mail = "http://shop.test", box
-		c.OIDC = &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
-	}
-	one, two := g.serve(set), g.serve(set)
+	one, two := g.serve(provider.configure, withMail(box)), g.serve(provider.configure, withMail(box))
 	signedIn := func(subject, mail string, s *testFrontend) *browser {
 		b := newBrowser(t)
 		provider.subject, provider.mail = subject, mail
-		provider.signIn(b, s, s).want(303)
+		provider.signIn(b, s).want(303)
 		return b
 	}
 	// Mallory claims an address that the provider has not verified. No mail may be sent to it.
@@ -158,35 +146,25 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	ann := signedIn("ann", "ann@example.org", one)
 	p := ann.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
-	g.draw()
-	two.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+	two.draw()
 	// Carol presents a mail address cookie that was issued for another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
-	u, _ := url.Parse(two.base)
-	carol.http.Jar.SetCookies(u, []*http.Cookie{{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")}})
+	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")})
 	carol.join(two)
-	_, way, _ := strings.Cut(box.all()[0], "http://shop.test")
-	way, _, _ = strings.Cut(way, "\n")
 	phone := newBrowser(t)
-	phone.do("GET", two.base+way, nil).want(303)
+	phone.get(two, box.link(0)).want(303)
 	if q := phone.poll(two); q.Number != p.Number {
 		t.Errorf("opened on the phone: %+v, was %d", q, p.Number)
 	}
 	g.cluster.AdvanceQueue(g.event, 3)
 	until(t, "ann is admitted", func() bool { return ann.poll(one).State == "admitted" })
-	issued := func() uint32 {
-		queue, err := g.client.Queue(t.Context(), g.event)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return queue.Joined
-	}
-	before := issued()
+	before := g.queue().Joined
 	tablet := signedIn("ann", "ann@example.org", two)
-	if q := tablet.join(two); q.State != "admitted" && q.Page != "admitted" || q.Number != p.Number || issued() != before {
-		t.Errorf("admitted, from another device: %+v, and %d new entries", q, issued()-before)
+	q := tablet.join(two)
+	if q.State != "admitted" && q.Page != "admitted" || q.Number != p.Number || g.queue().Joined != before {
+		t.Errorf("admitted, from another device: %+v, and %d new entries", q, g.queue().Joined-before)
 	}
-	tablet.api(two, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+	tablet.hold(two, bestSeats(1))
 	if q := signedIn("ann", "ann@example.org", one).join(one); q.Number != p.Number {
 		t.Errorf("with a hold: %+v", q)
 	}
@@ -217,17 +195,14 @@ func TestJoiningAfterLeaving(t *testing.T) {
 				leave(b, s)
 			}
 		}
-		g.draw()
-		s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
+		s.draw()
 		g.cluster.AdvanceQueue(g.event, 3)
 		until(t, "the last entry is admitted", func() bool { p := b.poll(s); return p.State == "admitted" && p.Number == 2 })
-		b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+		b.hold(s, bestSeats(1))
 	}
 
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByLink
-	g := newTestCluster(t, spec)
-	s := g.serve(func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", &mailbox{} })
+	g := newTestCluster(t, signInSpec(command.ByLink))
+	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
 	b.signInByMail(s, "ann@example.org")
 	b.join(s)
@@ -239,34 +214,26 @@ func TestJoiningAfterLeaving(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 2)
 	until(t, "the account is admitted", func() bool { return b.poll(s).State == "admitted" })
 	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).want(204)
-	if a := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(409); a.code() != "queue_entry_left" {
-		t.Errorf("%s", a.body)
-	}
+	b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).wantError(409, "queue_entry_left")
 }
 
 func TestTamperedSignInIsRefused(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
-	})
+	s := g.serve(provider.configure)
 	b := newBrowser(t)
 	// A callback is refused if this browser never started a sign-in.
-	b.do("GET", s.base+"/signin/oidc/callback?code=c1&state=x", nil).want(403)
-	a := b.do("GET", s.base+"/signin/oidc", nil).want(303)
-	to, _ := url.Parse(a.header.Get("Location"))
-	provider.codes["c1"] = to.Query()
-	b.do("GET", s.base+"/signin/oidc/callback?code=c1&state=other", nil).want(403)
+	b.get(s, callback+"x").want(403)
+	provider.begin(b, s, "/signin/oidc")
+	b.get(s, callback+"other").want(403)
 	provider.nonce = "somebody else's"
-	provider.signIn(newBrowser(t), s, s).want(403)
+	provider.signIn(newBrowser(t), s).want(403)
 	provider.nonce = ""
 	late := newBrowser(t)
-	a = late.do("GET", s.base+"/signin/oidc", nil).want(303)
-	to, _ = url.Parse(a.header.Get("Location"))
-	provider.codes["c1"] = to.Query()
+	state := provider.begin(late, s, "/signin/oidc").Get("state")
 	g.clock.advance(signInLife + time.Second)
-	late.do("GET", s.base+"/signin/oidc/callback?code=c1&state="+to.Query().Get("state"), nil).want(403)
-	newBrowser(t).do("GET", s.base+"/signin/oidc?to=https://evil.test/", nil).want(400)
+	late.get(s, callback+state).want(403)
+	newBrowser(t).get(s, "/signin/oidc?to=https://evil.test/").want(400)
 }
 
 // If the sign-in provider or the shop's configuration has a fault, the answer is 503 instead of 403. The visitor can load
@@ -274,10 +241,7 @@ func TestTamperedSignInIsRefused(t *testing.T) {
 func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
-		c.Logger = slog.New(slog.DiscardHandler)
-	})
+	s := g.serve(provider.configure, func(c *Config) { c.Logger = slog.New(slog.DiscardHandler) })
 	token := func(status int, code string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -298,18 +262,16 @@ func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 		"the provider does not answer": {"code=c1", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, 503},
 	} {
 		b := newBrowser(t)
-		to, _ := url.Parse(b.do("GET", s.base+"/signin/oidc", nil).want(303).header.Get("Location"))
-		provider.codes["c1"] = to.Query()
+		state := "&state=" + provider.begin(b, s, "/signin/oidc").Get("state")
 		if c.fault != nil {
 			provider.fault.Store(&c.fault)
 		}
-		state := "&state=" + to.Query().Get("state")
-		if a := b.do("GET", s.base+"/signin/oidc/callback?"+c.query+state, nil); a.status != c.status {
+		if a := b.get(s, "/signin/oidc/callback?"+c.query+state); a.status != c.status {
 			t.Errorf("%s: status %d, want %d", name, a.status, c.status)
 		}
 		provider.fault.Store(nil)
 		again := map[int]int{403: 403, 503: 303}[c.status]
-		if a := b.do("GET", s.base+"/signin/oidc/callback?code=c1"+state, nil); a.status != again {
+		if a := b.get(s, "/signin/oidc/callback?code=c1"+state); a.status != again {
 			t.Errorf("%s: loaded again: status %d, want %d", name, a.status, again)
 		}
 	}
@@ -319,9 +281,7 @@ func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, hallSpec("evening"))
-	s := g.serve(func(c *Config) {
-		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets", ClientSecret: "s3"}
-	})
+	s := g.serve(provider.configure)
 	handler := provider.Config.Handler
 	provider.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/keys" {
@@ -330,9 +290,9 @@ func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 		}
 		handler.ServeHTTP(w, r)
 	})
-	provider.signIn(newBrowser(t), s, s).want(503)
+	provider.signIn(newBrowser(t), s).want(503)
 	provider.Config.Handler = handler
-	provider.signIn(newBrowser(t), s, s).want(303)
+	provider.signIn(newBrowser(t), s).want(303)
 }
 
 // An assertion is accepted only if it is signed with the shop's key and algorithm, is for this event, and expires
@@ -340,9 +300,7 @@ func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 func TestShopAssertions(t *testing.T) {
 	public, private, _ := ed25519.GenerateKey(rand.Reader)
 	shared := []byte(strings.Repeat("k", 32))
-	spec := queuedSpec("evening")
-	spec.Queue.Who = command.ByAssertion
-	g := newTestCluster(t, spec)
+	g := newTestCluster(t, signInSpec(command.ByAssertion))
 	s := g.serve(func(c *Config) {
 		c.Shops = []ShopConfig{{Issuer: "https://shop.test", Ed25519: public}, {Issuer: "https://other.test", HMAC: shared}}
 	})
@@ -353,9 +311,7 @@ func TestShopAssertions(t *testing.T) {
 	}
 	sign := func(m jwt.SigningMethod, key any, c jwt.MapClaims) string {
 		text, err := jwt.NewWithClaims(m, c).SignedString(key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return text
 	}
 	same := func(jwt.MapClaims) {}
@@ -384,7 +340,7 @@ func TestShopAssertions(t *testing.T) {
 	}
 	b := newBrowser(t)
 	link := "/signin/assertion?" + url.Values{"event": {"evening"}, "to": {"/e/evening/queue"}, "assertion": {sign(jwt.SigningMethodEdDSA, private, claims(same))}}.Encode()
-	b.do("GET", s.base+link, nil, "Referer", "https://shop.test/cart").want(303)
+	b.get(s, link, "Referer", "https://shop.test/cart").want(303)
 	if q := b.join(s); q.Number != p.Number {
 		t.Errorf("with a link from the shop: number %d, had %d", q.Number, p.Number)
 	}
@@ -394,9 +350,7 @@ func TestSettingsAreReadStrictly(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(path, []byte(text), 0o600))
 		return path
 	}
 	secret := write("hmac", strings.Repeat("k", 40))
@@ -427,21 +381,19 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 	s := g.serve(func(c *Config) {
 		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
-	if err := g.client.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}))
 	for _, c := range []struct {
 		mail           string
 		verified       bool
 		callback, page int
 	}{{"Ann@example.org", true, 303, 200}, {"ann@example.org", false, 403, 401}, {"eve@example.org", true, 403, 401}} {
 		b := newBrowser(t)
-		to, _ := url.Parse(b.do("GET", s.base+"/signin/oidc?to=/dashboard/", nil).want(303).header.Get("Location"))
-		if scope := to.Query().Get("scope"); scope != "openid email" {
+		asked := provider.begin(b, s, "/signin/oidc?to=/dashboard/")
+		if scope := asked.Get("scope"); scope != "openid email" {
 			t.Errorf("the scope is %q", scope)
 		}
-		provider.codes["c1"], provider.mail, provider.checked = to.Query(), c.mail, c.verified
-		b.do("GET", s.base+"/signin/oidc/callback?code=c1&state="+to.Query().Get("state"), nil).want(c.callback)
-		b.do("GET", s.base+"/dashboard/", nil).want(c.page)
+		provider.mail, provider.checked = c.mail, c.verified
+		b.get(s, callback+asked.Get("state")).want(c.callback)
+		b.get(s, "/dashboard/").want(c.page)
 	}
 }

@@ -44,11 +44,9 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 	}{
 		"payments": {nil, func(t *testing.T, g *testCluster, s *testFrontend, money *bank) request {
 			b := newBrowser(t)
-			h := b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201).hold()
-			b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", checkoutRequest{Mail: "ann@example.org", Name: "Ann"}).want(200)
-			if err := money.SetFaults(sandbox.Fault{Kind: sandbox.Silent}); err != nil {
-				t.Fatal(err)
-			}
+			h := b.hold(s, bestSeats(1))
+			b.checkout(s, h, annsDetails)
+			must(t, money.SetFaults(sandbox.Fault{Kind: sandbox.Silent}))
 			return func(int) (*browser, *http.Request) {
 				return b, newRequest(t, "POST", s.base+"/api/v1/holds/"+h.ID+"/confirm", nil)
 			}
@@ -64,9 +62,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			func(t *testing.T, g *testCluster, s *testFrontend, _ *bank) request {
 				spec := queuedSpec("crowded")
 				spec.Queue.Challenge = command.ChallengeCaptcha
-				if err := g.client.OpenQueue(t.Context(), g.cluster.LoadEvent(spec)); err != nil {
-					t.Fatal(err)
-				}
+				g.load(spec)
 				return func(int) (*browser, *http.Request) {
 					return newBrowser(t), newRequest(t, "POST", s.base+"/api/v1/events/crowded/queue", map[string]any{"captcha": "solved"})
 				}
@@ -79,18 +75,14 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 		}},
 	} {
 		t.Run(service, func(t *testing.T) {
-			g := newTestCluster(t, pricedSpec())
-			money := newBank(g)
-			settlement := money.settlement()
-			s := g.serve(func(cfg *Config) {
-				cfg.Payments, cfg.PublicURL = settlement, "http://shop.test"
+			s, money := newPaidShop(t, pricedSpec(), behindProxy, func(cfg *Config) {
+				cfg.PublicURL = "http://shop.test"
 				cfg.Limits = Limits{InFlightMax: 40, AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6}
-				behindProxy(cfg)
 				if c.change != nil {
 					c.change(t, cfg)
 				}
 			})
-			need := c.need(t, g, s, money)
+			need := c.need(t, s.g, s, money)
 			ctx, stop := context.WithCancel(t.Context())
 			var waiting sync.WaitGroup
 			t.Cleanup(func() { stop(); waiting.Wait() })
@@ -119,7 +111,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 				return false
 			})
 			began := time.Now()
-			newBrowser(t).api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}, "X-Forwarded-For", "198.51.100.1").want(201)
+			newBrowser(t).hold(s, bestSeats(1), "X-Forwarded-For", "198.51.100.1")
 			if took := time.Since(began); took > time.Second {
 				t.Errorf("another visitor waited %v for a seat", took)
 			}

@@ -56,30 +56,21 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	who := command.QueueRules{Enabled: true, Who: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}
 	club, crowd := hallSpec("club"), queuedSpec("crowd")
 	club.Queue, crowd.Queue.Who = who, command.ByLink
-	for _, spec := range []command.EventSpec{club, crowd} {
-		if err := g.client.OpenQueue(t.Context(), g.cluster.LoadEvent(spec)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	g.load(club)
+	g.load(crowd)
 	if *rewrite {
 		writeStored(t, g)
 	}
 	raw, err := os.ReadFile(storedFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var f stored
-	if err := json.Unmarshal(raw, &f); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(raw, &f))
 	f.prepare(t, g)
 	g.clock.ahead = time.Until(f.At)
 	s := g.serve()
 	for _, q := range f.Requests {
 		r, err := http.NewRequestWithContext(context.Background(), q.Method, s.base+q.Path, strings.NewReader(q.Body))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		r.Header.Set("Cookie", q.Cookie)
 		for name, value := range q.Header {
 			r.Header.Set(name, value)
@@ -100,28 +91,22 @@ func storedOrder(n int) holdfast.OrderID {
 // prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.
 func (f *stored) prepare(t *testing.T, g *testCluster) {
 	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	for i, text := range f.Buyers {
 		buyer, err := holdfast.ParseBuyerID(text)
-		must(err)
+		must(t, err)
 		h, err := g.client.Hold(t.Context(), client.HoldRequest{
 			CommandID: holdfast.CommandID(storedOrder(i)), Event: g.event, Buyer: buyer,
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{20 + holdfast.SeatIndex(i)}}},
 		})
-		must(err)
+		must(t, err)
 		sale := client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: command.SoldFree, Amount: h.Amount}
 		_, err = g.client.Sell(t.Context(), sale)
-		must(err)
+		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
 	_, _, err := g.client.JoinBatch(t.Context(), client.JoinBatchRequest{Event: client.EventRef{ID: 3}, Count: 1, Root: root})
-	must(err)
-	must(g.client.PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
+	must(t, err)
+	must(t, g.client.PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))
 }
 
@@ -130,9 +115,7 @@ func writeStored(t *testing.T, g *testCluster) {
 	at := time.Date(2026, time.January, 1, 12, 0, 0, 0, time.UTC)
 	s := g.serve(func(c *Config) { c.Now = func() time.Time { return at } })
 	by, err := queue.NewSigner(at)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	f := stored{At: at, Signer: by.Public, PlaceKey: make([]byte, 32)}
 	f.PlaceKey[0] = 5
 	once := visitor{secret: [32]byte{7}, hasSecret: true}
@@ -144,15 +127,9 @@ func writeStored(t *testing.T, g *testCluster) {
 	}
 	f.Requests = slices.Concat(ordersStored(s), f.queueEntriesStored(s, by), formsStored(s), signInsStored(t, s, at))
 	raw, err := json.MarshalIndent(f, "", "\t")
-	if err == nil {
-		err = os.MkdirAll(filepath.Dir(storedFile), 0o755)
-	}
-	if err == nil {
-		err = os.WriteFile(storedFile, append(raw, '\n'), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, os.MkdirAll(filepath.Dir(storedFile), 0o755))
+	must(t, os.WriteFile(storedFile, append(raw, '\n'), 0o644))
 }
 
 // storedBrowser is the cookie of a browser whose secret begins with b.

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/holdfast-db/holdfast"
 )
 
 // sse is one server-sent event.
@@ -25,9 +23,7 @@ func listen(t *testing.T, s *testFrontend, query, last string) (<-chan sse, cont
 		r.Header.Set("Last-Event-ID", last)
 	}
 	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream" {
 		t.Fatalf("%d %s", resp.StatusCode, resp.Header)
 	}
@@ -87,25 +83,21 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	events, stop := listen(t, one, "", "")
 	next(t, events, "sale")
 	next(t, events, "queue")
-	b.api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{3}}).want(201)
+	b.hold(one, theSeats(3))
 	e := next(t, events, "seats")
 	if !strings.Contains(e.data, "[[3,1]]") {
 		t.Errorf("%+v", e)
 	}
 	stop()
-	newBrowser(t).api(one, "POST", "/api/v1/events/evening/holds", createHoldRequest{Seats: []holdfast.SeatIndex{5}}).want(201)
+	newBrowser(t).hold(one, theSeats(5))
 	events, _ = listen(t, two, "", e.id)
 	if e := next(t, events, "seats"); !strings.Contains(e.data, "[[5,1]]") {
 		t.Errorf("resumed: %+v", e)
 	}
-	if err := g.client.PauseSale(t.Context(), g.event); err != nil {
-		t.Fatal(err)
-	}
+	must(t, g.client.PauseSale(t.Context(), g.event))
 	var sale saleEvent
 	for sale.Sale != "paused" {
-		if err := json.Unmarshal([]byte(next(t, events, "sale").data), &sale); err != nil {
-			t.Fatal(err)
-		}
+		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))
 	}
 }
 

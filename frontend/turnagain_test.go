@@ -3,12 +3,11 @@ package frontend
 import (
 	"strings"
 	"testing"
-
-	"github.com/holdfast-db/holdfast/frontend/locale"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
 // A visitor gets another turn after their session has ended. Although the token still says admitted, both the page and
@@ -23,13 +22,10 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	for _, b := range both {
 		b.join(s)
 	}
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
-	g.cluster.AdvanceQueue(g.event, 2)
-	s.sees("both are called", func(l *client.QueueSummary) bool { return l.CalledUpTo == 2 })
+	s.admit(2)
 	for _, b := range both {
 		b.poll(s)
-		b.api(s, "POST", "/api/v1/events/evening/holds", createHoldRequest{Best: &bestRequest{Count: 1}}).want(201)
+		b.hold(s, bestSeats(1))
 	}
 	g.cluster.Advance(3 * time.Second)
 	g.cluster.AdvanceQueue(g.event, 2)
@@ -39,16 +35,11 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 			return err == nil && v.State == holdfast.EntryCalled
 		})
 	}
-	page := string(byForm.do("GET", s.base+"/e/evening/queue", nil).want(200).body)
-	if !strings.Contains(page, "It's your turn") || !strings.Contains(page, "Start within") {
-		t.Errorf("the page does not say how long the call is valid: %s", page)
-	}
+	byForm.get(s, "/e/evening/queue").want(200).wantText("It's your turn", "Start within")
 	if p := byPoll.poll(s); p.Page != "admitted" {
 		t.Errorf("a poll does not open the session: %+v", p)
 	}
-	if a := byForm.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(303); a.header.Get("Location") != "/e/evening/seats" {
-		t.Errorf("the form leads to %s", a.header.Get("Location"))
-	}
+	byForm.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/seats")
 }
 
 func TestDeclinedText(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -18,16 +17,11 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	s := g.serve()
 	first, second := newBrowser(t), newBrowser(t)
 	first.join(s)
-	g.draw()
-	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
-	g.cluster.AdvanceQueue(g.event, 1)
-	s.sees("the first is called", func(l *client.QueueSummary) bool { return l.CalledUpTo == 1 })
+	s.admit(1)
 	first.poll(s)
 	event := "/api/v1/events/evening"
-	if a := first.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}); a.status != 409 {
-		t.Errorf("joining the waitlist while seats are free: %d %s", a.status, a.body)
-	}
-	h := first.api(s, "POST", event+"/holds", createHoldRequest{Best: &bestRequest{Count: 2}}).want(201).hold()
+	first.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}).want(409) // seats are still free
+	h := first.hold(s, bestSeats(2))
 	second.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}).want(401)
 	second.join(s)
 	var r waitlistResponse
@@ -35,15 +29,14 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	if !r.Joined || r.Rank != 0 {
 		t.Errorf("on the waitlist: %+v", r)
 	}
-	if a := second.do("GET", s.base+"/e/evening/waitlist", nil).want(200); len(a.body) == 0 {
+	if a := second.get(s, "/e/evening/waitlist").want(200); len(a.body) == 0 {
 		t.Error("no page")
 	}
 	first.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	g.cluster.Advance(time.Second)
 	var offer string
 	until(t, "the seats are offered", func() bool {
-		c, _ := s.events.Get(t.Context(), "evening")
-		v, err := g.client.Visitor(t.Context(), c.Ref, anonymousKeyOf(t, s, second).Buyer())
+		v, err := g.client.Visitor(t.Context(), g.event, anonymousKeyOf(t, s, second).Buyer())
 		if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) == 1 {
 			offer = holdName(g.event.ID, v.Holds[0])
 		}
@@ -66,11 +59,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 // anonymousKeyOf returns the queue key of a browser that is not signed in.
 func anonymousKeyOf(t *testing.T, s *testFrontend, b *browser) holdfast.QueueKey {
 	t.Helper()
-	p := b.join(s)
-	var key holdfast.QueueKey
-	raw := decodeHex(t, p.Key)
-	copy(key[:], raw)
-	return key
+	return holdfast.QueueKey(decodeHex(t, b.join(s).Key))
 }
 
 func decodeHex(t *testing.T, text string) []byte {
@@ -95,10 +84,7 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	fresh := newBrowser(t).join(one)
 	g.clock.advance(2 * queue.UnknownKeyReadInterval)
 	for _, s := range []*testFrontend{one, two} {
-		c, err := s.events.Get(t.Context(), "evening")
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := s.cachedEvent()
 		for what, text := range map[string]string{"old": old.Token, "new": fresh.Token} {
 			tk, err := queue.OpenToken(text, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 			if err == nil {
@@ -110,13 +96,11 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 		}
 	}
 	stranger, _ := queue.NewSigner(g.clock.now())
-	c, _ := two.events.Get(t.Context(), "evening")
+	c := two.cachedEvent()
 	tk := queue.Token{Event: c.Ref.ID, Position: queue.AsDrawn, State: queue.TokenWaiting}
 	text := tk.Issue(two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
 	opened, err := queue.OpenToken(text, two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if err := two.keys.Verify(t.Context(), &opened, text); err == nil {
 		t.Error("a token of an unpublished key is accepted")
 	}
@@ -131,31 +115,20 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	p := b.join(s)
 	g.draw()
 	g.cluster.AdvanceQueue(g.event, 1)
-	c, err := s.events.Get(t.Context(), "evening")
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := s.cachedEvent()
 	tk, err := queue.OpenToken(p.Token, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	stranger, err := queue.NewSigner(g.clock.now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	poll := func(tk queue.Token) answer {
 		text := tk.Issue(s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
 		return newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text)
 	}
 	until(t, "the frontend knows that a visitor is called", func() bool { return c.Queue().CalledUpTo > 0 })
-	var got queueEntryResponse
-	poll(tk).want(200).into(&got)
-	if got.State != "admitted" || got.Number != p.Number || got.Token == "" {
+	if got := poll(tk).entry(); got.State != "admitted" || got.Number != p.Number || got.Token == "" {
 		t.Errorf("confirmed by the shard: %+v", got)
 	}
 	forged := tk
 	forged.Key[0] ^= 1
-	if a := poll(forged).want(401); a.code() != "token_invalid" {
-		t.Errorf("an unknown entry: %s", a.body)
-	}
+	poll(forged).wantError(401, "token_invalid")
 }
