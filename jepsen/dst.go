@@ -4,9 +4,11 @@ package main
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"flag"
 	"fmt"
+	"hash/fnv"
 	"io"
 	"os"
 	"strings"
@@ -76,7 +78,7 @@ func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	}
 	out := dstResult{FirstSeed: *first}
 	began := time.Now()
-	sum := dst.NewTraceHash()
+	sum := fnv.New64a()
 	for seed := *first; out.Seeds < *seeds && ctx.Err() == nil && !(*stop && out.Violations > 0); seed++ {
 		plan := draw(seed)
 		o := dst.Play(plan, dst.Options{Trace: *trace && out.Seeds == 0})
@@ -84,7 +86,7 @@ func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 			fmt.Fprintln(stderr, line)
 		}
 		out.add(plan, o)
-		sum.Add(o.Hash)
+		sum.Write(binary.LittleEndian.AppendUint64(nil, o.Hash))
 		if out.Seeds%replayEvery == 0 && o.Violation == nil && dst.Play(plan, dst.Options{}).Hash != o.Hash {
 			o.Violation = &dst.Violation{Check: "trace", Detail: "two runs of the same plan have different traces"}
 			out.Violations++
@@ -93,15 +95,9 @@ func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 			out.Found = append(out.Found, smallest(seed, plan, *o.Violation))
 		}
 	}
-	out.Trace, out.Seconds = sum.String(), time.Since(began).Seconds()
+	out.Trace, out.Seconds = fmt.Sprintf("%016x", sum.Sum64()), time.Since(began).Seconds()
 	out.SeedsPerMinute = float64(out.Seeds) / out.Seconds * 60
-	if err := out.print(stdout, *form); err != nil {
-		return err
-	}
-	if out.Violations > 0 {
-		return errViolations
-	}
-	return nil
+	return report(stdout, *form, out, out.print, out.Violations)
 }
 
 func readPlan(file string) (plan dst.Plan, err error) {
@@ -136,10 +132,7 @@ func smallest(seed uint64, plan dst.Plan, violated dst.Violation) dstFailure {
 	return dstFailure{Seed: seed, Violated: violated, Steps: len(small.Steps), Description: strings.Split(strings.TrimSpace(small.Describe()), "\n"), Plan: small}
 }
 
-func (out *dstResult) print(to io.Writer, form string) error {
-	if form == "json" {
-		return json.NewEncoder(to).Encode(out)
-	}
+func (out *dstResult) print(to io.Writer) error {
 	fmt.Fprintf(to, "%d seeds from %d: %d steps, %d faults, %.1f virtual hours, %d entries with %d commands, %d provider calls, %d orders\n",
 		out.Seeds, out.FirstSeed, out.Steps, out.Faults, out.VirtualHours, out.Entries, out.Commands, out.Calls, out.Orders)
 	fmt.Fprintf(to, "%.1f s, %.0f seeds a minute; hash of all traces %s\n%d violations\n", out.Seconds, out.SeedsPerMinute, out.Trace, out.Violations)

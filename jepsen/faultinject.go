@@ -4,14 +4,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -55,12 +52,7 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	if err != nil {
 		return err
 	}
-	if o.dir == "" {
-		if o.dir, err = os.MkdirTemp("", "holdfast-faultinject-"); err != nil {
-			return err
-		}
-	}
-	if o.dir, err = filepath.Abs(o.dir); err != nil {
+	if o.dir, err = outputDir(o.dir, "faultinject"); err != nil {
 		return err
 	}
 	b := &faultInjector{options: o, rows: rows, log: slog.New(slog.NewTextHandler(stderr, nil)), controlDone: map[string]bool{}}
@@ -68,13 +60,11 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	if err != nil {
 		return err
 	}
-	if err := result.print(stdout, o.form); err != nil {
-		return err
+	printText := result.print
+	if o.form == "markdown" {
+		printText = result.table
 	}
-	if len(result.Undetected) > 0 {
-		return errViolations
-	}
-	return nil
+	return report(stdout, o.form, result, printText, len(result.Undetected))
 }
 
 func faultNames() (names []string) {
@@ -236,13 +226,7 @@ func (b *faultInjector) runLevel(ctx context.Context, l testLevel, rows []faultC
 	return s, err
 }
 
-func (r *faultInjectResult) print(to io.Writer, form string) error {
-	switch form {
-	case "json":
-		return json.NewEncoder(to).Encode(r)
-	case "markdown":
-		return r.table(to)
-	}
+func (r *faultInjectResult) print(to io.Writer) error {
 	for _, c := range r.Controls {
 		fmt.Fprintf(to, "%-7s finds nothing without a fault (%.1f s)\n", c.Level, c.Seconds)
 	}

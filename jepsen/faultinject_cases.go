@@ -2,12 +2,7 @@
 
 package main
 
-import (
-	"cmp"
-	"time"
-
-	"github.com/holdfast-db/holdfast/fsm/faultinject"
-)
+import "github.com/holdfast-db/holdfast/fsm/faultinject"
 
 // faultCase lists the tests, simulations and checks that must detect one deliberately injected bug. Kinds of tests that
 // cannot reach the faulty code are left unset.
@@ -16,8 +11,8 @@ type faultCase struct {
 	// checks names the checks whose failure counts as detecting the fault. It does not apply to Go tests.
 	checks    []string
 	tests     []testSuite
-	dst       bool // jepsen dst must detect the fault
-	sim       *simTarget
+	dst       bool   // jepsen dst must detect the fault
+	sim       string // kind of "jepsen sim" plan that exercises the faulty code
 	processes *processTarget
 	crashfs   *processTarget // a run on a file system that simulates power failures
 }
@@ -27,16 +22,6 @@ type testSuite struct {
 	pkg   string
 	names []string
 }
-
-// simTarget selects the "jepsen sim" plans that exercise the faulty code.
-type simTarget struct {
-	plan   string        // kind of plan; if empty, the seed chooses one
-	length time.Duration // how long the simulated clients send requests; defaults to simLengthDefault
-}
-
-const simLengthDefault = 20 * time.Second
-
-func (a simTarget) duration() time.Duration { return cmp.Or(a.length, simLengthDefault) }
 
 // processTarget selects the "jepsen run" workloads and faults that exercise the faulty code.
 type processTarget struct {
@@ -74,49 +59,47 @@ var (
 
 func faultCases() []faultCase {
 	kill, killAll, isolate := "kill-leader", "kill-all", "isolate-leader"
-	crashes, cuts, jumps := &simTarget{plan: "crashes"}, &simTarget{plan: "partitions"}, &simTarget{plan: "clock-jumps"}
-	checkouts, queues := &simTarget{plan: "checkout"}, &simTarget{plan: "queue"}
 	return []faultCase{
-		{fault: faultinject.DoubleSell, dst: true, checks: append([]string{"double_sell", "machine", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, sim: cuts,
+		{fault: faultinject.DoubleSell, dst: true, checks: append([]string{"double_sell", "machine", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}}},
 		{fault: faultinject.OwnerUnchecked, checks: []string{"answers", "replay"}, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.CounterOff, dst: true, checks: append([]string{"machine"}, stateChecks...), tests: []testSuite{paymentSuite, modelSuite}, sim: cuts, processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.PartialHold, checks: answerChecks, tests: []testSuite{replicaSuite, fsmTests("TestHoldIsAllOrNothing"), modelSuite}, sim: cuts, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.IgnoredExpiry, dst: true, checks: append([]string{"machine", "liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: cuts,
+		{fault: faultinject.CounterOff, dst: true, checks: append([]string{"machine"}, stateChecks...), tests: []testSuite{paymentSuite, modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
+		{fault: faultinject.PartialHold, checks: answerChecks, tests: []testSuite{replicaSuite, fsmTests("TestHoldIsAllOrNothing"), modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"seats"}}},
+		{fault: faultinject.IgnoredExpiry, dst: true, checks: append([]string{"machine", "liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.EarlyExpiry, dst: true, checks: append([]string{"holds"}, answerChecks...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: cuts,
+		{fault: faultinject.EarlyExpiry, dst: true, checks: append([]string{"holds"}, answerChecks...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.WallClock, checks: []string{"clock", "replay"}, sim: jumps,
+		{fault: faultinject.WallClock, checks: []string{"clock", "replay"}, sim: "clock-jumps",
 			processes: &processTarget{workloads: []string{"expiry"}, nemeses: []string{"clock-jump", "clock-strobe"}}},
-		{fault: faultinject.EarlyAck, checks: answerChecks, sim: crashes,
+		{fault: faultinject.EarlyAck, checks: answerChecks, sim: "crashes",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{kill, killAll}}},
-		{fault: faultinject.MinorityWrite, checks: answerChecks, sim: cuts, processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{isolate}}},
+		{fault: faultinject.MinorityWrite, checks: answerChecks, sim: "partitions", processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{isolate}}},
 		{fault: faultinject.MissingSync, checks: append(answerChecks, "liveness"), tests: []testSuite{nodeTests("TestAcknowledgedDataIsOnDisk")},
 			crashfs: &processTarget{workloads: []string{"seats"}, nemeses: []string{"power-cut-all"}}},
-		{fault: faultinject.SnapshotShort, checks: append(answerChecks, stateChecks...), tests: []testSuite{nodeTests("TestNodeRestartsFromSnapshot", "TestReturningFollowerReceivesSnapshot")}, sim: crashes,
+		{fault: faultinject.SnapshotShort, checks: append(answerChecks, stateChecks...), tests: []testSuite{nodeTests("TestNodeRestartsFromSnapshot", "TestReturningFollowerReceivesSnapshot")}, sim: "crashes",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{killAll, kill}, snapshots: 100}},
 		{fault: faultinject.RestoreUnchecked, checks: append(answerChecks, stateChecks...), tests: []testSuite{fsmTests("TestRestoreDetectsEveryDamage"), storageTests("TestDamagedSnapshotIsRefused")},
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"corrupt-snapshot"}, snapshots: 100}},
 		{fault: faultinject.WipedVoter, checks: append(answerChecks, "voters"), tests: []testSuite{nodeTests("TestNodeWithEmptyDiskJoinsAsLearner"), storageTests("TestEmptyDiskCreatesNewIdentity")},
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"wiped-voter"}}},
-		{fault: faultinject.StaleRead, checks: append([]string{"clock"}, answerChecks...), tests: []testSuite{nodeTests("TestDisconnectedLeaderRefusesStrictReads")}, sim: cuts,
+		{fault: faultinject.StaleRead, checks: append([]string{"clock"}, answerChecks...), tests: []testSuite{nodeTests("TestDisconnectedLeaderRefusesStrictReads")}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"seats", "watch"}, nemeses: []string{isolate, "pause-leader"}}},
-		{fault: faultinject.FeedGap, checks: []string{"feed"}, sim: &simTarget{plan: "watch"}, processes: &processTarget{workloads: []string{"watch"}}},
+		{fault: faultinject.FeedGap, checks: []string{"feed"}, sim: "watch", processes: &processTarget{workloads: []string{"watch"}}},
 		{fault: faultinject.LimitLate, checks: answerChecks, tests: []testSuite{fsmTests("TestBuyerLimitCountsHeldAndSoldSeats"), modelSuite}, processes: &processTarget{workloads: []string{"limits"}}},
 		{fault: faultinject.ReusedID, checks: []string{"answers"}, tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.ForgottenOutcome, dst: true, checks: append([]string{"answers", "repeats"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, sim: cuts,
+		{fault: faultinject.ForgottenOutcome, dst: true, checks: append([]string{"answers", "repeats"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"reset-clients"}}},
-		{fault: faultinject.ForgottenKey, checks: []string{"answers"}, tests: []testSuite{modelSuite}, sim: checkouts, processes: &processTarget{workloads: []string{"checkout"}}},
-		{fault: faultinject.PoisonEntry, checks: livenessChecks, tests: []testSuite{fsmTests("TestReleaseFreesSeatsAtOnce"), modelSuite}, sim: cuts, processes: &processTarget{workloads: []string{"expiry"}}},
+		{fault: faultinject.ForgottenKey, checks: []string{"answers"}, tests: []testSuite{modelSuite}, sim: "checkout", processes: &processTarget{workloads: []string{"checkout"}}},
+		{fault: faultinject.PoisonEntry, checks: livenessChecks, tests: []testSuite{fsmTests("TestReleaseFreesSeatsAtOnce"), modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
 		{fault: faultinject.AmountUnchecked, checks: []string{"answers", "money"}, tests: []testSuite{fsmTests("TestFreeAndInvoicedSales"), paymentSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.VoidForgotten, dst: true, checks: []string{"money", "machine", "invariants", "archive"}, sim: checkouts, tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
-		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, sim: checkouts, tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
-		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, sim: checkouts, tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
-		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, sim: queues, tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), sim: queues, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
-		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, sim: queues, tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
+		{fault: faultinject.VoidForgotten, dst: true, checks: []string{"money", "machine", "invariants", "archive"}, sim: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
+		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, sim: "checkout", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
+		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, sim: "checkout", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
+		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, sim: "queue", tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
+		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), sim: "queue", tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
+		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, sim: "queue", tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
 			processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, sim: cuts,
+		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, sim: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
 	}
 }

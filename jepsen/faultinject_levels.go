@@ -45,7 +45,7 @@ func testLevels() []testLevel {
 	return []testLevel{
 		{name: "tests", covers: func(r *faultCase) bool { return len(r.tests) > 0 }, run: runTests},
 		{name: "dst", covers: func(r *faultCase) bool { return r.dst }, run: runDST},
-		{name: "sim", covers: func(r *faultCase) bool { return r.sim != nil }, run: runSim},
+		{name: "sim", covers: func(r *faultCase) bool { return r.sim != "" }, run: runSim},
 		{name: "run", covers: func(r *faultCase) bool { return r.processes != nil }, run: runProcesses("auto", onRun)},
 		{name: "crashfs", covers: func(r *faultCase) bool { return r.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
 	}
@@ -119,11 +119,7 @@ func testsByPackage(rows []faultCase) map[string][]string {
 	all := map[string][]string{}
 	for _, r := range rows {
 		for _, s := range r.tests {
-			for _, name := range s.names {
-				if !slices.Contains(all[s.pkg], name) {
-					all[s.pkg] = append(all[s.pkg], name)
-				}
-			}
+			all[s.pkg] = union(all[s.pkg], s.names)
 		}
 	}
 	return all
@@ -226,16 +222,18 @@ func runDST(ctx context.Context, b *faultInjector, rows []faultCase, f faultinje
 	return evaluate(rows, f, code, stderr, found), nil
 }
 
+// simLength is how long the simulated clients of one plan send requests.
+const simLength = 20 * time.Second
+
 func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
-	if err := os.MkdirAll(b.outputDir(f, "sim"), 0o755); err != nil {
-		return s, err
-	}
-	var found []string
+	var found, plans []string
 	// A search for a fault has one plan. The control run without a fault has all plans, which share the budget.
-	targets := simTargets(rows)
-	for _, target := range targets {
-		duration := b.options.budget / time.Duration(len(targets))
-		args := []string{b.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", target.duration().String(), "--plan", target.plan, "--dir", b.outputDir(f, "sim"), "-o", "json"}
+	for _, r := range rows {
+		plans = union(plans, []string{r.sim})
+	}
+	for _, plan := range plans {
+		duration := b.options.budget / time.Duration(len(plans))
+		args := []string{b.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", simLength.String(), "--plan", plan, "--dir", b.outputDir(f, "sim"), "-o", "json"}
 		out, stderr, code, err := runProgram(ctx, b.options.dir, f, b.options.budget+startupMax, args...)
 		if err != nil || ctx.Err() != nil {
 			return s, cmp.Or(err, ctx.Err())
@@ -253,23 +251,10 @@ func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinje
 	return s, nil
 }
 
-// simTargets returns the simulation targets of the given cases, without duplicates.
-func simTargets(rows []faultCase) (targets []simTarget) {
-	for _, r := range rows {
-		if r.sim != nil && !slices.Contains(targets, *r.sim) {
-			targets = append(targets, *r.sim)
-		}
-	}
-	return targets
-}
-
 // runProcesses returns the run function of a test level that uses real processes on the given kind of disk.
 func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (attempt, error) {
 	return func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
 		self, err := os.Executable()
-		if err == nil {
-			err = os.MkdirAll(b.outputDir(f, disk), 0o755)
-		}
 		if err != nil {
 			return s, err
 		}
@@ -281,10 +266,7 @@ func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(co
 				snapshots = min(snapshots, cmp.Or(target.snapshots, snapshots))
 			}
 		}
-		selected := "none"
-		if len(nemeses) > 0 {
-			selected = strings.Join(nemeses, ",")
-		}
+		selected := cmp.Or(strings.Join(nemeses, ","), "none")
 		out, stderr, code, err := runProgram(ctx, b.options.dir, f, 2*b.options.budget+startupMax, self, "run", "--binary", b.productBinary(), "--fail-fast",
 			"--duration", b.options.budget.String(), "--round", roundLength(b.options.budget).String(), "--workload", strings.Join(workloads, ","), "--nemesis", selected,
 			"--snapshot-entries", fmt.Sprint(snapshots), "--network", b.options.network, "--disk", disk, "--intensity", "0.3", "--dir", b.outputDir(f, disk), "-o", "json")

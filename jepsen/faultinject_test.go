@@ -53,8 +53,8 @@ func TestEveryFaultHasACase(t *testing.T) {
 				}
 			}
 		}
-		if r.sim != nil {
-			if _, err := sim.NewPlan(r.sim.plan, 1, r.sim.duration()); err != nil {
+		if r.sim != "" {
+			if _, err := sim.NewPlan(r.sim, 1, simLength); err != nil {
 				t.Errorf("%s: %v", r.fault, err)
 			}
 		}
@@ -161,7 +161,7 @@ func TestLevelOrderAndControlRuns(t *testing.T) {
 		t.Errorf("with all levels: %+v, %v", r, err)
 	}
 	var out bytes.Buffer
-	if err := r.print(&out, "text"); err != nil || !strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
+	if err := r.print(&out); err != nil || !strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
 		t.Errorf("%v: %s", err, out.String())
 	}
 	if _, err = play(false, level("x", "a", "")); !errors.Is(err, errFalsePositive) {

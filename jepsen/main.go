@@ -18,12 +18,14 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 )
 
@@ -101,4 +103,30 @@ func parse(set *flag.FlagSet, args []string, stderr io.Writer) ([]string, error)
 		return nil, errUsage // the flag package has printed the reason
 	}
 	return set.Args(), nil
+}
+
+// outputDir creates the folder that a --dir flag names, or a temporary one, and returns its absolute path.
+func outputDir(dir, command string) (_ string, err error) {
+	if dir == "" {
+		dir, err = os.MkdirTemp("", "holdfast-"+command+"-")
+	} else {
+		err = os.MkdirAll(dir, 0o755)
+	}
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(dir)
+}
+
+// report prints a command's result as JSON or with printText. It returns errViolations if violations is not zero.
+func report(to io.Writer, form string, result any, printText func(io.Writer) error, violations int) (err error) {
+	if form == "json" {
+		err = json.NewEncoder(to).Encode(result)
+	} else {
+		err = printText(to)
+	}
+	if err == nil && violations > 0 {
+		return errViolations
+	}
+	return err
 }

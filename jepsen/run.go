@@ -4,13 +4,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,12 +63,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 || o.duration < 5*time.Second || o.round < 5*time.Second {
 		return fmt.Errorf("%w: see jepsen run -h", errUsage)
 	}
-	if o.dir == "" {
-		if o.dir, err = os.MkdirTemp("", "holdfast-jepsen-"); err != nil {
-			return err
-		}
-	}
-	if o.dir, err = filepath.Abs(o.dir); err != nil {
+	if o.dir, err = outputDir(o.dir, "jepsen"); err != nil {
 		return err
 	}
 	r, err := newRunner(o, slog.New(slog.NewTextHandler(stderr, nil)))
@@ -81,13 +74,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if err != nil {
 		return err
 	}
-	if err := result.print(stdout, o.format); err != nil {
-		return err
-	}
-	if result.Violations > 0 {
-		return errViolations
-	}
-	return nil
+	return report(stdout, o.format, result, result.print, result.Violations)
 }
 
 func nemesisNames() (names []string) {
@@ -113,15 +100,11 @@ func selectByName[T any](flag, value string, all []T, name func(T) string) (some
 		return nil, nil
 	}
 	for _, want := range strings.Split(value, ",") {
-		found := false
-		for _, one := range all {
-			if name(one) == strings.TrimSpace(want) {
-				some, found = append(some, one), true
-			}
-		}
-		if !found {
+		i := slices.IndexFunc(all, func(one T) bool { return name(one) == strings.TrimSpace(want) })
+		if i < 0 {
 			return nil, fmt.Errorf("%w: --%s: unknown name %q", errUsage, flag, want)
 		}
+		some = append(some, all[i])
 	}
 	return some, nil
 }
@@ -173,6 +156,8 @@ type faultStats struct {
 	Times int    `json:"times"`
 	// GapMs is the longest time without an answer to any command when this was the only fault injected.
 	GapMs int64 `json:"longest_write_gap_ms"`
+
+	description string
 }
 
 type notRun struct {
@@ -180,13 +165,10 @@ type notRun struct {
 	Why  string `json:"why"`
 }
 
-func (r *result) print(to io.Writer, form string) error {
-	if form == "json" {
-		return json.NewEncoder(to).Encode(r)
-	}
+func (r *result) print(to io.Writer) error {
 	fmt.Fprintf(to, "seed %d, %d members on %s, %.0f s: %d operations in %d histories, %d faults\n", r.Seed, r.Members, r.Network, r.Seconds, r.Operations, r.Histories, r.Faults)
 	for _, n := range r.Nemeses {
-		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n", n.Name, n.Times, n.GapMs, faultDescription(n.Name))
+		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n", n.Name, n.Times, n.GapMs, n.description)
 	}
 	for _, n := range r.NotRun {
 		fmt.Fprintf(to, "  %-18s not run: %s\n", n.Name, n.Why)

@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/jepsen/nemesis"
+	"github.com/holdfast-db/holdfast/jepsen/sim"
 	"github.com/holdfast-db/holdfast/jepsen/workload"
-	"github.com/holdfast-db/holdfast/payment"
 )
 
 // clusterRun manages one cluster from its start to its shutdown, and runs rounds of workloads and faults on it.
@@ -210,9 +210,7 @@ func (l *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 		for i, h := range seen {
 			h.Final.Logged = logged && h.Final.Position.Index != 0
 			for i := range h.Operations {
-				if at, ok := at[h.Operations[i].Command]; ok {
-					h.Operations[i].Committed = at
-				}
+				h.Operations[i].Committed = at[h.Operations[i].Command]
 			}
 			l.checkHistory(now[i].env, h)
 		}
@@ -246,16 +244,12 @@ func (l *clusterRun) workloadShop() *workload.Shop {
 		return nil
 	}
 	return &workload.Shop{Frontends: l.shop.Addresses(), Provider: l.shop.Provider(), Account: cluster.ShopAccount, Reconcile: l.shop.Reconcile, Act: l.shop.Act,
-		Payments: func() (all []history.Charge, err error) {
-			charges, err := l.shop.Charges()
-			for _, c := range charges {
-				key, bad := payment.ParseKey(c.Key)
-				if err = errors.Join(err, bad); bad == nil {
-					all = append(all, history.Charge{Payment: c.Payment, Event: key.Event, Hold: key.Hold, Attempt: int(key.Attempt), Status: c.Status,
-						Captured: c.Captured, Refunded: c.Refunded})
-				}
+		Payments: func() ([]history.Charge, error) {
+			entries, err := l.shop.Payments()
+			if err != nil {
+				return nil, err
 			}
-			return all, err
+			return sim.Charges(entries)
 		}}
 }
 

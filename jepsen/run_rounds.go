@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,11 +135,7 @@ func panicOnStuckFaults(names []string) {
 func (r *runner) faultScale() float64 {
 	need := time.Duration(0)
 	for _, f := range r.faults {
-		if need += time.Second; f.DurationMax > 0 {
-			need += f.DurationMax
-		} else {
-			need += nemesis.DurationDefault
-		}
+		need += time.Second + cmp.Or(f.DurationMax, nemesis.DurationDefault)
 	}
 	if need <= r.options.duration {
 		return 1
@@ -179,7 +176,8 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 func (r *runner) finish() {
 	for _, f := range r.faults {
 		if gaps := r.gaps[f.Name]; len(gaps) > 0 {
-			r.result.Nemeses = append(r.result.Nemeses, faultStats{f.Name, len(gaps), slices.Max(gaps).Milliseconds()})
+			stats := faultStats{f.Name, len(gaps), slices.Max(gaps).Milliseconds(), f.Description}
+			r.result.Nemeses = append(r.result.Nemeses, stats)
 		} else {
 			r.result.NotRun = append(r.result.NotRun, notRun{f.Name, "the run ended before its turn"})
 		}
@@ -191,13 +189,4 @@ func (r *runner) finish() {
 	if r.options.logStore != "" {
 		r.result.Command += " --log-store " + r.options.logStore
 	}
-}
-
-func faultDescription(name string) string {
-	for _, f := range nemesis.All() {
-		if f.Name == name {
-			return f.Description
-		}
-	}
-	return ""
 }

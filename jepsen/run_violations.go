@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -52,12 +53,10 @@ func (r *runner) checkHistory(env *workload.Env, h *history.History) {
 		r.log.Error("a history cannot be saved", "error", err)
 		file = ""
 	}
-	unexplained := false
 	for _, v := range found {
-		unexplained = unexplained || v.Check == "linearizable"
 		r.addViolation(h.Workload, v, file)
 	}
-	if !unexplained {
+	if !slices.ContainsFunc(found, func(v check.Violation) bool { return v.Check == "linearizable" }) {
 		return
 	}
 	if err := drawSmallestFailure(h, page); err != nil {

@@ -4,13 +4,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"io"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
@@ -69,27 +67,14 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 		}
 		o.savedPlan, o.replays = &kept.Plan, 0
 	}
-	if o.dir == "" {
-		if o.dir, err = os.MkdirTemp("", "holdfast-sim-"); err != nil {
-			return err
-		}
-	} else if err := os.MkdirAll(o.dir, 0o755); err != nil {
-		return err
-	}
-	if o.dir, err = filepath.Abs(o.dir); err != nil {
+	if o.dir, err = outputDir(o.dir, "sim"); err != nil {
 		return err
 	}
 	result, err := simulate(ctx, o)
 	if err != nil {
 		return err
 	}
-	if err := result.print(stdout, o.format); err != nil {
-		return err
-	}
-	if result.Violations > 0 {
-		return errViolations
-	}
-	return nil
+	return report(stdout, o.format, result, result.print, result.Violations)
 }
 
 // simResult is the output of the sim command.
@@ -310,10 +295,7 @@ func (r *simResult) finish(took time.Duration) *simResult {
 	return r
 }
 
-func (r *simResult) print(to io.Writer, form string) error {
-	if form == "json" {
-		return json.NewEncoder(to).Encode(r)
-	}
+func (r *simResult) print(to io.Writer) error {
 	fmt.Fprintf(to, "%d plans from seed %d in %.0f s: %.1f virtual hours (%.0f virtual seconds a second), %d faults, %d leader changes\n",
 		r.Seeds, r.FirstSeed, r.Seconds, r.VirtualHours, r.Speed, r.Faults, r.Leaders)
 	fmt.Fprintf(to, "%d operations in %d commits (%.1f a virtual second) of %d entries\n", r.Operations, r.Commits, r.CommitsRate, r.Entries)

@@ -51,28 +51,15 @@ func Check(h *history.History) []Violation {
 	if len(h.WebHolds) > 0 {
 		return Responsive(h)
 	}
-	rules, seen := Rules(&h.Head), slices.Clone(h.Operations)
-	search := rules
-	if search.HoldTTL > expiringTTLMax {
-		search.HoldTTL = 0
-	}
+	seen := slices.Clone(h.Operations)
 	for _, s := range h.FullReads {
 		if !s.Stale {
 			seen = append(seen, history.Operation{Client: s.Client, Kind: history.Read, Call: s.Call, Return: s.Return, Outcome: holdfast.OK, LogPosition: s.LogPosition})
 		}
 	}
-	found := slices.Concat(Order(seen), Clock(seen), Linearizable(search, h.Operations), Counters(h), Sale(h), Durable(h.Operations, h.Final), Feeds(h), PersonalData(h))
+	found := slices.Concat(Order(seen), Clock(seen), Linearizable(h), Counters(h), Sale(h), Durable(h.Operations, h.Final), Feeds(h), PersonalData(h))
 	if h.Final.Logged {
-		found = append(found, replay(rules, h.Layout, h.Operations, slices.Clone(h.FullReads), h.Final)...)
-	}
-	return found
-}
-
-// All runs the checks that need only the operations and the final state.
-func All(rules model.Rules, operations []history.Operation, final history.Final) []Violation {
-	found := slices.Concat(Order(operations), Clock(operations), Linearizable(rules, operations), Durable(operations, final))
-	if final.Logged {
-		found = append(found, Replay(rules, operations, final)...)
+		found = append(found, Replay(h)...)
 	}
 	return found
 }
@@ -149,24 +136,25 @@ const clockResolution = time.Millisecond
 func withMaxDrift(d time.Duration) time.Duration { return d + d/2000 }
 
 // Linearizable checks that the operations on each seat and on each hold have a linearization.
-func Linearizable(rules model.Rules, operations []history.Operation) (found []Violation) {
-	for _, one := range searchParts(rules, operations) {
+func Linearizable(h *history.History) (found []Violation) {
+	for _, one := range searchParts(h) {
 		found = append(found, findOrder(one.name, one.model, one.operations)...)
 	}
 	return found
 }
 
 // searchParts splits the history into one linearizability check per seat and one per hold.
-func searchParts(rules model.Rules, operations []history.Operation) (parts []searchPart) {
-	seat, life := model.SeatModel(rules.HoldTTL > 0), model.HoldModel(rules.HoldTTL > 0)
-	for s, ops := range bySeat(operations) {
+func searchParts(h *history.History) (parts []searchPart) {
+	mayExpire := h.HoldTTL > 0 && h.HoldTTL <= expiringTTLMax
+	seat, life := model.SeatModel(mayExpire), model.HoldModel(mayExpire)
+	for s, ops := range bySeat(h.Operations) {
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seat, ops})
 	}
-	for h, ops := range byHold(operations) {
+	for id, ops := range byHold(h.Operations) {
 		// Skip holds whose only operation is their creation. The hold model accepts any outcome for a creation, and the
 		// per-seat checks already cover it.
 		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
-			parts = append(parts, searchPart{h.String(), life, ops})
+			parts = append(parts, searchPart{id.String(), life, ops})
 		}
 	}
 	return parts
@@ -252,7 +240,7 @@ func Durable(operations []history.Operation, final history.Final) (found []Viola
 		switch got := orders[o.Hold.Order()]; {
 		case got == nil:
 			found = append(found, Violation{"durable", fmt.Sprintf("the sale of %s was acknowledged and is lost", o.Hold)})
-		case got.Buyer != o.Buyer || !sameSeats(got.Seats, o.Seats):
+		case got.Buyer != o.Buyer || !history.SameSeats(got.Seats, o.Seats):
 			found = append(found, Violation{"durable", fmt.Sprintf("the sale of %s was acknowledged to %s with seats %v, but the order has %v of %s", o.Hold, o.Buyer, o.Seats, got.Seats, got.Buyer)})
 		}
 	}
@@ -284,11 +272,4 @@ func ordersAndOwners(final history.Final) (orders map[holdfast.OrderID]*history.
 		}
 	}
 	return orders, found
-}
-
-func sameSeats(a, b []holdfast.SeatIndex) bool {
-	a, b = slices.Clone(a), slices.Clone(b)
-	slices.Sort(a)
-	slices.Sort(b)
-	return slices.Equal(a, b)
 }

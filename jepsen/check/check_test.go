@@ -1,12 +1,12 @@
 package check
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
 // These tests verify the checkers themselves: a correct history must pass, and each corrupted version must fail the
@@ -17,7 +17,7 @@ type seats = []holdfast.SeatIndex
 func id(n byte) holdfast.HoldID     { return holdfast.HoldID{n} }
 func buyer(n byte) holdfast.BuyerID { return holdfast.BuyerID{n} }
 
-var rules = model.Rules{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, Grace: 2 * time.Second, CoolDown: 3 * time.Second}
+var rules = history.Head{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, CoolDown: 3 * time.Second}
 
 const ms = time.Millisecond
 
@@ -31,6 +31,21 @@ func op(client int, kind history.Kind, hold byte, by byte, on seats, at time.Dur
 func with(o history.Operation, change func(*history.Operation)) history.Operation {
 	change(&o)
 	return o
+}
+
+func wantNoViolation(t *testing.T, h *history.History) {
+	t.Helper()
+	for _, v := range Check(h) {
+		t.Error(v)
+	}
+}
+
+// wantViolation fails the test unless the named check finds a violation in h.
+func wantViolation(t *testing.T, h *history.History, check string) {
+	t.Helper()
+	if found := Check(h); !slices.ContainsFunc(found, func(v Violation) bool { return v.Check == check }) {
+		t.Errorf("not detected by %s; violations: %v", check, found)
+	}
 }
 
 // clean returns a history without violations. Buyer 1 pays for seats 0 and 1, one of which buyer 2 also wanted. Seat 2
@@ -72,9 +87,7 @@ func clean() ([]history.Operation, history.Final) {
 
 func TestCleanHistoryPasses(t *testing.T) {
 	ops, final := clean()
-	for _, v := range All(rules, ops, final) {
-		t.Error(v)
-	}
+	wantNoViolation(t, &history.History{Head: rules, Operations: ops, Final: final})
 }
 
 func TestEveryMutationIsCaught(t *testing.T) {
@@ -130,12 +143,7 @@ func TestEveryMutationIsCaught(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			ops, final := clean()
 			c.mutate(ops, &final)
-			for _, v := range All(rules, ops, final) {
-				if v.Check == c.check {
-					return
-				}
-			}
-			t.Errorf("not detected by %s; violations: %v", c.check, All(rules, ops, final))
+			wantViolation(t, &history.History{Head: rules, Operations: ops, Final: final}, c.check)
 		})
 	}
 }
@@ -145,11 +153,11 @@ func TestEveryMutationIsCaught(t *testing.T) {
 func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	ops, _ := clean()
 	ops = ops[:5]
-	if found := Linearizable(model.Rules{}, ops); len(found) != 0 {
+	if found := Linearizable(&history.History{Operations: ops}); len(found) != 0 {
 		t.Errorf("violations in a correct history: %v", found)
 	}
 	ops[1].Outcome, ops[1].Unavailable = holdfast.OK, nil
-	if found := Linearizable(model.Rules{}, ops); len(found) == 0 {
+	if found := Linearizable(&history.History{Operations: ops}); len(found) == 0 {
 		t.Error("a seat that was held twice was not detected")
 	}
 }
@@ -201,9 +209,7 @@ func rich() *history.History {
 }
 
 func TestARichHistoryPasses(t *testing.T) {
-	for _, v := range Check(rich()) {
-		t.Error(v)
-	}
+	wantNoViolation(t, rich())
 }
 
 func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
@@ -239,12 +245,7 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := rich()
 			c.mutate(h)
-			for _, v := range Check(h) {
-				if v.Check == c.check {
-					return
-				}
-			}
-			t.Errorf("not detected by %s; violations: %v", c.check, Check(h))
+			wantViolation(t, h, c.check)
 		})
 	}
 }

@@ -2,7 +2,7 @@ package check
 
 import (
 	"fmt"
-	"math"
+	"slices"
 
 	"github.com/anishathalye/porcupine"
 
@@ -143,14 +143,9 @@ func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outc
 	default:
 		return one, false
 	}
-	out, end := model.CounterOutput{Unknown: o.Unknown()}, int64(o.Return)
-	for _, r := range refusals {
-		out.Refused = out.Refused || o.Outcome == r
-	}
-	if out.Unknown {
-		end = math.MaxInt64
-	} else if o.Outcome != holdfast.OK && !out.Refused {
+	out := model.CounterOutput{Unknown: o.Unknown(), Refused: slices.Contains(refusals, o.Outcome)}
+	if !out.Unknown && o.Outcome != holdfast.OK && !out.Refused {
 		return one, false
 	}
-	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: end, Input: model.CounterInput{Take: takes}, Output: out}, true
+	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: end(o), Input: model.CounterInput{Take: takes}, Output: out}, true
 }

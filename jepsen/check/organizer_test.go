@@ -81,9 +81,7 @@ func organized() *history.History {
 }
 
 func TestOrganizerHistoryPasses(t *testing.T) {
-	for _, v := range Check(organized()) {
-		t.Error(v)
-	}
+	wantNoViolation(t, organized())
 }
 
 func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
@@ -150,12 +148,7 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := organized()
 			c.mutate(h.Operations, h)
-			for _, v := range Check(h) {
-				if v.Check == c.check {
-					return
-				}
-			}
-			t.Errorf("not detected by %s; violations: %v", c.check, Check(h))
+			wantViolation(t, h, c.check)
 		})
 	}
 }

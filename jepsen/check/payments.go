@@ -27,7 +27,7 @@ func Money(h *history.History) (found []Violation) {
 		switch {
 		case v.Sold && order == nil:
 			wrong("visitor %d was told that %s is sold, but there is no such order", v.Number, v.Hold)
-		case v.Sold && (order.Amount != v.Amount || !sameSeats(order.Seats, v.Seats) && !back.explains(order, v.Seats)):
+		case v.Sold && (order.Amount != v.Amount || !history.SameSeats(order.Seats, v.Seats) && !back.explains(order, v.Seats)):
 			wrong("visitor %d was told of seats %v for %d, but the order has %v for %d", v.Number, v.Seats, v.Amount, order.Seats, order.Amount)
 		case order != nil && !v.Paid:
 			wrong("visitor %d never paid, but has %s", v.Number, order.ID)

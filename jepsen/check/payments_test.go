@@ -51,9 +51,7 @@ func shop() *history.History {
 }
 
 func TestAnHonestShopPasses(t *testing.T) {
-	for _, v := range Check(shop()) {
-		t.Error(v)
-	}
+	wantNoViolation(t, shop())
 }
 
 // The checks must accept that a refunded seat goes back on sale, and that a refund request without an answer may or may
@@ -63,9 +61,7 @@ func TestAShopThatRefundsPasses(t *testing.T) {
 	h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK}, {Order: id(1).Order(), Seats: seats{1}, Answer: ""}}
 	h.Final.Orders[0].Seats, h.Final.Orders[0].Refunded, h.Charges[0].Refunded = seats{1}, 50, 50
 	h.Final.Seats[0] = holdfast.Free
-	for _, v := range Check(h) {
-		t.Error(v)
-	}
+	wantNoViolation(t, h)
 }
 
 func TestEveryMutationOfAShopIsCaught(t *testing.T) {
@@ -122,12 +118,7 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := shop()
 			c.mutate(h)
-			for _, v := range Check(h) {
-				if v.Check == c.check {
-					return
-				}
-			}
-			t.Errorf("not detected by %s; violations: %v", c.check, Check(h))
+			wantViolation(t, h, c.check)
 		})
 	}
 }

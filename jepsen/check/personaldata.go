@@ -92,9 +92,7 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	case p.Kind != history.PutKey && p.Kind != history.GetKey && p.Kind != history.AskKey:
 	case p.Answer == history.AnswerErased && !wanted:
 		return "no erasure was requested"
-	case p.Kind == history.PutKey && p.Answer == history.AnswerOK && gone:
-		return "a majority had confirmed the erasure"
-	case p.Kind == history.GetKey && p.Answer == history.AnswerOK && gone:
+	case (p.Kind == history.PutKey || p.Kind == history.GetKey) && p.Answer == history.AnswerOK && gone:
 		return "a majority had confirmed the erasure"
 	case p.Kind == history.AskKey && p.Answer == history.AnswerOK && own:
 		return p.Member + " had confirmed the erasure"

@@ -37,9 +37,7 @@ func private() *history.History {
 }
 
 func TestPersonalDataHistoryPasses(t *testing.T) {
-	for _, v := range PersonalData(private()) {
-		t.Error(v)
-	}
+	wantNoViolation(t, private())
 }
 
 func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
@@ -61,13 +59,7 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			h := private()
 			c.mutate(h.PersonalData)
-			found := PersonalData(h)
-			for _, v := range found {
-				if v.Check == c.check {
-					return
-				}
-			}
-			t.Errorf("not detected by %s; violations: %v", c.check, found)
+			wantViolation(t, h, c.check)
 		})
 	}
 }
@@ -78,9 +70,7 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	h := private()
 	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[1].Return}}
-	for _, v := range PersonalData(h) {
-		t.Error(v)
-	}
+	wantNoViolation(t, h)
 }
 
 // One member has confirmed the erasure and then lost its disk. Another does not know of the erasure. These two are a
@@ -89,9 +79,7 @@ func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h := private()
 	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[5].Return}}
-	for _, v := range PersonalData(h) {
-		t.Error(v)
-	}
+	wantNoViolation(t, h)
 	h = private()
 	last := h.PersonalData[len(h.PersonalData)-1]
 	last.Kind, last.Value, last.Answer, last.Call, last.Return = history.GetKey, "v", history.AnswerOK, last.Return+ms, last.Return+2*ms

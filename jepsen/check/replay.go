@@ -15,15 +15,10 @@ import (
 // that a client received must match the model's (outcome, seats, deadline, amount) and name the position at which the
 // command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats and expires exactly at
 // its deadline. It takes linear time.
-func Replay(rules model.Rules, operations []history.Operation, final history.Final) (found []Violation) {
-	return replay(rules, nil, operations, nil, final)
-}
-
-// replay is like Replay, but also takes a seat layout and full seat-map reads to check.
-func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.Operation, fullReads []history.FullRead, final history.Final) (found []Violation) {
+func Replay(h *history.History) (found []Violation) {
 	var run []*history.Operation
-	for i := range operations {
-		switch o := &operations[i]; {
+	for i := range h.Operations {
+		switch o := &h.Operations[i]; {
 		case o.Committed.Index != 0 || o.Kind == history.Read && !o.Unknown():
 			run = append(run, o)
 		case !o.Unknown():
@@ -31,17 +26,17 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 		}
 	}
 	slices.SortFunc(run, compareLogOrder)
+	fullReads, final := slices.Clone(h.FullReads), h.Final
 	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	units := len(final.Seats)
 	// Take the initial number of units from the layout, because final.Seats includes seats added during the run.
-	if len(blocks) > 0 {
+	if len(h.Layout) > 0 {
 		units = 0
-		for _, b := range blocks {
+		for _, b := range h.Layout {
 			units += b.Count
 		}
 	}
-	eventModel := model.NewEventModel(rules, units)
-	eventModel.SetLayout(blocks)
+	eventModel := model.NewEventModel(Rules(&h.Head), units, h.Layout)
 	for _, o := range run {
 		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
 			found = append(found, replayFullRead(eventModel, &fullReads[0])...)
@@ -63,15 +58,13 @@ func replay(rules model.Rules, blocks []history.UnitBlock, operations []history.
 
 // compareLogOrder orders operations by log position. A read sorts after all commands with the same log index.
 func compareLogOrder(a, b *history.Operation) int {
-	place := func(o *history.Operation) (index uint64, slot uint32) {
+	slot := func(o *history.Operation) uint32 {
 		if o.Kind == history.Read {
-			return o.LogPosition.Index, math.MaxUint32
+			return math.MaxUint32
 		}
-		return o.Committed.Index, o.Committed.Slot
+		return o.Committed.Slot
 	}
-	aIndex, aSlot := place(a)
-	bIndex, bSlot := place(b)
-	return cmp.Or(cmp.Compare(aIndex, bIndex), cmp.Compare(aSlot, bSlot))
+	return cmp.Or(cmp.Compare(indexOf(a), indexOf(b)), cmp.Compare(slot(a), slot(b)))
 }
 
 // difference describes the first difference between two lists of states.
@@ -133,7 +126,7 @@ func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []
 	if o.LogPosition != o.Committed {
 		found = append(found, Violation{"log", fmt.Sprintf("%s was answered with position %+v, but the log has it at %+v", name(o), o.LogPosition, o.Committed)})
 	}
-	if !sameSeats(o.Unavailable, want.Unavailable) {
+	if !history.SameSeats(o.Unavailable, want.Unavailable) {
 		differs("taken", o.Unavailable, want.Unavailable)
 	}
 	if want.Deadline != 0 && o.Deadline != want.Deadline {

@@ -18,10 +18,6 @@ import (
 // counters that fail the check, it picks the one with the fewest operations, and shows those up to the first impossible
 // answer.
 func SmallestFailure(h *history.History) (page []byte, ok bool) {
-	rules := Rules(&h.Head)
-	if rules.HoldTTL > expiringTTLMax {
-		rules.HoldTTL = 0
-	}
 	parts := []searchPart{}
 	if h.HoldTTL > expiringTTLMax {
 		parts = counters(h)
@@ -29,7 +25,7 @@ func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	if p, ok := sale(h); ok {
 		parts = append(parts, p)
 	}
-	parts = append(parts, searchParts(rules, h.Operations)...)
+	parts = append(parts, searchParts(h)...)
 	var least searchPart
 	for _, one := range parts {
 		if porcupine.CheckOperationsTimeout(one.model, one.operations, searchMax) != porcupine.Illegal {

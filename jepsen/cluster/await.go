@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 // Shard is the cluster's only shard besides the directory.
@@ -20,6 +21,12 @@ const (
 	askEvery   = 10 * time.Millisecond
 	askTimeout = time.Second
 )
+
+func (c *Cluster) status(i int) (*api.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	defer cancel()
+	return c.client.Status(ctx, c.Address(i))
+}
 
 // Await waits until every member runs, is ready and has caught up with the leader.
 func (c *Cluster) Await(timeout time.Duration) error {
@@ -60,9 +67,7 @@ func (c *Cluster) unready() error {
 		if !c.Running(i) {
 			return fmt.Errorf("%s is not running", Name(i))
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
-		s, err := c.client.Status(ctx, c.Address(i))
-		cancel()
+		s, err := c.status(i)
 		if err != nil {
 			return err
 		}
@@ -93,9 +98,7 @@ func (c *Cluster) unready() error {
 func (c *Cluster) learners() (learners []int, err error) {
 	ids, voters := make([]string, c.Members()), [][]string{}
 	for i := range ids {
-		ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
-		s, err := c.client.Status(ctx, c.Address(i))
-		cancel()
+		s, err := c.status(i)
 		if err != nil {
 			return nil, err
 		}
@@ -130,9 +133,7 @@ func (c *Cluster) Leader() int {
 				continue
 			}
 			able++
-			ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
-			s, err := c.client.Status(ctx, c.Address(i))
-			cancel()
+			s, err := c.status(i)
 			for _, shard := range s.GetShards() {
 				if err == nil && shard.GetShard() == uint32(Shard) && shard.GetRole() == "leader" {
 					return i

@@ -30,18 +30,17 @@ import (
 
 type Config struct {
 	Dir     string // folder for all files; not cleaned up
-	Members int    // number of members; defaults to 3
-	// Namespaces gives each member its own network namespace, and its own file system of size DiskBytes.
-	// CheckNamespaces reports whether this machine allows that.
+	Members int    // number of members
+	// Namespaces gives each member its own network namespace, and its own file system. CheckNamespaces reports
+	// whether this machine allows that.
 	Namespaces bool
-	DiskBytes  int64 // size of each member's sparse disk image; defaults to 8 GiB
 	CrashFS    CrashFS
 	// SnapshotEntries is the number of log entries between two snapshots. Zero uses holdfast's default.
 	SnapshotEntries int
 	// LogStore is passed to each member as --log-store. Empty uses holdfast's default.
 	LogStore string
-	Binary   string       // path of the holdfast binary; built if empty
-	Logger   *slog.Logger // if nil, log messages are discarded
+	Binary   string // path of the holdfast binary; see Build
+	Logger   *slog.Logger
 }
 
 // Cluster is a running cluster. It is safe for concurrent use.
@@ -67,7 +66,6 @@ type Cluster struct {
 
 // Exit describes a process that exited by itself.
 type Exit struct {
-	At    time.Time
 	Name  string
 	Error string
 	Log   string // the end of its log
@@ -84,20 +82,8 @@ type member struct {
 
 // Start starts all members and waits until they are ready.
 func Start(cfg Config) (_ *Cluster, err error) {
-	if cfg.Members == 0 {
-		cfg.Members = 3
-	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, err
-	}
-	if cfg.Binary == "" {
-		cfg.Binary = filepath.Join(cfg.Dir, "holdfast")
-		if err := Build(cfg.Binary); err != nil {
-			return nil, err
-		}
 	}
 	c := &Cluster{cfg: cfg, starter: newStarter(), mayExit: map[int]bool{}, closing: make(chan struct{})}
 	defer func() {
@@ -307,7 +293,7 @@ func (c *Cluster) awaitExit(m *member, p *process) {
 	default:
 	}
 	if !p.expected && !c.mayExit[m.number] {
-		c.exits = append(c.exits, Exit{At: time.Now(), Name: Name(m.number), Error: fmt.Sprint(p.err), Log: c.LogTail(m.number)})
+		c.exits = append(c.exits, Exit{Name: Name(m.number), Error: fmt.Sprint(p.err), Log: c.LogTail(m.number)})
 	}
 }
 

@@ -63,10 +63,10 @@ const powerCutTimeout = 200 * time.Millisecond
 // CutPower simulates a simultaneous power failure of the given members. The power fails at the nth disk change that
 // members[0] makes from now on. The seed decides which unsynced changes survive. When CutPower returns, the members are
 // stopped and their disks are usable again.
-func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Counts, err error) {
+func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	c.ops.Lock()
 	defer c.ops.Unlock()
-	err = c.disks.crashfs[members[0]].FreezeAt(nth, powerCutTimeout)
+	err := c.disks.crashfs[members[0]].FreezeAt(nth, powerCutTimeout)
 	for _, i := range members[1:] {
 		err = errors.Join(err, c.disks.crashfs[i].Freeze())
 	}
@@ -79,6 +79,7 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Co
 			ending = append(ending, p)
 		}
 	}
+	var lost crashfs.Counts
 	for _, i := range members {
 		counts, failed := c.disks.crashfs[i].Cut(seed + uint64(i))
 		err = errors.Join(err, failed)
@@ -92,5 +93,5 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) (lost crashfs.Co
 		err = errors.Join(err, c.disks.crashfs[i].Resume())
 	}
 	c.cfg.Logger.Info("power cut", "members", len(members), "sectors_lost_so_far", lost.WritesLost, "of", lost.Writes, "names_lost", lost.NamesLost, "of", lost.Names)
-	return lost, err
+	return err
 }

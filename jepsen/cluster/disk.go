@@ -26,7 +26,8 @@ type disks struct {
 	crashfsError error           // why crashfs is not available
 }
 
-const diskBytesDefault = 8 << 30
+// diskBytes is the size of each member's sparse disk image.
+const diskBytes = 8 << 30
 
 func newDisks(cfg Config) (*disks, error) {
 	d := &disks{dir: cfg.Dir}
@@ -34,9 +35,6 @@ func newDisks(cfg Config) (*disks, error) {
 		if err := d.mountCrashFS(cfg); err != nil || len(d.crashfs) > 0 {
 			return d, err
 		}
-	}
-	if cfg.DiskBytes == 0 {
-		cfg.DiskBytes = diskBytesDefault
 	}
 	if _, err := exec.LookPath("mkfs.ext4"); !cfg.Namespaces || err != nil {
 		for i := range cfg.machines() {
@@ -48,20 +46,20 @@ func newDisks(cfg Config) (*disks, error) {
 	}
 	d.own = true
 	for i := range cfg.machines() {
-		if err := d.mount(i, cfg.DiskBytes); err != nil {
+		if err := d.mount(i); err != nil {
 			return d, err
 		}
 	}
 	return d, nil
 }
 
-func (d *disks) mount(i int, bytes int64) error {
+func (d *disks) mount(i int) error {
 	image := d.folder(i) + ".ext4"
 	f, err := os.Create(image)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(f.Truncate(bytes), f.Close(), os.MkdirAll(d.folder(i), 0o755)); err != nil {
+	if err := errors.Join(f.Truncate(diskBytes), f.Close(), os.MkdirAll(d.folder(i), 0o755)); err != nil {
 		return err
 	}
 	if err := system("mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=1,lazy_journal_init=1", image); err != nil {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -143,21 +144,16 @@ func (s *namespaces) heal() (err error) {
 // dialInside returns a function that dials address from inside member i's network namespace. Any goroutine can use the
 // connection, because a socket stays in the namespace in which it was created.
 func (s *namespaces) dialInside(i int, address string) func(context.Context) (net.Conn, error) {
-	type dialled struct {
-		conn net.Conn
-		err  error
-	}
-	return func(ctx context.Context) (net.Conn, error) {
-		answer := make(chan dialled, 1)
+	return func(ctx context.Context) (conn net.Conn, err error) {
 		// dialFrom moves its OS thread into the namespace. The goroutine never unlocks the thread, so Go discards it
 		// afterwards instead of reusing it.
-		go func() {
+		var dialling sync.WaitGroup
+		dialling.Go(func() {
 			runtime.LockOSThread()
-			conn, err := s.dialFrom(ctx, i, address)
-			answer <- dialled{conn, err}
-		}()
-		got := <-answer
-		return got.conn, got.err
+			conn, err = s.dialFrom(ctx, i, address)
+		})
+		dialling.Wait()
+		return conn, err
 	}
 }
 

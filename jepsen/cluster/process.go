@@ -81,12 +81,10 @@ func (p *process) kill() {
 func (p *process) stop(timeout time.Duration) (asked bool) {
 	_ = p.signal(syscall.SIGTERM)
 	_ = p.signal(syscall.SIGCONT)
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case <-p.ended:
 		return true
-	case <-timer.C:
+	case <-time.After(timeout):
 		p.kill()
 		return false
 	}

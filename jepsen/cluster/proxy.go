@@ -78,7 +78,6 @@ type proxy struct {
 	end        context.CancelFunc
 	mu         sync.Mutex
 	pairs      map[*pair]struct{}
-	random     *rand.Rand // guarded by mu
 }
 
 // pair is a forwarded connection.
@@ -89,7 +88,7 @@ type pair struct {
 
 // newProxy starts a proxy. It must be closed.
 func newProxy(listener net.Listener, dial func(context.Context) (net.Conn, error), there, back *direction) *proxy {
-	p := &proxy{listener: listener, dial: dial, toTarget: there, fromTarget: back, pairs: map[*pair]struct{}{}, random: rand.New(rand.NewPCG(1, 2))}
+	p := &proxy{listener: listener, dial: dial, toTarget: there, fromTarget: back, pairs: map[*pair]struct{}{}}
 	p.ctx, p.end = context.WithCancel(context.Background())
 	p.running.Go(p.accept)
 	return p
@@ -159,9 +158,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *di
 	go func() {
 		defer close(done)
 		for one := range pieces {
-			if wait := time.Until(one.due); wait > 0 {
-				time.Sleep(wait)
-			}
+			time.Sleep(time.Until(one.due))
 			if !w.pass(ctx) {
 				break
 			}
@@ -179,7 +176,7 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *di
 		n, err := from.Read(buffer)
 		if n > 0 {
 			link, _ := w.now()
-			one := chunk{buffer[:n], time.Now().Add(p.delay(link))}
+			one := chunk{buffer[:n], time.Now().Add(link.delay())}
 			if link.BytesPerSec > 0 {
 				free = later(free, time.Now()).Add(time.Duration(n) * time.Second / time.Duration(link.BytesPerSec))
 				one.due = later(one.due, free)
@@ -197,17 +194,12 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *di
 }
 
 // delay picks a random delay for a chunk.
-func (p *proxy) delay(l Link) time.Duration {
-	if l.Jitter == 0 && l.LossPercent == 0 {
-		return l.Delay
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (l Link) delay() time.Duration {
 	d := l.Delay
 	if l.Jitter > 0 {
-		d += time.Duration(p.random.Int64N(int64(l.Jitter)))
+		d += rand.N(l.Jitter)
 	}
-	if p.random.IntN(100) < l.LossPercent {
+	if rand.IntN(100) < l.LossPercent {
 		d += retransmissionDelay
 	}
 	return d

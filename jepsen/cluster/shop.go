@@ -12,7 +12,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"github.com/holdfast-db/holdfast/identity"
 	"io"
 	"net/http"
 	"os"
@@ -22,6 +21,9 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
 // Shop runs two frontends and a payment provider as child processes. It is safe for concurrent use.
@@ -203,20 +205,13 @@ func (s *Shop) recordExit(i int) {
 	name := fmt.Sprintf("f%d", i+1)
 	s.cluster.mu.Lock()
 	defer s.cluster.mu.Unlock()
-	s.cluster.exits = append(s.cluster.exits, Exit{At: time.Now(), Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)})
-}
-
-// ProviderFault is a fault to inject into the sandbox payment provider; see docs/reference/sandbox.md.
-type ProviderFault struct {
-	Do      string `json:"do"`
-	Op      string `json:"op,omitempty"`
-	AfterMs int64  `json:"after_ms,omitempty"`
+	s.cluster.exits = append(s.cluster.exits, Exit{Name: name, Error: fmt.Sprint(p.err), Log: tail(filepath.Join(s.cluster.cfg.Dir, name+".log"), 12)})
 }
 
 // SetProviderFaults replaces the provider's faults. Without arguments the provider works normally again. If the
 // provider does not run, this does nothing, and it restarts without faults.
-func (s *Shop) SetProviderFaults(faults ...ProviderFault) error {
-	body, err := json.Marshal(map[string]any{"faults": append([]ProviderFault{}, faults...)})
+func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
+	body, err := json.Marshal(map[string]any{"faults": append([]sandbox.Fault{}, faults...)})
 	if err != nil {
 		return err
 	}
@@ -250,31 +245,20 @@ func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
 	}
 }
 
-// Charge is a payment in the provider's records.
-type Charge struct {
-	Payment  string `json:"payment"`
-	Key      string `json:"key"`
-	Status   string `json:"status"`
-	Amount   int64  `json:"amount"`
-	Captured int64  `json:"captured"`
-	Refunded int64  `json:"refunded"`
-}
-
-// Charges returns all payments of the provider.
-func (s *Shop) Charges() (charges []Charge, err error) {
-	var payments struct {
-		Payments []Charge `json:"payments"`
+// Payments returns all payments of the provider.
+func (s *Shop) Payments() ([]sandbox.Entry, error) {
+	var books struct {
+		Payments []sandbox.Entry `json:"payments"`
 	}
-	err = s.get(s.provider+"/sandbox/books", &payments)
-	return payments.Payments, err
+	err := s.get(s.provider+"/sandbox/books", &books)
+	return books.Payments, err
 }
 
 // Act simulates an action of a buyer or bank on a payment; docs/reference/sandbox.md lists the actions. It ignores 4xx
 // responses, because an earlier call whose response was lost may already have made the change.
 func (s *Shop) Act(payment, act string) error {
 	err := s.call(http.MethodPost, s.provider+"/sandbox/payments/"+payment+"/"+act, strings.NewReader("{}"), nil)
-	var no *refusal
-	if errors.As(err, &no) && no.status < http.StatusInternalServerError {
+	if no, ok := errors.AsType[*refusal](err); ok && no.status < http.StatusInternalServerError {
 		return nil
 	}
 	return err

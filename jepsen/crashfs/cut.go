@@ -1,6 +1,7 @@
 package crashfs
 
 import (
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -197,12 +198,7 @@ func (s *Store) renew() {
 
 func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
 	dir.now, dir.disk, dir.syncLost = map[string]*Inode{}, map[string]*Inode{}, false
-	names := make([]string, 0, len(disk))
-	for name := range disk {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(disk)) {
 		was := disk[name]
 		was.removed = true
 		in := &Inode{number: s.next, folder: was.folder, mode: was.mode, created: was.created, parent: dir, name: name,

@@ -80,8 +80,7 @@ func Start(cfg Config) (_ *Disk, err error) {
 	if err := d.cmd.Start(); err != nil {
 		return nil, err
 	}
-	_, err = d.ask(request{Serve: &served{Dir: cfg.Dir, Mount: cfg.Mount, LoseSyncs: cfg.LoseSyncs, WriteBack: cfg.WriteBack}})
-	if err != nil {
+	if err := d.do(request{Serve: &cfg}); err != nil {
 		return nil, errors.Join(err, d.end())
 	}
 	return d, nil
@@ -105,53 +104,41 @@ func (d *Disk) ask(r request) (Counts, error) {
 	if err := json.Unmarshal(line, &a); err != nil {
 		return Counts{}, fmt.Errorf("%s: %w", line, err)
 	}
-	counts := Counts{}
-	if a.Counts != nil {
-		counts = *a.Counts
-	}
 	switch {
 	case a.NotHere:
-		return counts, fmt.Errorf("%w: %s", ErrUnsupported, a.Error)
+		return a.Counts, fmt.Errorf("%w: %s", ErrUnsupported, a.Error)
 	case a.Error != "":
-		return counts, errors.New(a.Error)
+		return a.Counts, errors.New(a.Error)
 	}
-	return counts, nil
+	return a.Counts, nil
+}
+
+// do is like ask, without the counters.
+func (d *Disk) do(r request) error {
+	_, err := d.ask(r)
+	return err
 }
 
 // Freeze calls Store.Freeze in the child process. FreezeAt, Deny, Cut and Resume are forwarded in the same way.
-func (d *Disk) Freeze() error {
-	_, err := d.ask(request{Do: "freeze"})
-	return err
-}
+func (d *Disk) Freeze() error { return d.do(request{Do: "freeze"}) }
 
 func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {
-	_, err := d.ask(request{Do: "freeze", Nth: nth, Timeout: timeout})
-	return err
+	return d.do(request{Do: "freeze", Nth: nth, Timeout: timeout})
 }
 
-func (d *Disk) Deny() error {
-	_, err := d.ask(request{Do: "deny"})
-	return err
-}
+func (d *Disk) Deny() error { return d.do(request{Do: "deny"}) }
 
 // Cut calls Store.Cut and returns the current counters.
 func (d *Disk) Cut(seed uint64) (Counts, error) { return d.ask(request{Do: "cut", Seed: seed}) }
 
-func (d *Disk) Resume() error {
-	_, err := d.ask(request{Do: "resume"})
-	return err
-}
+func (d *Disk) Resume() error { return d.do(request{Do: "resume"}) }
 
 // Sync makes all data durable.
-func (d *Disk) Sync() error {
-	_, err := d.ask(request{Do: "sync"})
-	return err
-}
+func (d *Disk) Sync() error { return d.do(request{Do: "sync"}) }
 
 // Close unmounts the file system. Its content remains in the subfolder "tree" of Config.Dir.
 func (d *Disk) Close() error {
-	_, err := d.ask(request{Do: "close"})
-	return errors.Join(err, d.end())
+	return errors.Join(d.do(request{Do: "close"}), d.end())
 }
 
 // exitTimeout is how long the child process gets to exit before it is killed.

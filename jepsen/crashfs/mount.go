@@ -63,14 +63,6 @@ var (
 	_ fs.NodeStatfser  = (*node)(nil)
 )
 
-// errno converts a Go error to the error number that FUSE returns to the kernel.
-func errno(err error) syscall.Errno {
-	if err == nil {
-		return 0
-	}
-	return fs.ToErrno(err)
-}
-
 func typeOf(st Stat) uint32 {
 	if st.Folder {
 		return syscall.S_IFDIR
@@ -88,7 +80,7 @@ func fill(out *fuse.Attr, st Stat) {
 func (n *node) child(ctx context.Context, in *Inode, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	st, err := n.store.Stat(in)
 	if err != nil {
-		return nil, errno(err)
+		return nil, fs.ToErrno(err)
 	}
 	fill(&out.Attr, st)
 	return n.NewInode(ctx, &node{store: n.store, in: in}, fs.StableAttr{Mode: typeOf(st), Ino: st.Number}), 0
@@ -97,7 +89,7 @@ func (n *node) child(ctx context.Context, in *Inode, out *fuse.EntryOut) (*fs.In
 func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	in, err := n.store.Lookup(n.in, name)
 	if err != nil {
-		return nil, errno(err)
+		return nil, fs.ToErrno(err)
 	}
 	return n.child(ctx, in, out)
 }
@@ -105,7 +97,7 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs
 func (n *node) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
 	all, err := n.store.List(n.in)
 	if err != nil {
-		return nil, errno(err)
+		return nil, fs.ToErrno(err)
 	}
 	entries := make([]fuse.DirEntry, 0, len(all))
 	for _, e := range all {
@@ -117,18 +109,18 @@ func (n *node) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
 func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
 	st, err := n.store.Stat(n.in)
 	fill(&out.Attr, st)
-	return errno(err)
+	return fs.ToErrno(err)
 }
 
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
 		if err := n.store.Truncate(n.in, int64(size)); err != nil {
-			return errno(err)
+			return fs.ToErrno(err)
 		}
 	}
 	if mode, ok := in.GetMode(); ok {
 		if err := n.store.SetMode(n.in, mode); err != nil {
-			return errno(err)
+			return fs.ToErrno(err)
 		}
 	}
 	return n.Getattr(ctx, f, out)
@@ -140,7 +132,7 @@ func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fus
 		err = n.store.Open(in)
 	}
 	if err != nil {
-		return nil, nil, 0, errno(err)
+		return nil, nil, 0, fs.ToErrno(err)
 	}
 	child, failed := n.child(ctx, in, out)
 	return child, &handle{}, 0, failed
@@ -149,17 +141,17 @@ func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fus
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	in, err := n.store.Mkdir(n.in, name, mode)
 	if err != nil {
-		return nil, errno(err)
+		return nil, fs.ToErrno(err)
 	}
 	return n.child(ctx, in, out)
 }
 
 func (n *node) Unlink(_ context.Context, name string) syscall.Errno {
-	return errno(n.store.Unlink(n.in, name))
+	return fs.ToErrno(n.store.Unlink(n.in, name))
 }
 
 func (n *node) Rmdir(_ context.Context, name string) syscall.Errno {
-	return errno(n.store.Rmdir(n.in, name))
+	return fs.ToErrno(n.store.Rmdir(n.in, name))
 }
 
 func (n *node) Rename(_ context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
@@ -168,11 +160,11 @@ func (n *node) Rename(_ context.Context, name string, to fs.InodeEmbedder, newNa
 	if !ours || flags&^noReplace != 0 {
 		return syscall.EINVAL
 	}
-	return errno(n.store.Rename(n.in, name, other.in, newName, flags == noReplace))
+	return fs.ToErrno(n.store.Rename(n.in, name, other.in, newName, flags == noReplace))
 }
 
 func (n *node) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	return &handle{}, fuse.FOPEN_KEEP_CACHE, errno(n.store.Open(n.in))
+	return &handle{}, fuse.FOPEN_KEEP_CACHE, fs.ToErrno(n.store.Open(n.in))
 }
 
 func (n *node) Release(context.Context, fs.FileHandle) syscall.Errno {
@@ -182,23 +174,23 @@ func (n *node) Release(context.Context, fs.FileHandle) syscall.Errno {
 
 func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
 	got, err := n.store.Read(n.in, dest, off)
-	return fuse.ReadResultData(dest[:got]), errno(err)
+	return fuse.ReadResultData(dest[:got]), fs.ToErrno(err)
 }
 
 func (n *node) Write(_ context.Context, _ fs.FileHandle, data []byte, off int64) (uint32, syscall.Errno) {
 	put, err := n.store.Write(n.in, data, off)
-	return uint32(put), errno(err)
+	return uint32(put), fs.ToErrno(err)
 }
 
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
-	return errno(n.store.Sync(n.in))
+	return fs.ToErrno(n.store.Sync(n.in))
 }
 
 // Statfs reports the free space of the real disk.
 func (n *node) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(n.store.options.Dir, &st); err != nil {
-		return errno(err)
+		return fs.ToErrno(err)
 	}
 	out.FromStatfsT(&st)
 	return 0

@@ -18,22 +18,16 @@ import (
 // A Disk and its server process exchange these messages, each as one line of JSON. Only the first request sets Serve.
 type (
 	request struct {
-		Serve   *served       `json:"serve,omitempty"`
+		Serve   *Config       `json:"serve,omitempty"`
 		Do      string        `json:"do,omitempty"`       // freeze, deny, cut, resume, sync, close
 		Seed    uint64        `json:"seed,omitempty"`     // for cut: the random seed
 		Nth     int           `json:"nth,omitempty"`      // for freeze: number of changes to wait for, if any
 		Timeout time.Duration `json:"patience,omitempty"` // for freeze: how long to wait for that change
 	}
-	served struct {
-		Dir       string        `json:"dir"`
-		Mount     string        `json:"mount"`
-		LoseSyncs string        `json:"forget,omitempty"`
-		WriteBack time.Duration `json:"write_back"`
-	}
 	answer struct {
 		Error   string `json:"error,omitempty"`
 		NotHere bool   `json:"not_here,omitempty"` // true if this machine does not permit mounting
-		*Counts `json:"counts,omitempty"`
+		Counts  Counts `json:"counts"`
 	}
 )
 
@@ -51,8 +45,7 @@ func Serve(in io.Reader, out io.Writer) error {
 		}
 		var a answer
 		if v.store != nil {
-			counts := v.store.Counts()
-			a.Counts = &counts
+			a.Counts = v.store.Counts()
 		}
 		if err != nil {
 			a.Error, a.NotHere = err.Error(), errors.Is(err, ErrUnsupported)
@@ -102,7 +95,7 @@ func (v *server) do(r request) error {
 	return nil
 }
 
-func (v *server) start(what *served) (err error) {
+func (v *server) start(what *Config) (err error) {
 	o := Options{Dir: what.Dir, WriteBack: what.WriteBack}
 	if what.LoseSyncs != "" {
 		if o.LoseSyncs, err = regexp.Compile(what.LoseSyncs); err != nil {

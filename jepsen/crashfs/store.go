@@ -3,6 +3,7 @@ package crashfs
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -150,12 +151,7 @@ func (s *Store) enterChange(inodes ...*Inode) error {
 // error if the simulated power has failed or an inode is no longer valid. The caller must hold s.mu; admit unlocks it
 // on error.
 func (s *Store) admit(inodes ...*Inode) error {
-	switch {
-	case s.power == powered:
-	case s.power == poweredOff:
-		s.mu.Unlock()
-		return syscall.EIO
-	default:
+	if s.power != powered {
 		for s.power == frozen {
 			s.changed.Wait()
 		}
@@ -322,12 +318,7 @@ func (s *Store) drop(in *Inode) {
 
 // sorted returns all inodes in order of their numbers, so that the effect of a seed does not depend on map order.
 func (s *Store) sorted() []*Inode {
-	all := make([]*Inode, 0, len(s.inodes))
-	for _, in := range s.inodes {
-		all = append(all, in)
-	}
-	slices.SortFunc(all, func(a, b *Inode) int { return cmp.Compare(a.number, b.number) })
-	return all
+	return slices.SortedFunc(maps.Values(s.inodes), func(a, b *Inode) int { return cmp.Compare(a.number, b.number) })
 }
 
 func (s *Store) Counts() Counts {

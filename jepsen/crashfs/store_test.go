@@ -31,20 +31,24 @@ func newStore(t testing.TB, o Options) *Store {
 	return s
 }
 
-// at finds an inode by its path.
-func at(t testing.TB, s *Store, path string) *Inode {
+func mkdir(t testing.TB, s *Store, name string) *Inode {
 	t.Helper()
-	in := s.Root()
-	for name := range strings.SplitSeq(path, "/") {
-		var err error
-		if name == "" {
-			continue
-		}
-		if in, err = s.Lookup(in, name); err != nil {
-			t.Fatalf("%s: %v", path, err)
-		}
-	}
+	dir, err := s.Mkdir(s.Root(), name, 0o700)
+	must(t, err)
+	return dir
+}
+
+func create(t testing.TB, s *Store, dir *Inode, name string) *Inode {
+	t.Helper()
+	in, err := s.Create(dir, name, 0o600)
+	must(t, err)
 	return in
+}
+
+func writeAt(t testing.TB, s *Store, in *Inode, data []byte, off int64) {
+	t.Helper()
+	_, err := s.Write(in, data, off)
+	must(t, err)
 }
 
 // write writes to the beginning of a file in the root folder, and creates it if necessary.
@@ -52,11 +56,9 @@ func write(t testing.TB, s *Store, name, data string) *Inode {
 	t.Helper()
 	in, err := s.Lookup(s.Root(), name)
 	if err != nil {
-		in, err = s.Create(s.Root(), name, 0o600)
-		must(t, err)
+		in = create(t, s, s.Root(), name)
 	}
-	_, err = s.Write(in, []byte(data), 0)
-	must(t, err)
+	writeAt(t, s, in, []byte(data), 0)
 	return in
 }
 
@@ -128,13 +130,10 @@ func wantOutcomes(t *testing.T, got map[string]int, want ...string) {
 
 func TestSyncedDataSurvivesPowerCut(t *testing.T) {
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
-		dir, err := s.Mkdir(s.Root(), "d", 0o700)
-		must(t, err)
+		dir := mkdir(t, s, "d")
 		must(t, s.Sync(s.Root()))
-		in, err := s.Create(dir, "f", 0o600)
-		must(t, err)
-		_, err = s.Write(in, []byte("one"), 0)
-		must(t, err)
+		in := create(t, s, dir, "f")
+		writeAt(t, s, in, []byte("one"), 0)
 		must(t, errors.Join(s.Sync(in), s.Sync(dir)))
 	}), "d/= d/f=one")
 }
@@ -153,26 +152,21 @@ func TestUnsyncedDataMayBeLost(t *testing.T) {
 		{"a name, though the file was synced", func(s *Store) { must(t, s.Sync(write(t, s, "f", "one"))) }, []string{"", "f=one"}},
 		{"contents, though the name was synced", func(s *Store) { write(t, s, "f", "one"); must(t, s.Sync(s.Root())) }, []string{"f=", "f=one"}},
 		{"what is in a folder whose own name was not synced", func(s *Store) {
-			dir, err := s.Mkdir(s.Root(), "d", 0o700)
-			must(t, err)
-			_, err = s.Create(dir, "f", 0o600)
-			must(t, err)
+			dir := mkdir(t, s, "d")
+			create(t, s, dir, "f")
 			must(t, s.Sync(dir))
 		}, []string{"", "d/= d/f="}},
 		{"a write over what was there", func(s *Store) { synced(s); write(t, s, "f", "two") }, []string{"f=one", "f=two"}},
 		{"two writes to one sector, the later first", func(s *Store) {
 			in := synced(s)
-			_, err := s.Write(in, []byte("2"), 0)
-			must(t, err)
-			_, err = s.Write(in, []byte("3"), 2)
-			must(t, err)
+			writeAt(t, s, in, []byte("2"), 0)
+			writeAt(t, s, in, []byte("3"), 2)
 		}, []string{"f=one", "f=2ne", "f=2n3"}},
 		{"a truncation", func(s *Store) { must(t, s.Truncate(synced(s), 1)) }, []string{"f=one", "f=o"}},
 		{"a truncation, and with it what came behind it", func(s *Store) {
 			in := synced(s)
 			must(t, s.Truncate(in, 0))
-			_, err := s.Write(in, []byte("12345"), 0)
-			must(t, err)
+			writeAt(t, s, in, []byte("12345"), 0)
 		}, []string{"f=one", "f=", "f=12345"}},
 		{"a removal", func(s *Store) { synced(s); must(t, s.Unlink(s.Root(), "f")) }, []string{"f=one", ""}},
 		{"a rename", func(s *Store) { synced(s); must(t, s.Rename(s.Root(), "f", s.Root(), "g", false)) }, []string{"f=one", "g=one"}},
@@ -195,12 +189,9 @@ func TestUnsyncedDataMayBeLost(t *testing.T) {
 
 func TestARenameBetweenFoldersHappensInBothOrInNone(t *testing.T) {
 	folders := func(s *Store) (a, b *Inode) {
-		a, err := s.Mkdir(s.Root(), "a", 0o700)
-		must(t, err)
-		b, err = s.Mkdir(s.Root(), "b", 0o700)
-		must(t, err)
-		in, err := s.Create(a, "f", 0o600)
-		must(t, err)
+		a = mkdir(t, s, "a")
+		b = mkdir(t, s, "b")
+		in := create(t, s, a, "f")
 		must(t, errors.Join(s.Sync(in), s.Sync(a), s.Sync(s.Root())))
 		return a, b
 	}
@@ -281,8 +272,7 @@ func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 				model = append(slices.Clone(model[:min(size, len(model))]), make([]byte, max(0, size-len(model)))...)
 			default:
 				off, data := r.IntN(5000), bytes.Repeat([]byte{step + 1}, 1+r.IntN(3000))
-				_, err := s.Write(in, data, int64(off))
-				must(t, err)
+				writeAt(t, s, in, data, int64(off))
 				model = append(model, make([]byte, max(0, off+len(data)-len(model)))...)
 				copy(model[off:], data)
 			}
@@ -355,8 +345,7 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 	in := write(t, s, "f", "")
 	data := make([]byte, 10_000)
 	for i := range 500 {
-		_, err := s.Write(in, data, int64(i*len(data)))
-		must(t, err)
+		writeAt(t, s, in, data, int64(i*len(data)))
 		if s.unsynced > limit || s.unsynced != sizeOf(in.changes) {
 			t.Fatalf("%d bytes wait, of which the file says %d", s.unsynced, sizeOf(in.changes))
 		}
@@ -438,14 +427,11 @@ func TestUnreachableInodesAreFreed(t *testing.T) {
 func TestNamesAreRefusedAsElsewhere(t *testing.T) {
 	s := newStore(t, Options{})
 	write(t, s, "f", "one")
-	d, err := s.Mkdir(s.Root(), "d", 0o700)
-	must(t, err)
-	_, err = s.Create(d, "g", 0o600)
-	must(t, err)
+	d := mkdir(t, s, "d")
+	create(t, s, d, "g")
 	_, again := s.Create(s.Root(), "f", 0o600)
 	_, long := s.Create(s.Root(), strings.Repeat("x", 256), 0o600)
-	e, err := s.Mkdir(s.Root(), "e", 0o700)
-	must(t, err)
+	e := mkdir(t, s, "e")
 	for want, got := range map[string]error{
 		"file exists":               again,
 		"file name too long":        long,
@@ -466,7 +452,7 @@ func TestNamesAreRefusedAsElsewhere(t *testing.T) {
 			t.Errorf("want %s, got %v", want, got)
 		}
 	}
-	if got := at(t, s, "d/g"); got.size != 0 {
+	if got, ok := image(t, s)["d/g"]; !ok || got != "" {
 		t.Error("d/g was replaced")
 	}
 }

@@ -25,11 +25,3 @@ var bugNames = [...]string{"nothing", "retry under a new id", "unknown outcome r
 	"webhook acknowledged before it is processed"}
 
 func (p Bug) String() string { return bugNames[p] }
-
-// Bugs lists all bugs.
-func Bugs() (all []Bug) {
-	for p := NoBug + 1; p <= lastBug; p++ {
-		all = append(all, p)
-	}
-	return all
-}

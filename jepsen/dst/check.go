@@ -1,7 +1,6 @@
 package dst
 
 import (
-	"bytes"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -92,11 +91,7 @@ func (b *checker) onApplied(e *entry, s *shard) {
 		s.w.fail(CheckBounds, "%+v, %d pending events", stats, len(s.w.queue))
 	}
 	if s.w.injected == StaleSnapshot && b.entries%20 == 0 {
-		view := s.machine.StateView()
-		defer view.Release()
-		var buffer bytes.Buffer
-		_, _ = view.WriteTo(&buffer)
-		b.snapshot = buffer.Bytes()
+		b.snapshot = s.snapshot()
 	}
 }
 
@@ -157,9 +152,7 @@ func (b *checker) checkCommand(s *shard, cmd []byte, r *command.Result) {
 		return
 	case known && (r.Outcome != first.outcome || !r.Repeated):
 		w.fail(CheckRepeats, "a %s with outcome %s has outcome %s when it is repeated", command.KindOf(cmd), first.outcome, r.Outcome)
-	case known:
-		return
-	case !r.Outcome.Remembered():
+	case known, !r.Outcome.Remembered():
 		return
 	case r.Repeated:
 		w.fail(CheckRepeats, "a new %s is marked as repeated", command.KindOf(cmd))
@@ -284,10 +277,14 @@ func (b *checker) checkHolds(s *shard) {
 // onAnswer checks that the answer a caller received agrees with the log. An answer that says the command was not
 // executed is checked only if this was the first attempt. After a retry, an earlier attempt may still take effect.
 func (b *checker) onAnswer(w *simulation, r *request, id holdfast.CommandID, first bool, outcome holdfast.Outcome, failure *holdfast.Error) {
-	w.trace("answer", r.kind.String(), uint64(outcome), uint64(holdfast.KindOf(asError(failure))))
+	var kind holdfast.Kind
+	if failure != nil {
+		kind = failure.Kind
+	}
+	w.trace("answer", r.kind.String(), uint64(outcome), uint64(kind))
 	decided, known := b.decided[id]
 	switch {
-	case failure != nil && failure.Kind == holdfast.Unknown:
+	case kind == holdfast.Unknown:
 	case (failure != nil || !outcome.Remembered()) && !first:
 	case failure != nil, !outcome.Remembered():
 		b.reportedNotDone[id] = true
@@ -299,13 +296,6 @@ func (b *checker) onAnswer(w *simulation, r *request, id holdfast.CommandID, fir
 	case decided.outcome != outcome:
 		w.fail(CheckAnswers, "outcome %s is reported for a %s, but the log has %s", outcome, r.kind, decided.outcome)
 	}
-}
-
-func asError(e *holdfast.Error) error {
-	if e == nil {
-		return nil
-	}
-	return e
 }
 
 // onCapture checks that the provider captures a payment only after the shard has committed the sale. onVoid and
@@ -393,12 +383,9 @@ func (w *simulation) checkFinalState() {
 			w.fail(CheckMoney, "%s: the provider captured %d, the shard recorded %d", i.Ref, i.CapturedMinor, p.Ledger.Captured)
 		}
 	}
-	a, b := m.StateView(), w.shard.reference.StateView()
-	defer a.Release()
-	defer b.Release()
-	digest := a.Digest()
-	if digest != b.Digest() {
+	digest := digestOf(m)
+	if digest != digestOf(w.shard.reference) {
 		w.fail(CheckSnapshot, "the machine differs from one that was never restored, at entry %d", w.shard.index)
 	}
-	w.mixBytes(digest[:])
+	w.hash.Write(digest[:])
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -27,10 +28,7 @@ type clusterClient struct {
 	visits []*coroutine // frontends only: visits in progress
 }
 
-const (
-	callTimeoutDefault = 10 * time.Second // same as client.TimeoutDefault
-	retireGrace        = 100 * time.Millisecond
-)
+const retireGrace = 100 * time.Millisecond
 
 var errStreamEnded = errors.New("the stream ended")
 
@@ -43,7 +41,6 @@ type attempt struct {
 	c         *clusterClient
 	random    *rand.Rand
 	packed    []byte
-	id        holdfast.CommandID
 	to        string // name of the receiving member; empty until sent
 	ended     bool
 	abandoned bool // the caller has given up
@@ -72,19 +69,16 @@ func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []by
 // response at all.
 func (a *attempt) answer(results []byte) {
 	w := a.c.w
-	switch {
-	case w.net.lostAnswers.hits(w.now, a.random):
-		if a.random.IntN(2) == 0 {
-			a.broken()
-		}
-	default:
+	if !w.hits(LostAnswers, a.random) {
 		a.end(w.networkDelay(a.random), nil, results)
+	} else if a.random.IntN(2) == 0 {
+		a.broken()
 	}
 }
 
 func (a *attempt) refuse(failure *holdfast.Error) {
 	w := a.c.w
-	if w.net.lostAnswers.hits(w.now, a.random) {
+	if w.hits(LostAnswers, a.random) {
 		return
 	}
 	a.end(w.networkDelay(a.random), failure, nil)
@@ -110,22 +104,17 @@ func (a *attempt) onLeaderLost(dead, packed bool) {
 
 // receive handles an attempt that arrives at a member.
 func (s *shard) receive(a *attempt, to string) {
-	for i, m := range s.members {
-		switch {
-		case m.name != to:
-		case m.down:
-			if a.isWaiting() {
-				a.broken()
-			}
-		case i == s.leader:
-			s.queue = append(s.queue, a)
-			s.proposeBatch()
-		case !a.isWaiting():
-		case m.leader != "" && m.leader != m.name:
-			a.refuse(&holdfast.Error{Kind: holdfast.NotLeader, Shard: shardID, Leader: m.leader, Message: "another node leads the shard; nothing was attempted"})
-		default:
-			a.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
-		}
+	switch m := s.w.member(to); {
+	case !m.down && s.leader >= 0 && m == s.members[s.leader]:
+		s.queue = append(s.queue, a)
+		s.proposeBatch()
+	case !a.isWaiting():
+	case m.down:
+		a.broken()
+	case m.leader != "" && m.leader != m.name:
+		a.refuse(&holdfast.Error{Kind: holdfast.NotLeader, Shard: shardID, Leader: m.leader, Message: "another node leads the shard; nothing was attempted"})
+	default:
+		a.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
 	}
 }
 
@@ -146,12 +135,12 @@ func (c *clusterClient) refresh() {
 	}
 	c.routesAskedAt = w.now
 	for _, m := range w.shard.members {
-		if m.down || w.net.lostRequests.hits(w.now, c.random) {
+		if m.down || w.hits(LostRequests, c.random) {
 			continue
 		}
 		w.after(w.networkDelay(c.random), func() {
 			leader, term, clock := m.leader, m.term, m.clock
-			if m.down || w.net.lostAnswers.hits(w.now, c.random) {
+			if m.down || w.hits(LostAnswers, c.random) {
 				return
 			}
 			w.after(w.networkDelay(c.random), func() {
@@ -194,17 +183,14 @@ func newID(random *rand.Rand, until holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(until, suffix)
 }
 
-// request records all ids under which one logical command was sent, so that the checker can detect if it is executed
+// request is one logical command. The checker maps every id under which it was sent to it, to detect if it is executed
 // twice.
-type request struct {
-	kind command.Kind
-	ids  []holdfast.CommandID
-}
+type request struct{ kind command.Kind }
 
 // submit sends a command until there is an outcome, as client.Client does. If the command already has an id, the call
 // is a retry.
 func (c *clusterClient) submit(f *coroutine, r *request, cmd command.Command) (result command.Result, failure *holdfast.Error) {
-	deadline := c.w.now + callTimeoutDefault
+	deadline := c.w.now + client.TimeoutDefault
 	if f.deadline != 0 {
 		deadline = min(deadline, f.deadline)
 	}
@@ -225,10 +211,7 @@ func (c *clusterClient) submit(f *coroutine, r *request, cmd command.Command) (r
 			return command.Result{}, &holdfast.Error{Kind: holdfast.Invalid, Message: "invalid command; the client does not send it", Err: err}
 		}
 		r.kind = head.Kind
-		if len(r.ids) == 0 || r.ids[len(r.ids)-1] != head.ID {
-			r.ids = append(r.ids, head.ID)
-			c.w.checker.requests[head.ID] = r
-		}
+		c.w.checker.requests[head.ID] = r
 		results, failure := c.run(f, packed, head.ID, deadline)
 		if failure != nil {
 			c.w.checker.onAnswer(c.w, r, head.ID, mine, 0, failure)
@@ -251,7 +234,7 @@ func (c *clusterClient) run(f *coroutine, packed []byte, id holdfast.CommandID, 
 	turn := retry.Call{Shard: shardID, ID: id}
 	left := func() time.Duration { return deadline - c.w.now }
 	for {
-		a := &attempt{c: c, random: f.random, packed: packed, id: id}
+		a := &attempt{c: c, random: f.random, packed: packed}
 		gone := c.attempt(f, a, deadline)
 		next := turn.NextAction(retry.TryResult{Err: a.failure, Results: a.results, Abandoned: gone}, left, f.randomDuration)
 		if a.failure != nil && next.Err != nil && c.w.injected == UnknownReportedAsNotDone && next.Err.Kind == holdfast.Unknown {
@@ -326,11 +309,10 @@ func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration
 // send passes an attempt to the simulated network, which may lose it.
 func (c *clusterClient) send(a *attempt) {
 	w := c.w
-	to, lost := a.to, w.net.lostRequests.hits(w.now, a.random)
+	to, lost := a.to, w.hits(LostRequests, a.random)
 	if !lost {
 		w.after(w.networkDelay(a.random), func() { w.shard.receive(a, to) })
-	}
-	if lost && a.random.IntN(2) == 0 {
+	} else if a.random.IntN(2) == 0 {
 		a.broken()
 	}
 }

@@ -143,7 +143,7 @@ func firstFailing(bug Bug, only func(*Step)) (plan Plan, o Result) {
 }
 
 func TestBugNames(t *testing.T) {
-	for _, p := range Bugs() {
+	for p := range lastBug + 1 {
 		if p.String() == "" || len(bugNames) != int(lastBug)+1 {
 			t.Errorf("bug %d has name %q", p, p)
 		}

@@ -7,7 +7,6 @@ func (w *simulation) injectFault(s Step) {
 	w.counts.Faults++
 	w.trace("fault", s.Kind.String(), uint64(s.Size), uint64(s.For))
 	random := newRandom(s.Seed, 4)
-	lasts := faultWindow{until: w.now + s.For, size: s.Size}
 	switch s.Kind {
 	case LeaderDies:
 		w.shard.loseLeader(true, seconds(random, 0, 2))
@@ -15,16 +14,6 @@ func (w *simulation) injectFault(s Step) {
 		w.shard.loseLeader(false, time.Duration(random.IntN(500))*time.Millisecond)
 	case LeaderIsolated:
 		w.shard.isolateLeader(s.For)
-	case SlowLog:
-		w.shard.slow = lasts
-	case LostAnswers:
-		w.net.lostAnswers = lasts
-	case LostRequests:
-		w.net.lostRequests = lasts
-	case DuplicatedCommands:
-		w.net.doubled = lasts
-	case SlowNetwork:
-		w.net.slow = lasts
 	case WorkerDies:
 		w.killWorker(random.IntN(len(w.workers)), s)
 	case FrontendDies:
@@ -34,31 +23,8 @@ func (w *simulation) injectFault(s Step) {
 	case MachineRestored:
 		w.shard.restore()
 	default:
-		*w.provider.faultOf(s.Kind) = lasts
+		w.faults[s.Kind] = faultWindow{until: w.now + s.For, size: s.Size}
 	}
-}
-
-// faultOf returns the field that records how long a provider fault of kind k is active.
-func (b *paymentProvider) faultOf(k Kind) *faultWindow {
-	switch k {
-	case ProviderDown:
-		return &b.noAnswer
-	case ProviderErrorAfter:
-		return &b.errorAfter
-	case ProviderErrorBefore:
-		return &b.errorBefore
-	case ProviderSlow:
-		return &b.slow
-	case ProviderRateLimit:
-		return &b.limits
-	case ProviderDuplicates:
-		return &b.duplicateRequests
-	case WebhooksLate:
-		return &b.webhooksLate
-	case WebhooksDuplicated:
-		return &b.webhooksDuplicated
-	}
-	return &b.webhooksLost
 }
 
 // isolateLeader cuts the leader off from its followers; after a while it steps down.

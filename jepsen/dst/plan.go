@@ -69,12 +69,15 @@ func (k Kind) String() string { return kindNames[k] }
 
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-func (k *Kind) UnmarshalText(b []byte) error {
-	i := slices.Index(kindNames[:], string(b))
+func (k *Kind) UnmarshalText(b []byte) error { return parseName(k, kindNames[:], "kind of step", b) }
+
+// parseName sets v to the index of name in names.
+func parseName[T ~uint8](v *T, names []string, what string, name []byte) error {
+	i := slices.Index(names, string(name))
 	if i < 0 {
-		return fmt.Errorf("unknown kind of step %q", b)
+		return fmt.Errorf("unknown %s %q", what, name)
 	}
-	*k = Kind(i)
+	*v = T(i)
 	return nil
 }
 
@@ -108,12 +111,7 @@ func (c Scenario) String() string { return scenarioNames[c] }
 func (c Scenario) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
 func (c *Scenario) UnmarshalText(b []byte) error {
-	i := slices.Index(scenarioNames[:], string(b))
-	if i < 0 {
-		return fmt.Errorf("unknown scenario %q", b)
-	}
-	*c = Scenario(i)
-	return nil
+	return parseName(c, scenarioNames[:], "scenario", b)
 }
 
 // Describe returns a one-line description of the step.

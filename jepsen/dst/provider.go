@@ -17,11 +17,6 @@ type paymentProvider struct {
 	intents []*storedPayment
 	byKey   map[payment.Key]*storedPayment
 	byRef   map[payment.Ref]*storedPayment
-
-	// The periods during which each kind of fault affects API requests.
-	noAnswer, errorAfter, errorBefore, slow, limits, duplicateRequests faultWindow
-	// The periods during which each kind of fault affects webhooks.
-	webhooksLate, webhooksDuplicated, webhooksLost faultWindow
 }
 
 // storedPayment is a payment in the provider's records.
@@ -198,18 +193,18 @@ func (b *paymentProvider) sendWebhook(i *storedPayment, kind payment.WebhookEven
 	h := payment.WebhookEvent{ID: fmt.Sprintf("evt_%d", b.w.serial), Kind: kind, Payment: i.Ref}
 	if kind == payment.WebhookPayment {
 		h.Key = i.Key
-		if b.webhooksLost.open(b.w.now) {
+		if b.w.active(WebhooksLost) {
 			return
 		}
 	}
 	times := 1
-	if b.webhooksDuplicated.open(b.w.now) {
+	if b.w.active(WebhooksDuplicated) {
 		times = 2
 	}
 	for range times {
 		d := time.Duration(50+i.random.IntN(1500)) * time.Millisecond
-		if b.webhooksLate.open(b.w.now) {
-			d += time.Duration(i.random.IntN(b.webhooksLate.size*1000+1)) * time.Millisecond
+		if b.w.active(WebhooksLate) {
+			d += time.Duration(i.random.IntN(b.w.faults[WebhooksLate].size*1000+1)) * time.Millisecond
 		}
 		b.w.after(d, func() { b.deliverWebhook(i, h, 2*time.Second) })
 	}

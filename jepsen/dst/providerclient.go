@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -16,40 +17,38 @@ type providerClient struct {
 
 var _ payment.Provider = (*providerClient)(nil)
 
-const callTimeout = 10 * time.Second // same as settlement.CallTimeout
-
 // request simulates one call to the provider and waits for the answer. The act function runs when the request arrives.
 // Under faults it may run twice, or after the sender has given up.
 func (t *providerClient) request(op string, act func() error) (err error) {
-	b, w, random := t.b, t.b.w, t.f.random
+	w, random := t.b.w, t.f.random
 	w.counts.Calls++
 	unknown := &payment.Error{Kind: payment.Unknown, Op: op, Message: "no answer"}
 	there := time.Duration(20+random.IntN(150)) * time.Millisecond
 	back := time.Duration(20+random.IntN(150)) * time.Millisecond
 	switch {
-	case b.noAnswer.open(w.now):
-		t.f.sleep(min(there, callTimeout))
+	case w.active(ProviderDown):
+		t.f.sleep(min(there, settlement.CallTimeout))
 		return unknown
-	case b.errorBefore.open(w.now):
+	case w.active(ProviderErrorBefore):
 		t.f.sleep(there + back)
 		return unknown
-	case b.limits.open(w.now):
+	case w.active(ProviderRateLimit):
 		t.f.sleep(there + back)
 		return &payment.Error{Kind: payment.RateLimited, Op: op, RetryAfter: time.Second}
 	}
-	if b.slow.open(w.now) {
-		slow := time.Duration(random.IntN(b.slow.size*1000+1)) * time.Millisecond
+	if w.active(ProviderSlow) {
+		slow := time.Duration(random.IntN(w.faults[ProviderSlow].size*1000+1)) * time.Millisecond
 		there, back = there+slow/2, back+slow/2
 	}
-	if b.duplicateRequests.open(w.now) {
+	if w.active(ProviderDuplicates) {
 		w.after(there+time.Duration(random.IntN(3000))*time.Millisecond, func() { _ = act() })
 	}
-	fails := b.errorAfter.open(w.now)
+	fails := w.active(ProviderErrorAfter)
 	done := false
 	w.after(there, func() { err = act() })
 	wake := t.f.waker()
 	w.after(there+back, func() { done = true; wake() })
-	w.after(callTimeout, wake)
+	w.after(settlement.CallTimeout, wake)
 	t.f.park()
 	if !done || fails {
 		return unknown
@@ -57,13 +56,10 @@ func (t *providerClient) request(op string, act func() error) (err error) {
 	return err
 }
 
-func (t *providerClient) Mode() holdfast.PaymentMode { return holdfast.ModeTest }
-
-func (t *providerClient) Account(context.Context) (string, error) { return accountID, nil }
-
-func (t *providerClient) Create(_ context.Context, in payment.Intent) (p payment.Payment, err error) {
-	err = t.request("create", func() error {
-		i, err := t.b.create(in)
+// requestPayment is like request, for a call that answers with a payment.
+func (t *providerClient) requestPayment(op string, act func() (*storedPayment, error)) (p payment.Payment, err error) {
+	err = t.request(op, func() error {
+		i, err := act()
 		if err == nil {
 			p = i.Payment
 		}
@@ -72,18 +68,22 @@ func (t *providerClient) Create(_ context.Context, in payment.Intent) (p payment
 	return p, err
 }
 
-func (t *providerClient) Fetch(_ context.Context, ref payment.Ref) (p payment.Payment, err error) {
-	err = t.request("look", func() error {
+func (t *providerClient) Mode() holdfast.PaymentMode { return holdfast.ModeTest }
+
+func (t *providerClient) Account(context.Context) (string, error) { return accountID, nil }
+
+func (t *providerClient) Create(_ context.Context, in payment.Intent) (payment.Payment, error) {
+	return t.requestPayment("create", func() (*storedPayment, error) { return t.b.create(in) })
+}
+
+func (t *providerClient) Fetch(_ context.Context, ref payment.Ref) (payment.Payment, error) {
+	return t.requestPayment("look", func() (*storedPayment, error) {
 		i, err := t.b.find("look", ref)
 		if err == nil && t.b.w.injected == EarlyCapture && i.Status == payment.StatusAuthorised {
 			_, _ = t.b.capture(ref)
 		}
-		if err == nil {
-			p = i.Payment
-		}
-		return err
+		return i, err
 	})
-	return p, err
 }
 
 func (t *providerClient) Find(_ context.Context, key payment.Key, _ payment.Span) (found []payment.Payment, err error) {
@@ -97,29 +97,15 @@ func (t *providerClient) Find(_ context.Context, key payment.Key, _ payment.Span
 	return found, err
 }
 
-func (t *providerClient) Capture(_ context.Context, act payment.Operation) (p payment.Payment, err error) {
-	err = t.request("capture", func() error {
-		i, err := t.b.capture(act.Payment)
-		if err == nil {
-			p = i.Payment
-		}
-		return err
-	})
-	return p, err
+func (t *providerClient) Capture(_ context.Context, act payment.Operation) (payment.Payment, error) {
+	return t.requestPayment("capture", func() (*storedPayment, error) { return t.b.capture(act.Payment) })
 }
 
-func (t *providerClient) Void(_ context.Context, act payment.Operation) (p payment.Payment, err error) {
+func (t *providerClient) Void(_ context.Context, act payment.Operation) (payment.Payment, error) {
 	if t.b.w.injected == VoidSkipped {
-		return p, nil
+		return payment.Payment{}, nil
 	}
-	err = t.request("void", func() error {
-		i, err := t.b.void(act.Payment)
-		if err == nil {
-			p = i.Payment
-		}
-		return err
-	})
-	return p, err
+	return t.requestPayment("void", func() (*storedPayment, error) { return t.b.void(act.Payment) })
 }
 
 func (t *providerClient) Refund(_ context.Context, act payment.Operation) (r payment.Refund, err error) {

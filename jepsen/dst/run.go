@@ -2,6 +2,7 @@ package dst
 
 import (
 	"context"
+	"hash/fnv"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -28,10 +29,10 @@ const settleTimeout = 5 * time.Minute
 
 // Play runs a plan. The same plan always gives the same result.
 func Play(p Plan, o Options) Result {
-	w := &simulation{plan: p, injected: o.Bug, ctx: context.Background(), hash: hashBasis, keepTrace: o.Trace, checker: newChecker(), randomUses: map[uint64]uint64{}}
+	w := &simulation{plan: p, injected: o.Bug, ctx: context.Background(), hash: fnv.New64a(), keepTrace: o.Trace, checker: newChecker(), randomUses: map[uint64]uint64{}}
 	defer w.close()
 	w.play()
-	return Result{Hash: w.hash, Duration: w.now, Counts: w.counts, Violation: w.violation, Trace: w.traceLines}
+	return Result{Hash: w.hash.Sum64(), Duration: w.now, Counts: w.counts, Violation: w.violation, Trace: w.traceLines}
 }
 
 func (w *simulation) play() {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -33,7 +34,6 @@ type shard struct {
 	inFlight    []*entry
 	lateEntries []*entry // entries of earlier leaders that Raft may still commit
 	committedAt time.Duration
-	slow        faultWindow
 	buffer      []byte
 }
 
@@ -163,8 +163,8 @@ func (s *shard) propose(e *entry) {
 	e.leader, e.leaderEpoch = s.leader, s.leaderEpoch
 	s.inFlight = append(s.inFlight, e)
 	d := time.Millisecond + time.Duration(s.random.IntN(4000))*time.Microsecond
-	if s.slow.open(s.w.now) {
-		d += time.Duration(s.random.IntN(s.slow.size+1)) * time.Millisecond
+	if s.w.active(SlowLog) {
+		d += time.Duration(s.random.IntN(s.w.faults[SlowLog].size+1)) * time.Millisecond
 	}
 	s.committedAt = max(s.committedAt, s.w.now+d)
 	s.w.after(s.committedAt-s.w.now, func() {
@@ -216,12 +216,7 @@ func (s *shard) tick(epoch uint64) {
 // commit applies an entry and answers its callers.
 func (s *shard) commit(e *entry) {
 	e.committed = true
-	for i, f := range s.inFlight {
-		if f == e {
-			s.inFlight = append(s.inFlight[:i], s.inFlight[i+1:]...)
-			break
-		}
-	}
+	s.inFlight = slices.DeleteFunc(s.inFlight, func(f *entry) bool { return f == e })
 	s.apply(e)
 	ours := !e.leaderLost && s.leader >= 0 && e.leader == s.leader && e.leaderEpoch == s.leaderEpoch
 	for _, m := range s.members {
@@ -237,28 +232,32 @@ func (s *shard) commit(e *entry) {
 		s.w.checker.onLeaderReady(s.w.now)
 		s.tick(s.leaderEpoch)
 	}
-	rest := s.output.Results
 	for i, a := range e.attempts {
-		from := uint32(0)
-		if i > 0 {
-			from = s.output.Ends[i-1]
-		}
 		if ours && a.isWaiting() && s.w.injected != AnswerBeforeCommit {
-			a.answer(append([]byte(nil), rest[from:s.output.Ends[i]]...))
+			a.answer(resultOf(&s.output, i))
 		}
 		s.resubmitLater(a)
 	}
 	s.proposeBatch()
 }
 
+// resultOf returns a copy of the result of an entry's i-th command.
+func resultOf(out *command.Output, i int) []byte {
+	from := uint32(0)
+	if i > 0 {
+		from = out.Ends[i-1]
+	}
+	return bytes.Clone(out.Results[from:out.Ends[i]])
+}
+
 // resubmitLater simulates a duplicated message: it may deliver a committed command again, up to 40 s later. The
 // command's id may have expired by then.
 func (s *shard) resubmitLater(a *attempt) {
 	w := s.w
-	if !w.net.doubled.hits(w.now, s.random) {
+	if !w.hits(DuplicatedCommands, s.random) {
 		return
 	}
-	again := &attempt{packed: a.packed, id: a.id}
+	again := &attempt{packed: a.packed}
 	w.after(time.Duration(s.random.IntN(40_000))*time.Millisecond, func() {
 		if s.leader >= 0 {
 			s.receive(again, s.members[s.leader].name)
@@ -276,23 +275,33 @@ func (s *shard) apply(e *entry) {
 	w.counts.Entries++
 	w.counts.Commands += e.count
 	w.trace("entry", s.members[max(e.leader, 0)].name, s.index, uint64(e.step))
-	w.mixBytes(s.output.Results)
+	w.hash.Write(s.output.Results)
 	silent := command.Output{}
 	s.reference.Apply(s.index, s.buffer, &silent)
 	w.checker.onApplied(e, s)
 }
 
-// restore replaces the machine by one that is restored from its snapshot.
-func (s *shard) restore() {
+// snapshot returns a snapshot of the machine.
+func (s *shard) snapshot() []byte {
 	view := s.machine.StateView()
 	defer view.Release()
 	var b bytes.Buffer
 	if _, err := view.WriteTo(&b); err != nil {
 		s.w.fail(CheckSnapshot, "the snapshot cannot be written: %v", err)
-		return
 	}
-	damaged := bytes.Clone(b.Bytes())
-	restored, err := fsm.Restore(fsm.Config{Shard: shardID, OutcomesMax: 1 << 12}, &b)
+	return b.Bytes()
+}
+
+func digestOf(m *fsm.Machine) [32]byte {
+	view := m.StateView()
+	defer view.Release()
+	return view.Digest()
+}
+
+// restore replaces the machine by one that is restored from its snapshot.
+func (s *shard) restore() {
+	snapshot := s.snapshot()
+	restored, err := fsm.Restore(fsm.Config{Shard: shardID, OutcomesMax: 1 << 12}, bytes.NewReader(snapshot))
 	if err != nil {
 		s.w.fail(CheckSnapshot, "the snapshot cannot be read: %v", err)
 		return
@@ -300,17 +309,16 @@ func (s *shard) restore() {
 	if s.w.injected == StaleSnapshot && s.w.checker.snapshot != nil {
 		restored, _ = fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(s.w.checker.snapshot))
 	}
+	damaged := bytes.Clone(snapshot)
 	damaged[s.index*7919%uint64(len(damaged))] ^= 1
 	if _, err := fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(damaged)); err == nil {
 		s.w.fail(CheckSnapshot, "a snapshot with a flipped bit was accepted")
 	}
-	again := restored.StateView()
-	defer again.Release()
-	digest := again.Digest()
-	if digest != view.Digest() {
+	digest := digestOf(restored)
+	if digest != digestOf(s.machine) {
 		s.w.fail(CheckSnapshot, "the state of entry %d changed in a restore", s.index)
 	}
-	s.w.mixBytes(digest[:])
+	s.w.hash.Write(digest[:])
 	s.machine = restored
 }
 
@@ -357,21 +365,15 @@ func (s *shard) loseLeader(dies bool, after time.Duration) {
 
 // answerEarly implements the deliberate bug AnswerBeforeCommit: it answers callers before their log entry is committed.
 func (s *shard) answerEarly(e *entry) {
-	view := s.machine.StateView()
-	defer view.Release()
-	var b bytes.Buffer
-	_, _ = view.WriteTo(&b)
-	m, err := fsm.Restore(fsm.Config{Shard: shardID}, &b)
+	m, err := fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(s.snapshot()))
 	if err != nil {
 		return
 	}
 	out := command.Output{Answer: true}
 	m.Apply(s.index+1, command.FinishEntry(append(command.BeginEntry(nil), e.packed...), e.step, e.wallMs, e.count), &out)
-	from := uint32(0)
 	for i, a := range e.attempts {
 		if a.isWaiting() {
-			a.answer(append([]byte(nil), out.Results[from:out.Ends[i]]...))
+			a.answer(resultOf(&out, i))
 		}
-		from = out.Ends[i]
 	}
 }

@@ -1,11 +1,13 @@
 package dst
 
 import (
-	"container/heap"
 	"context"
 	"encoding/binary"
 	"fmt"
+	"hash"
 	"math/rand/v2"
+	"slices"
+	"sort"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -20,12 +22,12 @@ type simulation struct {
 	ctx      context.Context
 
 	now          time.Duration // true time since the start; members' clocks can differ from it
-	queue        eventQueue
-	serial       uint64
+	queue        []event       // earliest first
+	serial       uint64        // number of events scheduled so far; a source of unique ids
 	coroutines   []*coroutine
 	activeVisits int // number of buyers that have not finished
 
-	net       network
+	faults    [LastKind + 1]faultWindow // the latest fault of each kind that lasts for a while
 	shard     *shard
 	provider  *paymentProvider
 	workers   []*worker
@@ -35,7 +37,7 @@ type simulation struct {
 
 	randomUses map[uint64]uint64 // number of calls of randomFor, by argument
 
-	hash       uint64 // hash of the trace
+	hash       hash.Hash64 // hash of the trace
 	traceLines []string
 	keepTrace  bool // whether to record traceLines
 	counts     Counts
@@ -81,37 +83,23 @@ func (w *simulation) onPanic(r any) {
 // event is a function that is scheduled to run at a point in virtual time. Events with the same time run in the order
 // in which they were scheduled.
 type event struct {
-	at     time.Duration
-	serial uint64
-	do     func()
-}
-
-type eventQueue []event
-
-func (a eventQueue) Len() int { return len(a) }
-func (a eventQueue) Less(i, j int) bool {
-	return a[i].at < a[j].at || a[i].at == a[j].at && a[i].serial < a[j].serial
-}
-func (a eventQueue) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
-func (a *eventQueue) Push(e any)   { *a = append(*a, e.(event)) }
-func (a *eventQueue) Pop() any {
-	last := len(*a) - 1
-	e := (*a)[last]
-	(*a)[last] = event{}
-	*a = (*a)[:last]
-	return e
+	at time.Duration
+	do func()
 }
 
 // after schedules a function to run when d of virtual time has passed.
 func (w *simulation) after(d time.Duration, do func()) {
 	w.serial++
-	heap.Push(&w.queue, event{w.now + max(d, 0), w.serial, do})
+	at := w.now + max(d, 0)
+	i := sort.Search(len(w.queue), func(i int) bool { return w.queue[i].at > at })
+	w.queue = slices.Insert(w.queue, i, event{at, do})
 }
 
 // run executes the scheduled events in order, up to the given time. It stops early at the first violation.
 func (w *simulation) run(until time.Duration) {
 	for w.violation == nil && len(w.queue) > 0 && w.queue[0].at <= until {
-		e := heap.Pop(&w.queue).(event)
+		e := w.queue[0]
+		w.queue = w.queue[1:]
 		w.now = e.at
 		w.counts.Events++
 		e.do()
@@ -128,36 +116,10 @@ func (w *simulation) close() {
 	}
 }
 
-// Parameters of the 64-bit FNV-1a hash, which summarises all events of a trace.
-
-const (
-	hashBasis = 14695981039346656037
-	hashPrime = 1099511628211
-)
-
-func (w *simulation) mix(x uint64) {
-	for range 8 {
-		w.hash = (w.hash ^ x&0xFF) * hashPrime
-		x >>= 8
-	}
-}
-
-func (w *simulation) mixBytes(b []byte) {
-	for _, c := range b {
-		w.hash = (w.hash ^ uint64(c)) * hashPrime
-	}
-}
-
 // trace records one step of the simulation in the trace and its hash: what happened, to whom, and two numeric details.
 func (w *simulation) trace(what, who string, a, b uint64) {
-	w.mix(uint64(w.now))
-	for _, s := range [2]string{what, who} {
-		for i := range len(s) {
-			w.hash = (w.hash ^ uint64(s[i])) * hashPrime
-		}
-	}
-	w.mix(a)
-	w.mix(b)
+	line := append(binary.LittleEndian.AppendUint64(nil, uint64(w.now)), what+who...)
+	w.hash.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(line, a), b))
 	if w.keepTrace {
 		w.traceLines = append(w.traceLines, fmt.Sprintf("%10.6f  %-28s %-14s %d %d", w.now.Seconds(), what, who, a, b))
 	}
@@ -176,29 +138,25 @@ func (w *simulation) randomFor(about uint64) *rand.Rand {
 	return newRandom(w.plan.Seed+w.randomUses[about], about)
 }
 
-// network holds the faults that currently affect messages between clients and members.
-type network struct {
-	lostAnswers, lostRequests, doubled, slow faultWindow
-}
-
 // faultWindow describes a temporary fault by its end time (until) and its severity (size).
 type faultWindow struct {
 	until time.Duration
 	size  int
 }
 
-func (v faultWindow) open(now time.Duration) bool { return now < v.until }
+// active reports whether a fault of kind k is in effect now.
+func (w *simulation) active(k Kind) bool { return w.now < w.faults[k].until }
 
-// hits decides at random whether the fault affects a message now. size is the probability in percent.
-func (v faultWindow) hits(now time.Duration, r *rand.Rand) bool {
-	return v.open(now) && r.IntN(100) < v.size
+// hits decides at random whether a fault of kind k affects a message now. Its size is the probability in percent.
+func (w *simulation) hits(k Kind, r *rand.Rand) bool {
+	return w.active(k) && r.IntN(100) < w.faults[k].size
 }
 
 // networkDelay randomly picks how long a message takes.
 func (w *simulation) networkDelay(r *rand.Rand) time.Duration {
 	d := 200*time.Microsecond + time.Duration(r.IntN(1800))*time.Microsecond
-	if w.net.slow.open(w.now) {
-		d += time.Duration(r.IntN(w.net.slow.size*1000+1)) * time.Microsecond
+	if w.active(SlowNetwork) {
+		d += time.Duration(r.IntN(w.faults[SlowNetwork].size*1000+1)) * time.Microsecond
 	}
 	return d
 }
@@ -214,12 +172,3 @@ const (
 var startTime = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
 func (w *simulation) wall() time.Time { return startTime.Add(w.now) }
-
-// TraceHash combines the hashes of several traces.
-type TraceHash struct{ w simulation }
-
-func NewTraceHash() *TraceHash { return &TraceHash{simulation{hash: hashBasis}} }
-
-func (s *TraceHash) Add(hash uint64) { s.w.mix(hash) }
-
-func (s *TraceHash) String() string { return fmt.Sprintf("%016x", s.w.hash) }

@@ -95,7 +95,7 @@ func (k *worker) poll() {
 	w := k.w
 	w.after(pollEvery+time.Duration(k.random.IntN(50))*time.Millisecond, k.poll)
 	s := w.shard
-	if s.leader < 0 || !s.serving || s.isolated || w.net.lostRequests.hits(w.now, k.random) {
+	if s.leader < 0 || !s.serving || s.isolated || w.hits(LostRequests, k.random) {
 		return
 	}
 	k.pollNumber++
@@ -104,7 +104,7 @@ func (k *worker) poll() {
 	given := m.leases.Due(s.machine, m.monotonic+w.now, outbox.Query{Worker: k.name, Number: k.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
 		Kinds: kinds, Max: inFlightEffectsMax - len(k.inFlightEffects), InProgress: k.inFlightEffects})
 	w.checker.checkLeases(w, m)
-	if len(given) == 0 || w.net.lostAnswers.hits(w.now, k.random) {
+	if len(given) == 0 || w.hits(LostAnswers, k.random) {
 		return
 	}
 	w.after(w.networkDelay(k.random), func() {

@@ -42,7 +42,7 @@ type ednEvent struct {
 func ednEvents(number int, o *Operation) []ednEvent {
 	process, f := fmt.Sprint(number), ":"+o.Kind.String()
 	value := func(more string) string {
-		return fmt.Sprintf("{:client %d, :hold %q, :buyer %q, :seats %s%s%s}", o.Client, newID(o.Hold), newID(o.Buyer), ednSeats(o.Seats), ednRequest(o), more)
+		return fmt.Sprintf("{:client %d, :hold %q, :buyer %q, :seats %v%s%s}", o.Client, id(o.Hold), id(o.Buyer), o.Seats, ednRequest(o), more)
 	}
 	invoke := ednEvent{o.Call, process, "invoke", f, value("")}
 	if o.Unknown() {
@@ -68,13 +68,13 @@ func ednRequest(o *Operation) (asked string) {
 	if o.Selection != nil {
 		var wants []string
 		for _, b := range append([]Selection{*o.Selection}, o.MoreSelections...) {
-			wants = append(wants, fmt.Sprintf("{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %s}", b.Count, b.Section, b.Tier, b.Adjacent, b.General, ednSeats(b.Seats)))
+			wants = append(wants, fmt.Sprintf("{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %v}", b.Count, b.Section, b.Tier, b.Adjacent, b.General, b.Seats))
 		}
 		asked += ", :wants [" + strings.Join(wants, " ") + "]"
 	}
 	switch o.Kind {
 	case Swap:
-		asked += ", :had " + ednSeats(o.PreviousSeats)
+		asked += fmt.Sprintf(", :had %v", o.PreviousSeats)
 	case Pay, Sell:
 		asked += fmt.Sprintf(", :attempt %d", o.Attempt)
 	case SetSale:
@@ -83,8 +83,4 @@ func ednRequest(o *Operation) (asked string) {
 		asked += fmt.Sprintf(", :version %d, :price %d", o.EventChange.Version, o.EventChange.Price)
 	}
 	return asked
-}
-
-func ednSeats(seats []holdfast.SeatIndex) string {
-	return strings.ReplaceAll(fmt.Sprint(seats), ",", "")
 }

@@ -70,9 +70,9 @@ type headLine struct {
 type opLine struct {
 	Client      int                   `json:"client"`
 	Kind        string                `json:"kind"`
-	Command     id                    `json:"command,omitempty"`
-	Hold        id                    `json:"hold,omitempty"`
-	Buyer       id                    `json:"buyer,omitempty"`
+	Command     id                    `json:"command,omitzero"`
+	Hold        id                    `json:"hold,omitzero"`
+	Buyer       id                    `json:"buyer,omitzero"`
 	Seats       []holdfast.SeatIndex  `json:"seats,omitempty"`
 	Best        *Selection            `json:"best,omitempty"`
 	Also        []Selection           `json:"also,omitempty"`
@@ -112,23 +112,24 @@ type orderLine struct {
 }
 
 // id is 16 bytes in hex. The empty string stands for the zero id.
-type id string
+type id [16]byte
 
-func newID(b [16]byte) id {
-	if b == [16]byte{} {
+func (b id) String() string {
+	if b == (id{}) {
 		return ""
 	}
-	return id(hex.EncodeToString(b[:]))
+	return hex.EncodeToString(b[:])
 }
 
-func (s id) bytes() (b [16]byte, err error) {
-	if s == "" {
-		return b, nil
+func (b id) MarshalText() ([]byte, error) { return []byte(b.String()), nil }
+
+func (b *id) UnmarshalText(text []byte) error {
+	decoded, err := hex.DecodeString(string(text))
+	if err != nil || len(text) > 0 && len(decoded) != len(b) {
+		return fmt.Errorf("%q is not an id of 16 bytes in hex", text)
 	}
-	if n, err := hex.Decode(b[:], []byte(s)); err != nil || n != len(b) || len(s) != 2*len(b) {
-		return b, fmt.Errorf("%q is not an id of 16 bytes in hex", s)
-	}
-	return b, nil
+	copy(b[:], decoded)
+	return nil
 }
 
 // states marshals seat states as JSON numbers. A plain byte slice would be encoded as base64.
@@ -221,7 +222,7 @@ func (h *History) Write(to io.Writer) error {
 	}
 	put(line{Final: &finalLine{h.Final.Clock, h.Final.Seats, h.Final.Revision, h.Final.Position, h.Final.Settled, h.Final.Logged}})
 	for _, o := range h.Final.Orders {
-		put(line{Order: &orderLine{newID(o.ID), newID(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded}})
+		put(line{Order: &orderLine{id(o.ID), id(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded}})
 	}
 	put(line{End: &lines})
 	return errors.Join(err, buffer.Flush(), zip.Close())
@@ -229,7 +230,7 @@ func (h *History) Write(to io.Writer) error {
 
 func newOpLine(o *Operation) *opLine {
 	l := &opLine{
-		Client: o.Client, Kind: o.Kind.String(), Command: newID(o.Command), Hold: newID(o.Hold), Buyer: newID(o.Buyer), Seats: o.Seats, Best: o.Selection, Also: o.MoreSelections, Had: o.PreviousSeats, Sale: o.Sale, Put: o.EventChange,
+		Client: o.Client, Kind: o.Kind.String(), Command: id(o.Command), Hold: id(o.Hold), Buyer: id(o.Buyer), Seats: o.Seats, Best: o.Selection, Also: o.MoreSelections, Had: o.PreviousSeats, Sale: o.Sale, Put: o.EventChange,
 		Attempt: o.Attempt, Call: o.Call, Return: o.Return, Outcome: o.Outcome, Repeated: o.Repeated, Taken: o.Unavailable, States: o.States, Deadline: o.Deadline, Amount: o.Amount,
 	}
 	if !o.Unknown() {
@@ -242,17 +243,9 @@ func newOpLine(o *Operation) *opLine {
 }
 
 func (l *opLine) operation() (o Operation, err error) {
-	var command, hold, buyer [16]byte
-	for _, one := range []struct {
-		from id
-		to   *[16]byte
-	}{{l.Command, &command}, {l.Hold, &hold}, {l.Buyer, &buyer}} {
-		if *one.to, err = one.from.bytes(); err != nil {
-			return o, err
-		}
-	}
 	o = Operation{
-		Client: l.Client, Command: command, Hold: hold, Buyer: buyer, Seats: l.Seats, Selection: l.Best, MoreSelections: l.Also, PreviousSeats: l.Had, Sale: l.Sale, EventChange: l.Put,
+		Command: holdfast.CommandID(l.Command), Hold: holdfast.HoldID(l.Hold), Buyer: holdfast.BuyerID(l.Buyer),
+		Client: l.Client, Seats: l.Seats, Selection: l.Best, MoreSelections: l.Also, PreviousSeats: l.Had, Sale: l.Sale, EventChange: l.Put,
 		Attempt: l.Attempt, Call: l.Call, Return: l.Return,
 		Outcome: l.Outcome, Repeated: l.Repeated, Unavailable: l.Taken, States: l.States, Deadline: l.Deadline, Amount: l.Amount,
 	}
@@ -346,13 +339,9 @@ func (h *History) addLine(n int, l *line) error {
 		f := l.Final
 		h.Final = Final{Clock: f.Clock, Seats: f.Seats, Revision: f.Revision, Position: f.Read, Settled: f.Quiet, Logged: f.Logged, Orders: h.Final.Orders}
 	case l.Order != nil:
-		order, err := l.Order.ID.bytes()
-		if err != nil {
-			return err
-		}
-		buyer, err := l.Order.Buyer.bytes()
-		h.Final.Orders = append(h.Final.Orders, Order{ID: order, Buyer: buyer, Seats: l.Order.Seats, Amount: l.Order.Amount, Captured: l.Order.Captured, Refunded: l.Order.Refunded})
-		return err
+		o := l.Order
+		h.Final.Orders = append(h.Final.Orders, Order{ID: holdfast.OrderID(o.ID), Buyer: holdfast.BuyerID(o.Buyer),
+			Seats: o.Seats, Amount: o.Amount, Captured: o.Captured, Refunded: o.Refunded})
 	default:
 		return errors.New("unknown kind of line")
 	}

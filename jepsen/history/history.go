@@ -3,6 +3,7 @@
 package history
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -100,6 +101,11 @@ func (o *Operation) Units() (n int) {
 
 // Unknown reports whether the client never learned the outcome.
 func (o *Operation) Unknown() bool { return o.Outcome == 0 }
+
+// SameSeats reports whether two lists have the same seats, in any order.
+func SameSeats(a, b []holdfast.SeatIndex) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+}
 
 // Recorder collects operations. It is safe for concurrent use.
 type Recorder struct {

@@ -1,8 +1,8 @@
 package model
 
 import (
-	"container/heap"
 	"slices"
+	"sort"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/history"
@@ -13,10 +13,10 @@ import (
 type EventModel struct {
 	rules         Rules
 	seats         []seat
-	blocks        []history.UnitBlock       // the event's rows and sections; see SetLayout
+	blocks        []history.UnitBlock       // the event's rows and sections
 	unitsOf       map[holdfast.BuyerID]int  // number of tickets that each buyer holds or has bought
 	holds         map[holdfast.HoldID]*hold // holds that have not ended
-	deadlines     deadlineHeap              // hold deadlines; outdated entries are skipped by expire
+	deadlines     []deadlineEntry           // earliest first; outdated entries are skipped by expire
 	ended         map[holdfast.HoldID]holdfast.Outcome
 	coolDownUntil map[holdfast.BuyerID]holdfast.Clock
 	openHoldOf    map[holdfast.BuyerID]holdfast.HoldID
@@ -48,9 +48,10 @@ type Answer struct {
 }
 
 // NewEventModel makes an event with free seats and version 1.
-func NewEventModel(rules Rules, seats int) *EventModel {
+func NewEventModel(rules Rules, seats int, layout history.Layout) *EventModel {
 	return &EventModel{
-		rules: rules, sale: holdfast.SaleOpen, version: 1, seats: make([]seat, seats), holds: map[holdfast.HoldID]*hold{},
+		rules: rules, blocks: slices.Clone(layout), sale: holdfast.SaleOpen, version: 1,
+		seats: make([]seat, seats), holds: map[holdfast.HoldID]*hold{},
 		unitsOf: map[holdfast.BuyerID]int{}, ended: map[holdfast.HoldID]holdfast.Outcome{}, coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, openHoldOf: map[holdfast.BuyerID]holdfast.HoldID{},
 	}
 }
@@ -252,7 +253,8 @@ func (h *EventModel) sell(c *history.Operation, on *hold) Answer {
 // expire ends the holds whose deadline has passed. A hold that is being paid for first gets a grace period.
 func (h *EventModel) expire(at holdfast.Clock) {
 	for len(h.deadlines) > 0 && h.deadlines[0].at <= at {
-		next := heap.Pop(&h.deadlines).(deadlineEntry)
+		next := h.deadlines[0]
+		h.deadlines = h.deadlines[1:]
 		on := next.hold
 		switch {
 		case h.holds[on.id] != on || on.state == holdfast.HoldSold || on.deadline != next.at:
@@ -269,24 +271,13 @@ func (h *EventModel) expire(at holdfast.Clock) {
 
 func (h *EventModel) setDeadline(on *hold, deadline holdfast.Clock) {
 	on.deadline = deadline
-	heap.Push(&h.deadlines, deadlineEntry{deadline, on})
+	i := sort.Search(len(h.deadlines), func(i int) bool { return h.deadlines[i].at > deadline })
+	h.deadlines = slices.Insert(h.deadlines, i, deadlineEntry{deadline, on})
 }
-
-type deadlineHeap []deadlineEntry
 
 type deadlineEntry struct {
 	at   holdfast.Clock
 	hold *hold
-}
-
-func (a deadlineHeap) Len() int           { return len(a) }
-func (a deadlineHeap) Less(i, j int) bool { return a[i].at < a[j].at }
-func (a deadlineHeap) Swap(i, j int)      { a[i], a[j] = a[j], a[i] }
-func (a *deadlineHeap) Push(x any)        { *a = append(*a, x.(deadlineEntry)) }
-func (a *deadlineHeap) Pop() any {
-	last := (*a)[len(*a)-1]
-	*a = (*a)[:len(*a)-1]
-	return last
 }
 
 func (h *EventModel) end(on *hold, how holdfast.Outcome) {

@@ -63,8 +63,7 @@ func SeatModel(mayExpire bool) porcupine.Model {
 			return after
 		},
 		DescribeOperation: func(input, output any) string {
-			in, out := input.(SeatInput), output.(SeatOutput)
-			return describe(in, out)
+			return describe(input.(SeatInput), output.(SeatOutput))
 		},
 		DescribeState: func(state any) string {
 			s := state.(seat)

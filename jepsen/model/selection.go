@@ -8,9 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// SetLayout tells the model how the seats are arranged in rows and sections.
-func (h *EventModel) SetLayout(blocks []history.UnitBlock) { h.blocks = slices.Clone(blocks) }
-
 func matches(b *history.UnitBlock, w *history.Selection) bool {
 	return w.Seats == nil && b.General == w.General && (w.Section == holdfast.AnySection || w.Section == b.Section) && (w.Tier == holdfast.AnyTier || w.Tier == b.Tier)
 }

@@ -13,12 +13,12 @@ import (
 // clocks are faults of members' clocks, injected through package testhooks.
 var clocks = []Fault{
 	{Name: "clock-jump", Description: "the leader's wall clock jumps by up to an hour in either direction", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return skew(f, []int{f.leader(r)}, testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()})
+		return skew(f, f.leader(r), testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()})
 	}},
 	{Name: "clock-jump-all", Description: "every wall clock jumps by a different time", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		var heals []func() error
 		for _, i := range f.everybody() {
-			heal, err := skew(f, []int{i}, testhooks.Skew{OffsetMs: r.Int64N(20_000) - 10_000})
+			heal, err := skew(f, i, testhooks.Skew{OffsetMs: r.Int64N(20_000) - 10_000})
 			heals = append(heals, heal)
 			if err != nil {
 				return all(heals), err
@@ -38,18 +38,13 @@ var clocks = []Fault{
 		}, func() error { return f.Cluster.Skew(i, testhooks.Skew{}) })
 	}},
 	{Name: "clock-drift", Description: "the leader's clocks run 5% slow", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return skew(f, []int{f.leader(r)}, testhooks.Skew{RatePPM: -50_000})
+		return skew(f, f.leader(r), testhooks.Skew{RatePPM: -50_000})
 	}},
 }
 
-func skew(f *Target, members []int, s testhooks.Skew) (func() error, error) {
-	set := func(s testhooks.Skew) (err error) {
-		for _, i := range members {
-			err = errors.Join(err, f.Cluster.Skew(i, s))
-		}
-		return err
-	}
-	return func() error { return set(testhooks.Skew{}) }, set(s)
+// skew changes the clocks of member i, and returns a function that resets them.
+func skew(f *Target, i int, s testhooks.Skew) (func() error, error) {
+	return func() error { return f.Cluster.Skew(i, testhooks.Skew{}) }, f.Cluster.Skew(i, s)
 }
 
 // all combines several heal functions into one.

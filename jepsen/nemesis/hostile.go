@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
 	"github.com/holdfast-db/holdfast/jepsen/history"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
 // hostiles are denial-of-service attacks on the frontends. They come from one IP address that no regular visitor uses.
@@ -31,20 +31,26 @@ var hostiles = []Fault{
 // hangProvider makes the payment provider leave all requests unanswered. It also sends webhooks, which make the
 // frontends call the provider.
 func hangProvider(f *Target, _ *rand.Rand) (heal func() error, err error) {
-	err = f.Shop.SetProviderFaults(cluster.ProviderFault{Do: "silent"})
+	err = f.Shop.SetProviderFaults(sandbox.Fault{Kind: sandbox.Silent})
+	stop := flood(f, f.Shop.SendWebhook)
+	return func() error { return errors.Join(stop(), f.Shop.SetProviderFaults()) }, err
+}
+
+// flood calls send again and again, in hostileConns goroutines for each frontend, until stop is called.
+func flood(f *Target, send func(ctx context.Context, frontend int)) (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	for i := range f.Shop.Addresses() {
+	for i := range f.Shop.Frontends() {
 		for range hostileConns {
 			running.Go(func() {
 				for ctx.Err() == nil {
-					f.Shop.SendWebhook(ctx, i)
+					send(ctx, i)
 					wait(ctx, hostilePause)
 				}
 			})
 		}
 	}
-	return func() error { cancel(); running.Wait(); return f.Shop.SetProviderFaults() }, err
+	return func() error { cancel(); running.Wait(); return nil }
 }
 
 const (
@@ -61,19 +67,9 @@ const (
 // then one byte at a time. Connections that the frontend closes are reopened.
 func attack(begin string) func(*Target, *rand.Rand) (func() error, error) {
 	return func(f *Target, _ *rand.Rand) (heal func() error, err error) {
-		ctx, cancel := context.WithCancel(context.Background())
-		var running sync.WaitGroup
-		for _, address := range f.Shop.Addresses() {
-			for range hostileConns {
-				running.Go(func() {
-					for ctx.Err() == nil {
-						sendSlowly(ctx, strings.TrimPrefix(address, "http://"), begin)
-						wait(ctx, hostilePause)
-					}
-				})
-			}
-		}
-		return func() error { cancel(); running.Wait(); return nil }, nil
+		return flood(f, func(ctx context.Context, i int) {
+			sendSlowly(ctx, strings.TrimPrefix(f.Shop.Addresses()[i], "http://"), begin)
+		}), nil
 	}
 }
 
@@ -99,10 +95,8 @@ func sendSlowly(ctx context.Context, to, begin string) {
 }
 
 func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-ctx.Done():
 	}
 }

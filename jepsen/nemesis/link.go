@@ -15,8 +15,7 @@ var links = []Fault{
 		return alter(f, f.between(), cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond})
 	}},
 	{Name: "delay-one", Description: "messages from and to one member take 100 to 300 ms", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.any(r)
-		return alter(f, linksBetween([]int{i}, f.others(i)), cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond})
+		return alter(f, f.linksOf(f.any(r)), cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond})
 	}},
 	{Name: "loss", Description: "one in ten packets between members is lost (on loopback: delayed as by a retransmission)", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		return alter(f, f.between(), cluster.Link{LossPercent: 10})
@@ -42,7 +41,8 @@ var links = []Fault{
 		}, nothing)
 	}},
 	{Name: "delay-clients", Description: "answers to clients take 50 to 500 ms", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return alter(f, toClients(f), cluster.Link{Delay: 50 * time.Millisecond, Jitter: 450 * time.Millisecond})
+		slow := cluster.Link{Delay: 50 * time.Millisecond, Jitter: 450 * time.Millisecond}
+		return alter(f, to(cluster.Clients, f.everybody()), slow)
 	}},
 }
 
@@ -54,13 +54,8 @@ func (f *Target) between() (ways [][2]int) {
 	return ways
 }
 
-func toClients(f *Target) (ways [][2]int) {
-	return to(cluster.Clients, f.everybody())
-}
-
 func flap(f *Target, r *rand.Rand) (func() error, error) {
-	i := f.any(r)
-	ways, is := linksBetween([]int{i}, f.others(i)), false
+	ways, is := f.linksOf(f.any(r)), false
 	set := func(cut bool) error {
 		_, err := alter(f, ways, cluster.Link{Cut: cut})
 		is = cut

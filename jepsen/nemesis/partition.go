@@ -14,12 +14,10 @@ import (
 // requests to a leader that is cut off from its followers.
 var partitions = []Fault{
 	{Name: "isolate-leader", Description: "the leader is isolated from all other members", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.leader(r)
-		return cut(f, linksBetween([]int{i}, f.others(i)))
+		return cut(f, f.linksOf(f.leader(r)))
 	}},
 	{Name: "isolate-one", Description: "one member is isolated from all others", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.any(r)
-		return cut(f, linksBetween([]int{i}, f.others(i)))
+		return cut(f, f.linksOf(f.any(r)))
 	}},
 	{Name: "halves", Description: "the cluster is split in two, one part with a majority", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all := f.shuffled(r)
@@ -27,11 +25,7 @@ var partitions = []Fault{
 		return cut(f, linksBetween(all[:half], all[half:]))
 	}},
 	{Name: "shatter", Description: "no member reaches any other", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		var ways [][2]int
-		for i := range f.Cluster.Members() {
-			ways = append(ways, linksBetween([]int{i}, f.others(i))...)
-		}
-		return cut(f, ways)
+		return cut(f, f.between())
 	}},
 	{Name: "bridge", Description: "two members are connected only through a third", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		all := f.shuffled(r) // all[0] stays connected to both halves
@@ -90,6 +84,9 @@ func linksBetween(a, b []int) (ways [][2]int) {
 	}
 	return ways
 }
+
+// linksOf returns the directed links between member i and all others.
+func (f *Target) linksOf(i int) [][2]int { return linksBetween([]int{i}, f.others(i)) }
 
 func cut(f *Target, ways [][2]int) (func() error, error) {
 	return alter(f, ways, cluster.Link{Cut: true})

@@ -36,6 +36,6 @@ func needsCrashFS(f *Target) error { return f.Cluster.CheckPowerCuts() }
 const changesMax = 12
 
 func cutPower(f *Target, r *rand.Rand, members ...int) (func() error, error) {
-	_, err := f.Cluster.CutPower(members, 1+r.IntN(changesMax), r.Uint64())
+	err := f.Cluster.CutPower(members, 1+r.IntN(changesMax), r.Uint64())
 	return func() error { return start(f, members) }, err
 }

@@ -3,6 +3,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ type Schedule struct {
 	Seed   uint64
 	Log    *slog.Logger
 
-	// Scale multiplies the duration of faults. It defaults to 1.
+	// Scale multiplies the duration of faults.
 	Scale float64
 	// RecoveryTimeout bounds the time until the cluster is healthy after a fault.
 	RecoveryTimeout time.Duration
@@ -37,9 +38,6 @@ func (s *Schedule) Begin() {
 	s.random = rand.New(rand.NewPCG(s.Seed, 11))
 	for _, i := range s.random.Perm(len(s.Faults)) {
 		s.next = append(s.next, s.Faults[i])
-	}
-	if s.Scale == 0 {
-		s.Scale = 1
 	}
 }
 
@@ -58,13 +56,9 @@ func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time
 		return nil, nil
 	}
 	for {
-		calm := time.NewTimer(time.Duration(float64(calmMin+time.Duration(s.random.Int64N(int64(calmMax-calmMin)))) * max(s.Scale, 0.4)))
-		select {
-		case <-ctx.Done():
-			return struck, nil
-		case <-calm.C:
-		}
-		if now() >= until {
+		calm := calmMin + time.Duration(s.random.Int64N(int64(calmMax-calmMin)))
+		wait(ctx, time.Duration(float64(calm)*max(s.Scale, 0.4)))
+		if ctx.Err() != nil || now() >= until {
 			return struck, nil
 		}
 		one, err := s.inject(ctx, now, s.draw())
@@ -112,18 +106,11 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	}
 	lasts := time.Duration(0)
 	for _, f := range faults {
-		if f.DurationMax == 0 {
-			f.DurationMax = DurationDefault
-		}
-		lasts = max(lasts, f.DurationMax)
+		lasts = max(lasts, cmp.Or(f.DurationMax, DurationDefault))
 	}
 	s.Log.Info("struck", "faults", one.Names, "error", err)
 	if err == nil {
-		wait := time.NewTimer(time.Duration(float64(lasts) * s.Scale * (0.5 + s.random.Float64()/2)))
-		select {
-		case <-ctx.Done():
-		case <-wait.C:
-		}
+		wait(ctx, time.Duration(float64(lasts)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
 	// Heal the faults that destroy data last. Their heal functions wipe a member's disk if it does not recover, which
 	// must not happen merely because another fault is still active.

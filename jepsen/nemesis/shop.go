@@ -6,7 +6,7 @@ import (
 	"errors"
 	"math/rand/v2"
 
-	"github.com/holdfast-db/holdfast/jepsen/cluster"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
 // shops are faults that affect the frontends or the payment provider. For example, a frontend is killed, or the
@@ -33,11 +33,11 @@ var shops = []Fault{
 		f.Shop.PauseFrontend(i, true)
 		return func() error { f.Shop.PauseFrontend(i, false); return nil }, nil
 	}},
-	{Name: "provider-down", Description: "connections to the payment provider break before a request is processed", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "down"})},
-	{Name: "provider-lost", Description: "connections to the payment provider break after a request was processed", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "drop_after"})},
-	{Name: "provider-500", Description: "the payment provider processes requests and answers 500", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "error_after"})},
-	{Name: "provider-slow", Description: "the payment provider's answers are 3 s late", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "slow", AfterMs: 3000})},
-	{Name: "provider-limit", Description: "the payment provider rejects requests because of its rate limit", Unavailable: needsShop, Inject: providerFault(cluster.ProviderFault{Do: "rate_limit"})},
+	{Name: "provider-down", Description: "connections to the payment provider break before a request is processed", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.Down})},
+	{Name: "provider-lost", Description: "connections to the payment provider break after a request was processed", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.DropAfter})},
+	{Name: "provider-500", Description: "the payment provider processes requests and answers 500", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.ErrorAfter})},
+	{Name: "provider-slow", Description: "the payment provider's answers are 3 s late", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.Slow, AfterMs: 3000})},
+	{Name: "provider-limit", Description: "the payment provider rejects requests because of its rate limit", Unavailable: needsShop, Inject: providerFault(sandbox.Fault{Kind: sandbox.RateLimit})},
 	{Name: "provider-kill", Description: "the payment provider is killed, and restarts with its journal", Unavailable: needsShop, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
 		f.Shop.KillProvider()
 		return f.Shop.StartProvider, nil
@@ -51,7 +51,7 @@ func needsShop(f *Target) error {
 	return nil
 }
 
-func providerFault(fault cluster.ProviderFault) func(*Target, *rand.Rand) (func() error, error) {
+func providerFault(fault sandbox.Fault) func(*Target, *rand.Rand) (func() error, error) {
 	return func(f *Target, _ *rand.Rand) (func() error, error) {
 		return func() error { return f.Shop.SetProviderFaults() }, f.Shop.SetProviderFaults(fault)
 	}

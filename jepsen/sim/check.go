@@ -98,10 +98,7 @@ func (w *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result
 }
 
 func (w *simulation) await(what string, condition func() bool) error {
-	return w.awaitFor(w.plan.readyTimeout(), what, condition)
-}
-
-func (w *simulation) awaitFor(timeout time.Duration, what string, condition func() bool) error {
+	timeout := w.plan.readyTimeout()
 	for deadline := w.now() + timeout; !condition(); time.Sleep(20 * time.Millisecond) {
 		if w.now() > deadline {
 			return fmt.Errorf("waited %v until %s", timeout, what)

@@ -116,7 +116,7 @@ func (c *Cluster) startNode(i int) {
 	var s *server
 	opened := err == nil
 	if opened {
-		s, err = serve(m.name, cfg, n)
+		s, err = serve(cfg, n)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,10 +141,7 @@ func (c *Cluster) startNode(i int) {
 	case err != nil && m.corrupted:
 		m.stops++
 		c.triggered[Corrupt]++
-		c.ended.Go(func() {
-			c.wipeDisk(i)
-			c.startNode(i)
-		})
+		c.ended.Go(func() { c.replaceDisk(i) })
 	case err != nil:
 		c.errors = append(c.errors, fmt.Sprintf("%s does not start: %v", m.name, err))
 	default:

@@ -11,26 +11,24 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// playFaults injects the plan's faults and returns when the last has ended. It calls onFault as each fault starts.
-func (c *Cluster) playFaults(onFault func(Fault)) {
+// playFaults starts each fault at its time, and returns when the last has ended. start may choose the fault's node. It
+// returns a function that ends the fault, or nil if it has skipped the fault.
+func (w *simulation) playFaults(faults []Fault, start func(*Fault) (end func())) (played []FaultRecord) {
 	began := time.Now()
-	random := rand.New(rand.NewPCG(c.plan.Seed, 12))
 	var playing sync.WaitGroup
-	for _, f := range c.plan.Faults {
+	for _, f := range faults {
 		time.Sleep(f.At - time.Since(began))
-		if f.Node == Leader {
-			if f.Node = c.leader(); f.Node < 0 {
-				f.Node = random.IntN(Members)
-			}
+		at := w.now()
+		if end := start(&f); end != nil {
+			played = append(played, FaultRecord{Fault: f, Began: at})
+			playing.Go(func() {
+				time.Sleep(f.For)
+				end()
+			})
 		}
-		onFault(f)
-		end := c.startFault(f)
-		playing.Go(func() {
-			time.Sleep(f.For)
-			end()
-		})
 	}
 	playing.Wait()
+	return played
 }
 
 // startLoad marks the start of the client load. If Sabotage.LoseSyncs is set, the disks ignore syncs from now on.
@@ -87,18 +85,17 @@ func (c *Cluster) startFault(f Fault) (end func()) {
 // startEnvironmentFault starts a fault of links, disks, clocks or leadership.
 func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 	of := func(from, to int) bool { return from == f.Node || to == f.Node }
-	cut := memory.Link{Cut: true}
 	switch f.Kind {
 	case Isolate:
-		return c.impair(cut, of)
+		return c.impair(noLink, of)
 	case Deaf:
-		return c.impair(cut, func(_, to int) bool { return to == f.Node })
+		return c.impair(noLink, func(_, to int) bool { return to == f.Node })
 	case Mute:
-		return c.impair(cut, func(from, _ int) bool { return from == f.Node })
+		return c.impair(noLink, func(from, _ int) bool { return from == f.Node })
 	case Bridge:
-		return c.impair(cut, func(from, to int) bool { return !of(from, to) })
+		return c.impair(noLink, func(from, to int) bool { return !of(from, to) })
 	case SlowLinks:
-		return c.impair(memory.Link{Delay: f.Size / 2, Jitter: f.Size / 2}, of)
+		return c.impair(slowLink(f.Size), of)
 	case NarrowLinks:
 		return c.impair(memory.Link{PerKiB: f.Size}, of)
 	case LossLinks:
@@ -111,7 +108,7 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 		}
 		return func() {}
 	case SlowDisk, StuckDisk:
-		return c.slow(f.Node, f.Size/2)
+		return c.impairDisk(f.Node, func(d *memory.Faults) { d.SyncTime, d.SyncJitter = f.Size/2, f.Size/2 })
 	case FailDisk:
 		return c.failDisk(f.Node)
 	case FullDisk:
@@ -136,7 +133,7 @@ const almostFullBytes = 128 << 20
 // pause blocks all traffic to and from node i until the returned function is called. If the node crashes and restarts
 // in the meantime, the new process is not paused, but its network links stay cut.
 func (c *Cluster) pause(i int) (end func()) {
-	heal := c.impairHosts(memory.Link{Cut: true}, func(from, to int) bool { return from == i || to == i })
+	heal := c.impairHosts(noLink, func(from, to int) bool { return from == i || to == i })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := c.members[i].process
@@ -171,11 +168,6 @@ func (c *Cluster) impairDisk(i int, change func(*memory.Faults)) (end func()) {
 	}
 	set(change)
 	return func() { set(func(*memory.Faults) {}) }
-}
-
-// slow delays every sync on member i's disk until the returned function is called.
-func (c *Cluster) slow(i int, pause time.Duration) (end func()) {
-	return c.impairDisk(i, func(f *memory.Faults) { f.SyncTime, f.SyncJitter = pause, pause })
 }
 
 func (c *Cluster) limitDisk(i int, free uint64) {

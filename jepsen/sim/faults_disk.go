@@ -95,10 +95,7 @@ func (c *Cluster) handleExit(i int, l *nodeProcess, err error) {
 	case m.corrupted:
 		c.triggered[Corrupt]++
 		c.crashLocked(i)
-		c.ended.Go(func() {
-			c.wipeDisk(i)
-			c.startNode(i)
-		})
+		c.ended.Go(func() { c.replaceDisk(i) })
 	default:
 		c.errors = append(c.errors, fmt.Sprintf("%s ended by itself: %v", m.name, err))
 	}
@@ -119,10 +116,7 @@ func (c *Cluster) handleDamagedEntry(i, crashes int) {
 		c.errors = append(c.errors, fmt.Sprintf("%s read a damaged entry, and no fault has damaged it", nodeName(i)))
 	}
 	c.crashLocked(i)
-	c.ended.Go(func() {
-		c.wipeDisk(i)
-		c.startNode(i)
-	})
+	c.ended.Go(func() { c.replaceDisk(i) })
 }
 
 // exitDelayMax bounds how long a failed node's process keeps running.
@@ -199,10 +193,11 @@ func (c *Cluster) allVote() bool {
 	return true
 }
 
-// wipeDisk gives a stopped member an empty disk.
-func (c *Cluster) wipeDisk(i int) {
+// replaceDisk gives a stopped member an empty disk, and starts it.
+func (c *Cluster) replaceDisk(i int) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.members[i].disk.Wipe()
 	c.members[i].corrupted = false
+	c.mu.Unlock()
+	c.startNode(i)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/jepsen/model"
-	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
 // These tests check when holds expire. The hold clock runs only while the shard has a leader, so no fault can make a
@@ -39,45 +38,42 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 		if err := w.openSale(); err != nil {
 			t.Fatal(err)
 		}
-		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
-		if err := w.await("the preferred member leads", func() bool { return w.cluster.leader() == preferred }); err != nil {
-			t.Fatal(err)
-		}
 		s := &scenario{simulation: w, t: t, client: w.newClient(1)}
-		stop := make(chan struct{})
-		var watching sync.WaitGroup
-		watching.Go(func() { s.watch(stop) })
-		defer watching.Wait()
-		defer close(stop)
+		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
+		s.mustAwait("the preferred member leads", func() bool { return w.cluster.leader() == preferred })
+		stop := s.watch()
+		defer stop()
 		scene(s)
 	})
 }
 
 const preferred = 1
 
-// watch measures leader changes and the time without a leader.
-func (s *scenario) watch(stop chan struct{}) {
+func (s *scenario) mustAwait(what string, condition func() bool) {
+	s.t.Helper()
+	if err := s.await(what, condition); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// watch measures leader changes and the time without a leader, until the returned function is called.
+func (s *scenario) watch() (stop func()) {
 	every := min(max(s.plan.Rules.HoldTTL/2000, 5*time.Millisecond), 100*time.Millisecond)
 	last := s.cluster.leader()
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(every):
-		}
+	return repeat(every, func() {
 		now := s.cluster.leader()
 		if now >= 0 && s.cluster.isPaused(now) {
 			now = -1
 		}
 		s.mu.Lock()
+		defer s.mu.Unlock()
 		switch {
 		case now < 0:
 			s.headless += every
 		case now != last:
 			s.leaders, last = s.leaders+1, now
 		}
-		s.mu.Unlock()
-	}
+	})
 }
 
 // hold places a hold on the given seat, and fails the test if it is refused.
@@ -133,9 +129,7 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 }
 
 func (s *scenario) awaitLeader() int {
-	if err := s.await("there is a leader", func() bool { return s.cluster.leader() >= 0 }); err != nil {
-		s.t.Fatal(err)
-	}
+	s.mustAwait("there is a leader", func() bool { return s.cluster.leader() >= 0 })
 	return s.cluster.leader()
 }
 
@@ -169,9 +163,7 @@ func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 	runScenario(t, 40*time.Second, [Members]bool{preferred: true}, func(s *scenario) {
 		h := s.hold(1)
 		for range 2 {
-			if err := s.await("it leads", func() bool { return s.cluster.leader() == preferred }); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAwait("it leads", func() bool { return s.cluster.leader() == preferred })
 			end := s.cluster.pause(preferred)
 			time.Sleep(4 * time.Second)
 			if leader := s.cluster.leader(); leader == preferred || leader < 0 {
@@ -248,7 +240,7 @@ func TestHoldClockStopsWithoutMajority(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		h := s.hold(1)
 		time.Sleep(2 * time.Second)
-		heal := s.cluster.impair(memory.Link{Cut: true}, func(int, int) bool { return true })
+		heal := s.cluster.impair(noLink, func(int, int) bool { return true })
 		time.Sleep(time.Minute)
 		heal()
 		_, freed := s.awaitFree(h)

@@ -13,9 +13,6 @@ func TestHostileClientsDelayNobody(t *testing.T) {
 	plan.Faults, plan.FrontFaults = nil, nil
 	plan.drawAttacks()
 	r := play(t, plan)
-	if len(r.Violations) > 0 {
-		reportFailure(t, r)
-	}
 	holds := 0
 	for _, one := range r.WorkloadHistories[0].WebHolds {
 		for _, f := range r.Faults {

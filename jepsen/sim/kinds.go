@@ -70,7 +70,7 @@ type planBuilder struct {
 }
 
 func (d *planBuilder) between(least, most time.Duration) time.Duration {
-	return (least + time.Duration(d.random.Int64N(int64(most-least)))).Truncate(time.Millisecond)
+	return within(d.random, least, most)
 }
 
 // lan builds a plan with LAN timing, many clients and two faults at a time.

@@ -54,9 +54,6 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 				}
 			}
 			r := play(t, p)
-			if len(r.Violations) > 0 {
-				reportFailure(t, r)
-			}
 			if r.Triggered[kind] == 0 {
 				t.Errorf("none of %d faults was triggered: %v", len(r.Faults), r.Triggered)
 			}
@@ -75,9 +72,7 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 		}
 		for _, end := range []func(){soon, never} {
 			end()
-			if err := s.await("the node is ready again", s.cluster.ready); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAwait("the node is ready again", s.cluster.ready)
 		}
 		s.cluster.mu.Lock()
 		defer s.cluster.mu.Unlock()
@@ -152,8 +147,6 @@ func TestDiskFailsWhileNodeStops(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		heal()
 		s.cluster.startNode(preferred)
-		if err := s.await("the node is ready again", s.cluster.ready); err != nil {
-			t.Error(err)
-		}
+		s.mustAwait("the node is ready again", s.cluster.ready)
 	})
 }

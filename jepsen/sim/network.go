@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -44,7 +45,7 @@ type server struct {
 }
 
 // serve starts a node's RPC server. It fails if the machine has crashed meanwhile.
-func serve(name string, cfg node.Config, n *node.Node) (*server, error) {
+func serve(cfg node.Config, n *node.Node) (*server, error) {
 	listener, err := cfg.Network.Listen(cfg.ClientAddress)
 	if err != nil {
 		return nil, err
@@ -103,14 +104,7 @@ func (c *Cluster) impairHosts(link memory.Link, concerns func(from, to int) bool
 	l := &linkFault{concerns, link}
 	c.relink(func() { c.linkFaults = append(c.linkFaults, l) })
 	return func() {
-		c.relink(func() {
-			for i := range c.linkFaults {
-				if c.linkFaults[i] == l {
-					c.linkFaults = append(c.linkFaults[:i:i], c.linkFaults[i+1:]...)
-					return
-				}
-			}
-		})
+		c.relink(func() { c.linkFaults = slices.DeleteFunc(c.linkFaults, func(f *linkFault) bool { return f == l }) })
 	}
 }
 

@@ -1,17 +1,15 @@
 package sim
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -87,7 +85,7 @@ func (p *Player) Close() error {
 	w := p.worker
 	p.worker = nil
 	if err := errors.Join(w.jobs.Close(), w.process.Wait()); err != nil {
-		return fmt.Errorf("an idle worker failed: %w: %s", err, w.output.String())
+		return fmt.Errorf("an idle worker failed: %w: %s", err, w.output.bytes())
 	}
 	return nil
 }
@@ -106,10 +104,7 @@ func failureLine(words []byte) string {
 // worker is a child process that runs simulations.
 type worker struct {
 	process *exec.Cmd
-	jobs    interface {
-		Write([]byte) (int, error)
-		Close() error
-	}
+	jobs    io.WriteCloser
 	answers chan Summary // closed when the process has ended
 	output  *cappedOutput
 	plans   int
@@ -136,7 +131,7 @@ func startWorker(command []string, n int) (*worker, error) {
 	go func() {
 		defer from.Close()
 		defer close(w.answers)
-		for answers := json.NewDecoder(bufio.NewReader(from)); ; {
+		for answers := json.NewDecoder(from); ; {
 			var s Summary
 			if answers.Decode(&s) != nil {
 				return // the process has ended; its output says why
@@ -164,22 +159,16 @@ func runtimeSettings(n int) (env []string) {
 
 func (w *worker) play(ctx context.Context, j Job, timeout time.Duration) (Summary, error) {
 	w.plans++
-	line, err := json.Marshal(j)
-	if err != nil {
-		return Summary{}, err
-	}
-	if _, err := w.jobs.Write(append(line, '\n')); err != nil {
+	if err := json.NewEncoder(w.jobs).Encode(j); err != nil {
 		return Summary{}, errors.New("the process ended")
 	}
-	deadline := time.NewTimer(timeout)
-	defer deadline.Stop()
 	select {
 	case s, ok := <-w.answers:
 		if !ok {
 			return s, errors.New("the process ended")
 		}
 		return s, nil
-	case <-deadline.C:
+	case <-time.After(timeout):
 		return Summary{}, fmt.Errorf("timeout after %v", timeout)
 	case <-ctx.Done():
 		return Summary{}, ctx.Err()
@@ -199,15 +188,12 @@ func (w *worker) end() []byte {
 	return w.output.bytes()
 }
 
-// cappedOutput keeps the beginning and the end of what is written. It is safe for concurrent use.
+// cappedOutput keeps the beginning and the end of what is written. Read it only after the worker has ended.
 type cappedOutput struct {
-	mu          sync.Mutex
 	first, last []byte
 }
 
 func (l *cappedOutput) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	n := min(len(b), outputMax/2-len(l.first))
 	l.first = append(l.first, b[:n]...)
 	l.last = append(l.last, b[n:]...)
@@ -217,10 +203,4 @@ func (l *cappedOutput) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (l *cappedOutput) bytes() []byte {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return bytes.Join([][]byte{l.first, l.last}, nil)
-}
-
-func (l *cappedOutput) String() string { return string(l.bytes()) }
+func (l *cappedOutput) bytes() []byte { return slices.Concat(l.first, l.last) }

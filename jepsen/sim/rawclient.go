@@ -27,7 +27,6 @@ type rawClient struct {
 	buyers      uint64
 	unresolved  []*pendingCommand // commands with unknown outcomes
 	recentHolds []*pendingCommand
-	thinkTime   time.Duration
 }
 
 // pendingCommand is a command and what its client knows about it.
@@ -164,8 +163,8 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 			cl.applyResults(claims, r)
 			break
 		}
-		var failure *holdfast.Error
-		if !errors.As(r.Err, &failure) || failure.Kind == holdfast.Unknown {
+		failure, ok := errors.AsType[*holdfast.Error](r.Err)
+		if !ok || failure.Kind == holdfast.Unknown {
 			for _, c := range claims {
 				c.maybeCommitted = c.maybeCommitted || !errors.Is(r.Err, errRefused)
 			}
@@ -211,13 +210,13 @@ func (cl *rawClient) resolve() {
 // replaceIDs gives the encoded commands new ids before a retry. This is a deliberate bug (see Sabotage.FreshIDs): the
 // shard cannot recognize the retry and may execute the commands twice.
 func (cl *rawClient) replaceIDs(packed []byte) {
-	for rest := packed; len(rest) > 0; {
-		var cmd []byte
-		var err error
-		if cmd, rest, err = command.Split(rest); err != nil {
+	for len(packed) > 0 {
+		cmd, rest, err := command.Split(packed)
+		if err != nil {
 			panic(err) // cannot happen: this client encoded the commands itself
 		}
 		command.SetID(cmd, cl.id())
+		packed = rest
 	}
 }
 
@@ -227,7 +226,7 @@ func (cl *rawClient) switchNode(failure *holdfast.Error) {
 	if failure != nil {
 		wait += failure.RetryAfter / 4
 		for i := range Members {
-			if failure.Leader == nodeName(i)+":8000" {
+			if failure.Leader == clientAddress(i) {
 				next = i
 			}
 		}
@@ -257,7 +256,6 @@ func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
 // applyResult records the outcome of a command. It ignores a CommandExpired answer if an earlier attempt may have been
 // committed, because that answer does not reveal what happened to the earlier attempt.
 func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at holdfast.LogPosition) {
-	cl.clock = max(cl.clock, at.Clock)
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {
 		return
 	}
@@ -274,8 +272,7 @@ func (cl *rawClient) read(seats []holdfast.SeatIndex) {
 	}
 	states, at, err := cl.sim.cluster.seats(cl.leader, cl.sim.event, false)
 	if err != nil {
-		var failure *holdfast.Error
-		errors.As(err, &failure)
+		failure, _ := errors.AsType[*holdfast.Error](err)
 		cl.switchNode(failure)
 		return
 	}

@@ -43,7 +43,7 @@ func (cl *rawClient) holdAndRelease(until time.Duration) {
 }
 
 func (cl *rawClient) think() {
-	time.Sleep(time.Duration(cl.random.ExpFloat64() * float64(cl.thinkTime)))
+	time.Sleep(time.Duration(cl.random.ExpFloat64() * float64(cl.sim.plan.Load.Think)))
 }
 
 // drawSeats randomly picks at most the given number of seats, adjacent or not.

@@ -155,13 +155,21 @@ func (w *simulation) load(r *Report) {
 		working.Go(one.job.Wait)
 	}
 	if len(w.workloads) > 0 {
-		working.Go(w.playFrontFaults)
+		working.Go(func() { w.frontFaults = w.playFaults(w.plan.FrontFaults, w.beginFrontFault) })
 	}
-	w.cluster.playFaults(func(f Fault) { r.Faults = append(r.Faults, FaultRecord{Fault: f, Began: w.now()}) })
+	random := rand.New(rand.NewPCG(w.plan.Seed, 12))
+	r.Faults = w.playFaults(w.plan.Faults, func(f *Fault) (end func()) {
+		if f.Node == Leader {
+			if f.Node = w.cluster.leader(); f.Node < 0 {
+				f.Node = random.IntN(Members)
+			}
+		}
+		return w.cluster.startFault(*f)
+	})
 	working.Wait()
 	w.duplicates.Wait()
 }
 
 func (w *simulation) newClient(number int) *rawClient {
-	return &rawClient{sim: w, number: number, random: rand.New(rand.NewPCG(w.plan.Seed, 100+uint64(number))), leader: number % Members, clock: w.opened, thinkTime: w.plan.Load.Think}
+	return &rawClient{sim: w, number: number, random: rand.New(rand.NewPCG(w.plan.Seed, 100+uint64(number))), leader: number % Members, clock: w.opened}
 }

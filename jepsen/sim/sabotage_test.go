@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/jepsen/check"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -39,39 +38,34 @@ func TestSabotageIsDetected(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			caught := map[string]int{}
-			for seed := uint64(1); seed <= seedsMax; seed++ {
+			wantDetected(t, c.broken, c.by, seedsMax, func(seed uint64) Plan {
 				plan := newLANPlan(seed, 20*time.Second)
 				plan.Snapshot, plan.Load.Loss = 0, 0.02
 				c.faults(&plan)
-				var r *Report
-				runBubble(t, func(*testing.T) { r = Run(plan, c.broken, nil) })
-				for _, v := range r.Violations {
-					caught[v.Check]++
-				}
-				if caught[c.by] > 0 {
-					first := slices.IndexFunc(r.Violations, func(v check.Violation) bool { return v.Check == c.by })
-					t.Logf("seed %d: %v", seed, r.Violations[first])
-					return
-				}
-			}
-			t.Errorf("%d seeds, and no violation of %s; other checks: %v", seedsMax, c.by, slices.Sorted(maps.Keys(caught)))
+				return plan
+			})
 		})
 	}
 }
 
-// onlyFaults replaces the plan's faults by the given kinds, one after the other.
-func onlyFaults(kinds ...Kind) func(*Plan) {
-	return func(p *Plan) {
-		p.Faults = nil
-		for at := 2 * time.Second; at < p.Length-time.Second; at += 3 * time.Second {
-			f := Fault{At: at, For: 1500 * time.Millisecond, Kind: kinds[len(p.Faults)%len(kinds)], Node: Leader}
-			if f.Kind == AllWallClocksJump {
-				f.Size = time.Hour
+// wantDetected plays one seed after another, until the named check detects the sabotage.
+func wantDetected(t *testing.T, broken Sabotage, by string, seedsMax uint64, plan func(seed uint64) Plan) {
+	others := map[string]bool{}
+	for seed := uint64(1); seed <= seedsMax; seed++ {
+		for _, v := range RunInBubble(t, plan(seed), broken, nil).Violations {
+			if v.Check == by {
+				t.Logf("seed %d: %v", seed, v)
+				return
 			}
-			p.Faults = append(p.Faults, f)
+			others[v.Check] = true
 		}
 	}
+	t.Errorf("%d seeds, and no violation of %s; other checks: %v", seedsMax, by, slices.Sorted(maps.Keys(others)))
+}
+
+// onlyFaults replaces the plan's faults by the given kinds, one after the other.
+func onlyFaults(kinds ...Kind) func(*Plan) {
+	return func(p *Plan) { p.Faults = cycleFaults(2*time.Second, p.Length-time.Second, Leader, kinds...) }
 }
 
 // isolatePreferred repeatedly isolates the shard's usual leader for long enough that the others elect a new one. The

@@ -2,15 +2,12 @@ package sim
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/jepsen/check"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -33,33 +30,20 @@ func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			caught := map[string]int{}
-			for seed := uint64(1); seed <= seedsMax; seed++ {
+			wantDetected(t, c.broken, c.by, seedsMax, func(seed uint64) Plan {
 				plan := onlyWorkload(t, "lan", c.workload, seed, 20*time.Second)
 				if plan.Snapshot = 0; c.faults != nil {
 					c.faults(&plan)
 				}
-				r := RunInBubble(t, plan, c.broken, nil)
-				for _, v := range r.Violations {
-					caught[v.Check]++
-				}
-				if caught[c.by] > 0 {
-					first := slices.IndexFunc(r.Violations, func(v check.Violation) bool { return v.Check == c.by })
-					t.Logf("seed %d: %v", seed, r.Violations[first])
-					return
-				}
-			}
-			t.Errorf("%d seeds, and no violation of %s; other checks: %v", seedsMax, c.by, slices.Sorted(maps.Keys(caught)))
+				return plan
+			})
 		})
 	}
 }
 
 // providerOutages makes the payment provider unreachable for half of the time.
 func providerOutages(p *Plan) {
-	p.FrontFaults = nil
-	for at := 2 * time.Second; at < p.Length-time.Second; at += 3 * time.Second {
-		p.FrontFaults = append(p.FrontFaults, Fault{At: at, For: 1500 * time.Millisecond, Kind: ProviderDown, Node: hostCount})
-	}
+	p.FrontFaults = cycleFaults(2*time.Second, p.Length-time.Second, hostCount, ProviderDown)
 }
 
 // brokenProvider carries out some operations wrongly.

@@ -120,13 +120,14 @@ func (s *shop) forWorkloads() *workload.Shop {
 			}
 			return err
 		},
-		Payments: s.charges, Reconcile: s.reconcile,
+		Payments:  func() ([]history.Charge, error) { return Charges(s.provider.Payments()) },
+		Reconcile: s.reconcile,
 	}
 }
 
-// charges returns the provider's payments.
-func (s *shop) charges() (all []history.Charge, err error) {
-	for _, e := range s.provider.Payments() {
+// Charges converts the sandbox's records to those of a history.
+func Charges(entries []sandbox.Entry) (all []history.Charge, err error) {
+	for _, e := range entries {
 		key, err := payment.ParseKey(e.Key)
 		if err != nil {
 			return nil, err
@@ -202,25 +203,18 @@ func (s *shop) webhook() string {
 // attack keeps many connections to a frontend open. On each it sends a request, which may be incomplete. Closed
 // connections are opened again.
 func (s *shop) attack(host int, request func() string) (end func()) {
-	network, done := s.sim.cluster.network.Host(hostName(clientsHost)), make(chan struct{})
-	over := func() bool {
-		select {
-		case <-done:
-			return true
-		default:
-			return false
-		}
-	}
+	network := s.sim.cluster.network.Host(hostName(clientsHost))
+	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for range hostileConns {
 		running.Go(func() {
-			for ; !over(); time.Sleep(restartPause) {
+			for ; ctx.Err() == nil; time.Sleep(restartPause) {
 				conn, err := network.Dial(hostName(host)+frontendPort, dialMax)
 				if err != nil {
 					continue
 				}
 				_, err = io.WriteString(conn, request())
-				for timeout := net.Error(nil); err == nil && !over(); {
+				for timeout := net.Error(nil); err == nil && ctx.Err() == nil; {
 					_ = conn.SetReadDeadline(time.Now().Add(time.Second))
 					if _, err = conn.Read(make([]byte, 1)); errors.As(err, &timeout) && timeout.Timeout() {
 						err = nil
@@ -230,7 +224,7 @@ func (s *shop) attack(host int, request func() string) (end func()) {
 			}
 		})
 	}
-	return func() { close(done); running.Wait() }
+	return func() { cancel(); running.Wait() }
 }
 
 // frontendHost is a machine that runs a frontend. The frontend keeps nothing on disk.

@@ -36,19 +36,21 @@ func TestSimulation(t *testing.T) {
 		// Run the kind named by -plan. Without that flag, run every kind that has a nonzero weight.
 		wanted := k.weight > 0 && *planFlag == "" || k.name == *planFlag
 		for seed := *seedFlag; wanted && seed < *seedFlag+*seedsFlag; seed++ {
-			t.Run(fmt.Sprintf("%s/seed=%d", k.name, seed), func(t *testing.T) {
-				began := time.Now()
-				r := play(t, k.plan(seed, *loadFlag))
-				t.Logf("%.1f s: %v", time.Since(began).Seconds(), r)
-				if len(r.Violations) > 0 {
-					reportFailure(t, r)
-				}
-			})
+			t.Run(fmt.Sprintf("%s/seed=%d", k.name, seed), func(t *testing.T) { play(t, k.plan(seed, *loadFlag)) })
 		}
 	}
 }
 
-func play(t *testing.T, p Plan) *Report { return RunInBubble(t, p, Sabotage{}, logger()) }
+// play runs a plan, and fails the test if there are violations.
+func play(t *testing.T, p Plan) *Report {
+	began := time.Now()
+	r := RunInBubble(t, p, Sabotage{}, logger())
+	t.Logf("%.1f s: %v", time.Since(began).Seconds(), r)
+	if len(r.Violations) > 0 {
+		reportFailure(t, r)
+	}
+	return r
+}
 
 // reportFailure fails the test, and logs the violations, the plan and the injected faults.
 func reportFailure(t *testing.T, r *Report) {
@@ -66,7 +68,7 @@ func reportFailure(t *testing.T, r *Report) {
 	const more = 5
 	again := 0
 	for range more {
-		if len(play(t, r.Plan).Violations) > 0 {
+		if len(RunInBubble(t, r.Plan, Sabotage{}, logger()).Violations) > 0 {
 			again++
 		}
 	}

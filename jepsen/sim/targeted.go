@@ -13,27 +13,31 @@ func targetedKinds() []planKind {
 	for _, o := range workloadWeights {
 		kinds = append(kinds, planKind{name: o.name, lengthFactor: 1, make: func(d *planBuilder) {
 			lan(d)
-			d.Load.Clients = min(d.Load.Clients, 3)
-			d.Workloads = []WorkloadPlan{{Name: o.name, Intensity: o.intensity}}
-			d.drawFrontFaults()
+			d.runOnly(o.name)
 		}})
 	}
 	return kinds
 }
 
-// repeatFaults returns a plan generator that injects one fault into the leader every few seconds, cycling through the
-// given kinds.
+// repeatFaults returns a plan generator that injects only the given kinds of faults, and runs no workloads.
 func repeatFaults(kinds ...Kind) func(*planBuilder) {
-	const every, lasts = 3 * time.Second, 1500 * time.Millisecond
 	return func(d *planBuilder) {
 		lan(d)
-		d.Faults, d.Workloads, d.FrontFaults, d.Snapshot = nil, nil, nil, 50
-		for at := every; at < d.Length-lasts; at += every {
-			f := Fault{At: at, For: lasts, Kind: kinds[len(d.Faults)%len(kinds)], Node: Leader}
-			if f.Kind == AllWallClocksJump {
-				f.Size = time.Hour
-			}
-			d.Faults = append(d.Faults, f)
-		}
+		d.Workloads, d.FrontFaults, d.Snapshot = nil, nil, 50
+		d.Faults = cycleFaults(3*time.Second, d.Length-cycledFaultLength, Leader, kinds...)
 	}
+}
+
+const cycledFaultLength = 1500 * time.Millisecond
+
+// cycleFaults returns a fault of one host for every three seconds between two times, cycling through the given kinds.
+func cycleFaults(from, until time.Duration, host int, kinds ...Kind) (faults []Fault) {
+	for at := from; at < until; at += 3 * time.Second {
+		f := Fault{At: at, For: cycledFaultLength, Kind: kinds[len(faults)%len(kinds)], Node: host}
+		if f.Kind == AllWallClocksJump {
+			f.Size = time.Hour
+		}
+		faults = append(faults, f)
+	}
+	return faults
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -60,7 +59,7 @@ func runWorker(sabotage Sabotage, in io.Reader, out io.Writer) {
 }
 
 func playJobs(t *testing.T, sabotage Sabotage, in io.Reader, out io.Writer) error {
-	for jobs := json.NewDecoder(bufio.NewReader(in)); ; {
+	for jobs := json.NewDecoder(in); ; {
 		var j Job
 		if err := jobs.Decode(&j); errors.Is(err, io.EOF) {
 			return nil
@@ -142,11 +141,6 @@ func (r *Report) save(dir string) (path string, err error) {
 	path = name + history.Suffix
 	if err := savePlan(dir, r.Plan.Seed, r.Violations[0].String(), r.Plan); err != nil {
 		return "", err
-	}
-	for i, h := range r.WorkloadHistories {
-		if err := h.Save(fmt.Sprintf("%s-%d%s", name, i+1, history.Suffix)); err != nil {
-			return "", err
-		}
 	}
 	return path, errors.Join(r.History().Save(path), os.WriteFile(name+".txt", []byte(text.String()), 0o644))
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -70,6 +69,17 @@ func (p *Plan) drawWorkloads() {
 		one := WorkloadPlan{Name: o.name, Intensity: o.intensity * (0.2 + 0.8*r.Float64())}
 		if r.IntN(100) < o.percent {
 			p.Workloads = append(p.Workloads, one)
+		}
+	}
+	p.drawFrontFaults()
+}
+
+// runOnly makes the plan run one workload at its maximum intensity, with few raw clients.
+func (p *Plan) runOnly(name string) {
+	p.Load.Clients = min(p.Load.Clients, 3)
+	for _, o := range workloadWeights {
+		if o.name == name {
+			p.Workloads = []WorkloadPlan{{Name: name, Intensity: o.intensity}}
 		}
 	}
 	p.drawFrontFaults()
@@ -180,27 +190,9 @@ func (w *simulation) closeWorkloads() {
 // lingerTime is how long closeWorkloads waits for leftover connection attempts and provider requests to time out.
 const lingerTime = 30 * time.Second
 
-func (w *simulation) playFrontFaults() {
-	began := time.Now()
-	var playing sync.WaitGroup
-	for _, f := range w.plan.FrontFaults {
-		time.Sleep(f.At - time.Since(began))
-		end := w.beginFrontFault(f)
-		if end == nil {
-			continue
-		}
-		w.frontFaults = append(w.frontFaults, FaultRecord{Fault: f, Began: w.now()})
-		playing.Go(func() {
-			time.Sleep(f.For)
-			end()
-		})
-	}
-	playing.Wait()
-}
-
 // beginFrontFault starts a fault of a frontend or the provider, and returns a function that ends it. It returns nil if
 // the fault needs frontends and the plan has none.
-func (w *simulation) beginFrontFault(f Fault) (end func()) {
+func (w *simulation) beginFrontFault(f *Fault) (end func()) {
 	toMembers := func(from, to int) bool { return from == f.Node && to < Members || to == f.Node && from < Members }
 	switch {
 	case f.Kind == FrontCut:
@@ -222,18 +214,16 @@ func (w *simulation) beginFrontFault(f Fault) (end func()) {
 				w.cluster.addError("%s does not start: %v", hostName(f.Node), err)
 			}
 		}
-	}
-	switch f.Kind {
-	case HostileBodies:
+	case f.Kind == HostileBodies:
 		return w.shop.attack(f.Node, func() string {
 			return "POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Length: 16000\r\n\r\n{"
 		})
-	case HostileSilence:
-		answer := w.shop.fail(f)
+	case f.Kind == HostileSilence:
+		answer := w.shop.fail(*f)
 		end := w.shop.attack(f.Node, w.shop.webhook)
 		return func() { answer(); end() }
 	}
-	return w.shop.fail(f)
+	return w.shop.fail(*f)
 }
 
 // checkWorkloads reads the final state of every workload, adds each command's log position to its history, and checks

@@ -17,12 +17,7 @@ func TestWorkloads(t *testing.T) {
 		t.Run(o.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := *seedFlag; seed < *seedFlag+*workloadSeedsFlag; seed++ {
-				plan, began := onlyWorkload(t, *workloadPlanFlag, o.name, seed, 40*time.Second), time.Now()
-				r := play(t, plan)
-				t.Logf("%.1f s: %v", time.Since(began).Seconds(), r)
-				if len(r.Violations) > 0 {
-					reportFailure(t, r)
-				}
+				play(t, onlyWorkload(t, *workloadPlanFlag, o.name, seed, 40*time.Second))
 			}
 		})
 	}
@@ -34,12 +29,6 @@ func onlyWorkload(t *testing.T, kind, name string, seed uint64, length time.Dura
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Load.Clients = min(p.Load.Clients, 3)
-	for _, o := range workloadWeights {
-		if o.name == name {
-			p.Workloads = []WorkloadPlan{{Name: name, Intensity: o.intensity}}
-		}
-	}
-	p.drawFrontFaults()
+	p.runOnly(name)
 	return p
 }

@@ -17,7 +17,7 @@ import (
 // handles payment disputes, pauses and throttles the waiting room, and retries background tasks that have failed
 // permanently. Visitors who find no seats join the waitlist.
 var boxOffice = Workload{
-	Name: "box-office", Description: "refunds, disputes, the waitlist and changes of the queue, while an event sells out", NeedsShop: true,
+	Name: "box-office", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		seatRows := []command.Row{{Label: "1", First: 1, Seats: uint16(10 + min(e.Length.Seconds(), 1000)), Tier: holdfast.AnyTier}}
 		j, err := startVisits(ctx, e, "box-office", seatRows, func(v *visit) { v.buyOrWait() })
@@ -194,7 +194,7 @@ func (j *visitLoad) retryEffects() {
 		if err != nil {
 			return // listing failed; a later call will try again
 		}
-		if isOf(e, j.event) && e.DeadLettered {
+		if e.Event.ID == j.event.ID && e.DeadLettered {
 			_ = j.Client.RetryEffect(ctx, j.event, e.ID) // if this fails, a later call tries again
 		}
 	}

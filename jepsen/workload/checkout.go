@@ -16,7 +16,7 @@ import (
 // checkout is a workload of complete HTTP visits: queue, seats, payment, order. At each step, some visitors abandon the
 // visit.
 var checkout = Workload{
-	Name: "checkout", Description: "complete visits over HTTP through two frontends: queue, draw, seats, payment, order", NeedsShop: true,
+	Name: "checkout", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		return startVisits(ctx, e, "checkout", rows(4+int(e.Length.Seconds())/3), func(v *visit) {
 			if !v.buy() {

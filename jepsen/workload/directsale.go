@@ -14,7 +14,7 @@ import (
 
 // directSale is a workload in which visitors hold and release seats over HTTP, for an event without a waiting room.
 var directSale = Workload{
-	Name: "direct-sale", Description: "visitors hold and return seats over HTTP, without a waiting room, each from an address of their own", NeedsShop: true,
+	Name: "direct-sale", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		l, err := open(ctx, e, "direct-sale", command.EventSpec{Rules: command.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
 			Sections: []command.Section{{Name: "floor", Rows: rows(10)}}})
@@ -45,12 +45,7 @@ type directSaleLoad struct {
 // visit simulates one visitor, who holds a seat and releases it.
 func (j *directSaleLoad) visit(w *loadClient) {
 	w.buyers++
-	frontends := j.Shop.Frontends
-	if w.buyers%2 == 1 {
-		frontends = []string{frontends[1], frontends[0]}
-	}
-	v := visitor.New(visitor.Config{Frontends: frontends, Event: j.event.Name, HTTP: j.http,
-		Address: fmt.Sprintf("10.%d.%d.%d", 100+w.number, w.buyers>>8&0xFF, w.buyers&0xFF)})
+	v := j.newVisitor(j.http, int(w.buyers), fmt.Sprintf("10.%d.%d.%d", 100+w.number, w.buyers>>8&0xFF, w.buyers&0xFF))
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	one := history.WebHold{Call: w.now()}

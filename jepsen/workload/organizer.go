@@ -15,7 +15,7 @@ import (
 // pause, resume and close the sale; and edit prices, rules, rows and capacities. Meanwhile buyers hold and swap seats,
 // and other clients subscribe to the seat changes.
 var organizer = Workload{
-	Name: "organizer", Description: "organizers who block seats, pause the sale, and change prices and sections while buyers buy",
+	Name: "organizer",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = 12, true
@@ -35,7 +35,7 @@ var organizer = Workload{
 		o := &organizerLoad{seatLoad{c, seatLoadOptions{batch: 6}, n * 100}}
 		j := newWatchJob(c, 2)
 		c.startClients(3, func(w *loadClient) {
-			w.holdAndChange(o.options.batch, o.drawHold, o.drawOther)
+			w.changeAndBuy(w.hold(o.options.batch, func() request { return o.drawHold(w) }), o.drawOther)
 			w.sometimesReadAll()
 			w.pause(15 * time.Millisecond)
 		})
@@ -55,32 +55,24 @@ const (
 type organizerLoad struct{ seatLoad }
 
 // drawHold builds a random hold request: for specific seats, best available seats, general admission, or a combination.
-func (c *organizerLoad) drawHold(w *loadClient) (history.Operation, command.Command) {
-	buyer, seats := w.sharedBuyer(4), c.drawSeats(w)
+func (c *organizerLoad) drawHold(w *loadClient) request {
+	buyer, seats := w.sharedBuyer(), c.drawSeats(w)
 	named := history.Selection{Count: len(seats), Seats: seats}
 	general := func(s holdfast.SectionIndex) history.Selection {
 		return history.Selection{Count: 1 + w.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}
 	}
 	together := history.Selection{Count: 1 + w.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: w.random.IntN(2) == 0}
-	var selections []history.Selection
 	switch w.random.IntN(6) {
 	case 0:
-		selections = []history.Selection{named, general(pit)}
+		return holdSelected(buyer, named, general(pit))
 	case 1:
-		selections = []history.Selection{together, general(hill)}
+		return holdSelected(buyer, together, general(hill))
 	case 2:
-		selections = []history.Selection{general(pit), general(hill)}
+		return holdSelected(buyer, general(pit), general(hill))
 	case 3:
-		selections = []history.Selection{together}
-	default:
-		return history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats},
-			&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
+		return holdSelected(buyer, together)
 	}
-	cmd := &command.Hold{Buyer: buyer}
-	for _, b := range selections {
-		cmd.Selections = append(cmd.Selections, selection(b))
-	}
-	return history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &selections[0], MoreSelections: selections[1:]}, cmd
+	return holdSeats(buyer, seats)
 }
 
 // drawOther randomly picks what a swap asks for: either specific seats, or a selection from which the shard chooses.
@@ -113,7 +105,7 @@ func (c *organizerLoad) step(w *loadClient) {
 }
 
 func (w *loadClient) setSale(to holdfast.SaleState) {
-	w.do([]history.Operation{{Kind: history.SetSale, Sale: to}}, []command.Command{&command.SetSale{State: to}})
+	w.do(request{history.Operation{Kind: history.SetSale, Sale: to}, &command.SetSale{State: to}})
 }
 
 // block takes some of the tickets that buyers are competing for off sale, and usually unblocks them later.
@@ -126,10 +118,11 @@ func (c *organizerLoad) block(w *loadClient) {
 			}
 		}
 	}
-	got := w.do([]history.Operation{{Kind: history.Block, Seats: units}}, []command.Command{&command.Block{Seats: units}})
+	got := w.do(request{history.Operation{Kind: history.Block, Seats: units}, &command.Block{Seats: units}})
 	w.pause(60 * time.Millisecond)
 	if len(got) == 1 && got[0].Outcome == holdfast.OK && w.random.IntN(4) > 0 {
-		w.do([]history.Operation{{Kind: history.Unblock, Seats: units}}, []command.Command{&command.Block{Unblock: true, Seats: units}})
+		unblock := &command.Block{Unblock: true, Seats: units}
+		w.do(request{history.Operation{Kind: history.Unblock, Seats: units}, unblock})
 	}
 }
 
@@ -170,6 +163,7 @@ func (c *organizerLoad) putEvent(w *loadClient) {
 	if w.random.IntN(2) == 0 {
 		change = &command.CorrectEvent{Expect: e.Version, Spec: spec}
 	}
-	w.do([]history.Operation{{Kind: history.PutEvent, EventChange: &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
-		HoldTTL: milliseconds(spec.Rules.HoldTTLMs), Added: grown}}}, []command.Command{change})
+	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
+		HoldTTL: milliseconds(spec.Rules.HoldTTLMs), Added: grown}
+	w.do(request{history.Operation{Kind: history.PutEvent, EventChange: recorded}, change})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -13,7 +14,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -23,7 +23,7 @@ import (
 // to store some keys again after their erasure. At the end, no member may have an erased key, and no other key may be
 // lost.
 var personalData = Workload{
-	Name: "personal-data", Description: "keys to personal data: stored, read, erased, and read from every member",
+	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		c, err := open(ctx, e, "personal-data", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
 		if err != nil {
@@ -96,19 +96,14 @@ func (j *personalDataJob) pick(w *loadClient) *person {
 }
 
 func (j *personalDataJob) member(w *loadClient) string {
-	var names []string
-	for name := range j.conns {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(j.conns))
 	return names[w.random.IntN(len(names))]
 }
 
 // addPerson creates a buyer, holds a seat, and stores the buyer's encryption key and personal data.
 func (j *personalDataJob) addPerson(w *loadClient) {
-	buyer := w.buyer()
-	b := history.Selection{Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	got := w.do([]history.Operation{{Kind: history.Hold, Buyer: buyer, Selection: &b}}, []command.Command{&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{selection(b)}}})
+	anySeat := history.Selection{Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+	got := w.do(holdSelected(w.buyer(), anySeat))
 	if len(got) == 0 || got[0].Outcome != holdfast.OK {
 		return
 	}
@@ -198,15 +193,15 @@ func (j *personalDataJob) erase(w *loadClient, p *person) {
 	j.mu.Lock()
 	p.erased = true
 	j.mu.Unlock()
-	j.eraseKey(w.number, p, j.Client.ErasePersons)
+	j.eraseKey(w.number, p)
 	j.record(w.number, p, history.PersonalDataOp{Kind: history.WriteBlob}, func(ctx context.Context, _ *history.PersonalDataOp) error {
 		return j.Client.ErasePerson(ctx, j.event, p.hold)
 	})
 }
 
-func (j *personalDataJob) eraseKey(number int, p *person, how func(context.Context, []holdfast.HoldID) (client.Erasure, error)) {
+func (j *personalDataJob) eraseKey(number int, p *person) {
 	j.record(number, p, history.PersonalDataOp{Kind: history.EraseKey}, func(ctx context.Context, one *history.PersonalDataOp) error {
-		f, err := how(ctx, []holdfast.HoldID{p.hold})
+		f, err := j.Client.ErasePersons(ctx, []holdfast.HoldID{p.hold})
 		one.Members = len(f.Members)
 		for _, m := range f.Members {
 			if m.Err == nil {
@@ -258,7 +253,7 @@ func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) 
 		for _, p := range j.persons {
 			if p.erased {
 				// Repeat the completed erasure, so that the history records which members have confirmed it.
-				j.eraseKey(0, p, j.Client.ErasePersons)
+				j.eraseKey(0, p)
 			}
 		}
 	}

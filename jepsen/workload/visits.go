@@ -44,7 +44,7 @@ type Beacon struct {
 
 // queue is a workload in which visitors join the waiting room, poll until they are admitted, and leave without buying.
 var queue = Workload{
-	Name: "queue", Description: "joining, polling, being admitted and leaving, through two frontends", NeedsShop: true,
+	Name: "queue", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		return startVisits(ctx, e, "queue", rows(4+int(e.Length.Seconds())/3), func(v *visit) { v.leave("admitted") })
 	},
@@ -163,12 +163,8 @@ func (j *visitLoad) visit(number int, inside func(*visit)) {
 	defer cancel()
 	v := &visit{visitLoad: j, ctx: ctx, random: rand.New(rand.NewPCG(j.Seed, uint64(j.Round)<<40|uint64(number)<<8|7)),
 		record: history.Visit{Number: number, QueueNumber: -1, Began: j.now()}}
-	frontends := j.Shop.Frontends
-	if number%2 == 1 {
-		frontends = []string{frontends[1], frontends[0]}
-	}
-	v.Visitor = visitor.New(visitor.Config{Frontends: frontends, Event: j.event.Name, HTTP: j.http,
-		Address: fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)})
+	address := fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)
+	v.Visitor = j.newVisitor(j.http, number, address)
 	if v.joinAndWait() {
 		inside(v)
 	}
@@ -176,6 +172,12 @@ func (j *visitLoad) visit(number int, inside func(*visit)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.visits = append(j.visits, v.record)
+}
+
+// newVisitor returns a visitor of the event. Visitors with even and odd numbers prefer different frontends.
+func (c *eventLoad) newVisitor(browser *http.Client, number int, address string) *visitor.Visitor {
+	frontends := []string{c.Shop.Frontends[number%2], c.Shop.Frontends[1-number%2]}
+	return visitor.New(visitor.Config{Frontends: frontends, Event: c.event.Name, HTTP: browser, Address: address})
 }
 
 // retry calls f until it succeeds, fails permanently, or the workload ends. Temporary errors are expected, because
@@ -380,11 +382,10 @@ func (j *visitLoad) awaitSettled(ctx context.Context) bool {
 
 func (j *visitLoad) hasPendingEffects(ctx context.Context) bool {
 	for e, err := range j.Client.Effects(ctx, j.event.Shard) {
-		if err != nil || isOf(e, j.event) && e.Kind != holdfast.EffectReceipt && e.Kind != holdfast.EffectNotify {
+		isMail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
+		if err != nil || e.Event.ID == j.event.ID && !isMail {
 			return true
 		}
 	}
 	return false
 }
-
-func isOf(e client.Effect, event client.EventRef) bool { return e.Event.ID == event.ID }

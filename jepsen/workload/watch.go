@@ -15,7 +15,7 @@ import (
 // watch is a workload in which clients subscribe to an event's seat changes while buyers hold and release seats. For
 // any given revision of the event, all subscribers and all reads (linearizable or stale) must see the same seat states.
 var watch = Workload{
-	Name: "watch", Description: "change feeds, compared with strict and stale reads",
+	Name: "watch",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
 		c, err := open(ctx, e, "watch", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(4)}}})
@@ -127,11 +127,9 @@ func (w *loadClient) churn() {
 	for i := range 1 + w.random.IntN(4) {
 		some = append(some, holdfast.SeatIndex(first+i))
 	}
-	got := w.do([]history.Operation{{Kind: history.Hold, Buyer: buyer, Seats: some}},
-		[]command.Command{&command.Hold{Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: some}}}})
+	got := w.do(holdSeats(buyer, some))
 	if len(got) == 1 && got[0].Outcome == holdfast.OK && w.random.IntN(3) > 0 {
-		w.do([]history.Operation{{Kind: history.Release, Hold: got[0].Hold, Buyer: buyer, Seats: got[0].Seats}},
-			[]command.Command{&command.Release{Buyer: buyer, Hold: got[0].Hold}})
+		w.do(release(got[0]))
 	}
 	w.sometimesReadAll()
 	w.pause(15 * time.Millisecond)

@@ -25,8 +25,7 @@ import (
 
 // Workload is one pattern of client behaviour, such as buyers competing for the same seats.
 type Workload struct {
-	Name        string
-	Description string // one-line summary of the workload
+	Name string
 	// Start creates the event and starts the clients. They run for e.Length, or until e.Over is closed.
 	Start     func(ctx context.Context, e *Env) (Job, error)
 	NeedsShop bool
@@ -74,21 +73,26 @@ func (e *Env) over() bool {
 
 func (e *Env) now() time.Duration { return time.Since(e.Began) }
 
-// AnswerTimes collects the instants at which commands were answered. It is safe for concurrent use.
+// AnswerTimes collects the instants at which batches were answered. It is safe for concurrent use.
 type AnswerTimes struct {
 	mu      sync.Mutex
 	answers history.AnswerTimes
 }
 
-func (l *AnswerTimes) add(at time.Duration, n int) {
+func (l *AnswerTimes) add(at time.Duration) {
 	if l == nil {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for range n {
-		l.answers = append(l.answers, at)
-	}
+	l.answers = append(l.answers, at)
+}
+
+// Answers returns the answer times recorded so far, in order.
+func (l *AnswerTimes) Answers() history.AnswerTimes {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Sorted(slices.Values(l.answers))
 }
 
 // eventLoad is the state that every workload needs: its event, its running clients and their recorded operations.
@@ -181,13 +185,7 @@ type loadClient struct {
 	random     *rand.Rand
 	buyers     uint64
 	results    []client.Result
-	unresolved []unresolvedOp
-}
-
-// unresolvedOp is an operation with an unknown outcome.
-type unresolvedOp struct {
-	history.Operation
-	cmd command.Command
+	unresolved []request // requests with an unknown outcome
 }
 
 func (c *eventLoad) startClients(n int, act func(*loadClient)) {
@@ -227,10 +225,26 @@ func amount(h *history.Operation) holdfast.Money {
 	return holdfast.Money{AmountMinor: h.Amount, Currency: currency}
 }
 
-// do sends commands in one batch and records their outcomes. Commands that were not attempted are not recorded. Those
+// hold draws n hold requests and sends them in one batch. It returns those that succeeded.
+func (w *loadClient) hold(n int, draw func() request) []history.Operation {
+	requests := make([]request, n)
+	for i := range requests {
+		requests[i] = draw()
+	}
+	return slices.DeleteFunc(w.do(requests...), func(h history.Operation) bool { return h.Outcome != holdfast.OK })
+}
+
+// do sends requests in one batch and records their outcomes. Requests that were not attempted are not recorded. Those
 // with unknown outcomes are retried under the same ids. Occasionally it resends an answered batch, to check
 // deduplication.
-func (w *loadClient) do(operations []history.Operation, cmds []command.Command) []history.Operation {
+func (w *loadClient) do(requests ...request) []history.Operation {
+	if len(requests) == 0 {
+		return nil
+	}
+	operations, cmds := make([]history.Operation, len(requests)), make([]command.Command, len(requests))
+	for i, r := range requests {
+		operations[i], cmds[i] = r.Operation, r.cmd
+	}
 	call, reached := w.now(), false
 	for try := 0; ; try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -244,7 +258,7 @@ func (w *loadClient) do(operations []history.Operation, cmds []command.Command) 
 				w.applyResult(&operations[i], &results[i])
 				w.recorder.Add(operations[i])
 			}
-			w.AnswerTimes.add(w.now(), len(operations))
+			w.AnswerTimes.add(w.now())
 			if w.random.IntN(100) == 0 {
 				w.resend(operations, cmds)
 			}
@@ -264,7 +278,7 @@ func (w *loadClient) do(operations []history.Operation, cmds []command.Command) 
 		if try == attemptsMax {
 			for i := range operations {
 				w.setIdentity(&operations[i], cmds[i], call)
-				w.unresolved = append(w.unresolved, unresolvedOp{operations[i], cmds[i]})
+				w.unresolved = append(w.unresolved, request{operations[i], cmds[i]})
 			}
 			return nil
 		}
@@ -402,7 +416,7 @@ func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error 
 		hold, err := c.Client.GetHold(ctx, c.event, o.Hold)
 		var no *client.Refusal
 		switch {
-		case err == nil && (o.Kind == history.Hold || !sameSeats(hold.Seats, o.PreviousSeats)):
+		case err == nil && (o.Kind == history.Hold || !history.SameSeats(hold.Seats, o.PreviousSeats)):
 			o.Seats = hold.Seats
 		case err == nil:
 		case !errors.Is(err, holdfast.NotFound) && !errors.As(err, &no):
@@ -410,20 +424,4 @@ func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error 
 		}
 	}
 	return nil
-}
-
-func sameSeats(a, b []holdfast.SeatIndex) bool {
-	a, b = clone(a), clone(b)
-	slices.Sort(a)
-	slices.Sort(b)
-	return slices.Equal(a, b)
-}
-
-// Answers returns the answer times recorded so far, in order.
-func (l *AnswerTimes) Answers() history.AnswerTimes {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	all := slices.Clone(l.answers)
-	slices.Sort(all)
-	return all
 }

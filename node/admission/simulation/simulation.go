@@ -128,6 +128,7 @@ type run struct {
 	sessionS                  float64 // mean duration of a session, computed as in the state machine
 	free, held, sold          int
 	calledTotal, arrivedTotal uint64
+	arrivedBefore             uint64 // arrivedTotal at the previous sample
 	heldTotal, unitsTotal     uint64
 	soldTotal                 uint64
 	missed, foundNothing      int
@@ -265,21 +266,11 @@ func (r *run) tick() {
 	s.Target, s.Expected, s.Rule = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&facts)
 	s.Active, s.Looking, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.deferred)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
-	s.Arrived = int(r.arrivedTotal)
-	if n := len(r.samples); n > 0 {
-		s.Arrived -= r.arrivedSum(n)
-	}
+	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal
 	s.Orders = r.ordersSince(r.now - 1)
 	s.HoldP99 = quantile(r.second, 0.99)
 	r.second = r.second[:0]
 	r.samples = append(r.samples, s)
-}
-
-func (r *run) arrivedSum(n int) (sum int) {
-	for _, s := range r.samples[:n] {
-		sum += s.Arrived
-	}
-	return sum
 }
 
 func (r *run) ordersSince(from float64) (n int) {

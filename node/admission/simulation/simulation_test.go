@@ -6,11 +6,11 @@ import (
 	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/node/admission"
-
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/node/admission"
 )
 
 // The limits documented in docs/admission.md. Every scenario must stay within them for every seed.
@@ -39,6 +39,12 @@ func each(t *testing.T, check func(t *testing.T, r Report)) {
 			}
 		})
 	}
+}
+
+// world returns the scenario with the given name, which must exist.
+func world(name string) Scenario {
+	all := Scenarios()
+	return all[slices.IndexFunc(all, func(w Scenario) bool { return w.Name == name })]
 }
 
 func TestEverySurgeKeepsTheBounds(t *testing.T) {
@@ -78,10 +84,7 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 
 // While many visitors wait, at least 85 % of the allowed sessions are in use.
 func TestNothingIsLeftUnused(t *testing.T) {
-	for _, w := range Scenarios() {
-		if w.Name != "herd" && w.Name != "noshow" {
-			continue
-		}
+	for _, w := range []Scenario{world("herd"), world("noshow")} {
 		r := Run(w)
 		used, n := 0.0, 0
 		for _, s := range r.Samples {
@@ -99,15 +102,6 @@ func TestNothingIsLeftUnused(t *testing.T) {
 // Deliberately simplified controllers must exceed the limits that the other tests check. This shows that the state
 // machine's own cap on admissions is not enough to pass those tests.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
-	world := func(name string) Scenario {
-		for _, w := range Scenarios() {
-			if w.Name == name {
-				return w
-			}
-		}
-		t.Fatalf("no scenario %q", name)
-		return Scenario{}
-	}
 	full := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
 		return max(0, f.Ceiling-f.Active-f.Called), holdfast.LimitedByCeiling
 	}
