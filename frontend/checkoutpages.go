@@ -194,8 +194,12 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 
 // setExtras sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
-	ref := client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID}
-	if _, err := p.s.holdOrSwap(p.request, ref, &createHoldRequest{Extras: extras}); err != nil {
+	in := createHoldRequest{Extras: extras}
+	q, err := in.request(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
+	if err == nil {
+		_, err = p.s.checkout.Swap(p.Context(), swapRequest(h.ID, q))
+	}
+	if err != nil {
 		return h, err
 	}
 	next, err := p.s.cfg.Client.GetHold(p.Context(), p.event.Ref, h.ID)

@@ -32,8 +32,6 @@ type createHoldRequest struct {
 	Extras     map[string]int       `json:"extras,omitempty"`
 	Accessible bool                 `json:"accessible"` // makes Best pick a wheelchair space and adjacent seats
 	Code       string               `json:"code"`       // access code
-
-	proof holdfast.AccessCode // derived from Code or from the buyer's verified mail address
 }
 
 type bestRequest struct {
@@ -107,38 +105,71 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 	return id, event, nil
 }
 
-func (s *Server) createHold(r *request) error {
-	// Without a queue, a browser's very first request may be for seats.
-	if r.visitor.token == "" && r.event.Spec().Queue.Who == command.Anonymous {
-		s.ensureSecret(r)
+// withBuyer adapts a handler that makes a new hold. It identifies the buyer. Without a queue, a browser's very first
+// request may be for seats, so it first sets the visitor cookie if that is missing.
+func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
+	return func(r *request) error {
+		if r.visitor.token == "" && r.event.Spec().Queue.Who == command.Anonymous {
+			s.ensureSecret(r)
+		}
+		ref, err := s.holdRef(r, holdfast.HoldID{})
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
 	}
-	ref, err := s.holdRef(r, holdfast.HoldID{})
-	if err != nil {
-		return err
-	}
+}
+
+func (s *Server) createHold(r *request, ref client.HoldRef) error {
 	var in createHoldRequest
 	if err := r.readJSON(&in); err != nil {
 		return err
 	}
-	hold, err := s.holdWithinLimits(r, ref, &in)
+	hold, err := s.holdSeats(r, ref, &in)
 	if err != nil {
 		return err
 	}
 	s.setCookie(r.w, cookieHold, holdName(ref.Event.ID, hold.ID), visitorLife)
-	return r.json(http.StatusCreated, s.holdResponse(r.event, hold, true))
+	return s.writeNewSeats(r, http.StatusCreated, hold)
 }
 
-// holdWithinLimits holds seats through holdOrSwap, with two protections against abuse. If the event has a waiting room,
-// only admitted visitors may try access codes. Without a waiting room, each IP network may hold only a share of the
-// free seats, because one person could pose as many visitors.
-func (s *Server) holdWithinLimits(r *request, ref client.HoldRef, in *createHoldRequest) (hold client.Hold, err error) {
-	in.Code = cmp.Or(in.Code, storedCode(r))
-	in.proof = s.accessCode(r, in.Code)
-	if in.Code != "" && r.event.Spec().Queue.Enabled {
+// holdSeats makes a new hold.
+func (s *Server) holdSeats(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
+	return s.withinLimits(r, ref, in, func(q client.HoldRequest) (client.Hold, error) {
+		return s.cfg.Client.Hold(r.Context(), q)
+	})
+}
+
+// swapSeats replaces the seats of a hold.
+func (s *Server) swapSeats(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
+	// If the event has a waiting room, only admitted visitors may try access codes. The shard ensures that for a new
+	// hold. For a swap, it checks the code before it looks for the hold.
+	if cmp.Or(in.Code, storedCode(r)) != "" && r.event.Spec().Queue.Enabled {
 		if err := s.requireSession(r.Context(), ref); err != nil {
-			return hold, err
+			return client.Hold{}, err
 		}
 	}
+	return s.withinLimits(r, ref, in, func(q client.HoldRequest) (client.Hold, error) {
+		return s.checkout.Swap(r.Context(), swapRequest(ref.Hold, q))
+	})
+}
+
+func swapRequest(id holdfast.HoldID, q client.HoldRequest) client.SwapRequest {
+	return client.SwapRequest{IdempotencyKey: q.IdempotencyKey, Event: q.Event, Buyer: q.Buyer, Hold: id,
+		Allocation: q.Allocation, Selections: q.Selections, Code: q.Code}
+}
+
+// withinLimits validates a request for seats and passes it to send, with two protections against abuse. Wrong access
+// codes are limited. And without a waiting room, each IP network may hold only a share of the free seats, because one
+// person could pose as many visitors.
+func (s *Server) withinLimits(r *request, ref client.HoldRef, in *createHoldRequest,
+	send func(client.HoldRequest) (client.Hold, error)) (hold client.Hold, err error) {
+	q, err := in.request(r.event, ref)
+	if err != nil {
+		return hold, err
+	}
+	code := cmp.Or(in.Code, storedCode(r))
+	q.Code = s.accessCode(r, code)
 	perHold := int(r.event.Spec().Rules.WithDefaults().SeatsPerHold)
 	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
 	seats, now := min(in.seatCount(), perHold), s.now()
@@ -150,9 +181,9 @@ func (s *Server) holdWithinLimits(r *request, ref client.HoldRef, in *createHold
 			return hold, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 		}
 	}
-	err = s.useCode(r, in.Code, wrongCode, func() error {
+	err = s.useCode(r, code, wrongCode, func() error {
 		began := time.Now()
-		if hold, err = s.holdOrSwap(r, ref, in); !errors.Is(err, holdfast.Invalid) {
+		if hold, err = send(q); !errors.Is(err, holdfast.Invalid) {
 			r.event.Holds.Record(began)
 		}
 		if err == nil {
@@ -199,43 +230,25 @@ func (in *createHoldRequest) seatCount() int {
 	return max(n, 1)
 }
 
-// holdOrSwap creates a hold on the requested seats. If ref names a hold, it replaces that hold's seats instead.
-func (s *Server) holdOrSwap(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
-	selections, err := in.selections()
-	if err != nil {
-		return client.Hold{}, err
+// request validates the request, and converts it for the shard. It leaves the access code to the caller.
+func (in *createHoldRequest) request(event *eventcache.Event, ref client.HoldRef) (q client.HoldRequest, err error) {
+	q = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
+	if q.Selections, err = in.selections(); err != nil {
+		return q, err
 	}
 	// Sort the extras, so that a retried request produces an identical command.
 	for _, name := range slices.Sorted(maps.Keys(in.Extras)) {
-		extra, err := r.event.Description().SelectExtra(name, in.Extras[name])
+		extra, err := event.Description().SelectExtra(name, in.Extras[name])
 		if err != nil {
-			return client.Hold{}, err
+			return q, err
 		}
-		selections = append(selections, extra)
+		q.Selections = append(q.Selections, extra)
 	}
-	if len(selections) == 0 || ref.Hold.IsZero() && len(selections) == len(in.Extras) {
-		return client.Hold{}, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
+	if len(q.Selections) == 0 || ref.Hold.IsZero() && len(q.Selections) == len(in.Extras) {
+		return q, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
-	allocation, err := in.allocation(r.event)
-	if err != nil {
-		return client.Hold{}, err
-	}
-	var hold client.Hold
-	if ref.Hold.IsZero() {
-		hold, err = s.cfg.Client.Hold(r.Context(), client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer,
-			Allocation: allocation, Selections: selections, Code: in.proof})
-	} else {
-		hold, err = s.checkout.Swap(r.Context(), client.SwapRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer,
-			Hold: ref.Hold, Allocation: allocation, Selections: selections, Code: in.proof})
-	}
-	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
-	// the sale. In that case, read the hold's actual prices from the cluster.
-	if p := &r.event.Spec().Prices; err == nil && len(p.Types)+len(p.Steps) > 0 {
-		if current, err := s.cfg.Client.GetHold(r.Context(), ref.Event, hold.ID); err == nil {
-			hold.Prices = current.Prices
-		}
-	}
-	return hold, err
+	q.Allocation, err = in.allocation(event)
+	return q, err
 }
 
 // selections converts the request to seat selections and validates them. The shard validates them too, but its errors
@@ -301,16 +314,29 @@ func (in *createHoldRequest) allocation(event *eventcache.Event) (holdfast.Alloc
 	return 0, apierror.Invalid("accessible", "the event has no wheelchair spaces")
 }
 
-func (s *Server) holdResponse(event *eventcache.Event, hold client.Hold, withLimit bool) holdResponse {
-	v := event.Summary(s.now())
-	remaining := checkout.Remaining(hold)
-	out := holdResponse{ID: holdName(event.Ref.ID, hold.ID), Event: event.Ref.Name, State: hold.State.String(), Seats: seatResponses(&v, hold.Seats, v.Event.SeatPrices(&hold)),
-		Amount:      checkout.Total(v.Event, &hold),
-		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
-	if withLimit && v.Event.Spec.Rules.SeatsPerBuyer > 0 {
+// writeNewSeats answers a request that made a hold or changed its seats.
+func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
+	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
+	// the sale. In that case, read the hold's actual prices from the cluster.
+	spec := r.event.Spec()
+	if len(spec.Prices.Types)+len(spec.Prices.Steps) > 0 {
+		if current, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID); err == nil {
+			hold.Prices = current.Prices
+		}
+	}
+	out := s.holdResponse(r.event, hold)
+	if spec.Rules.SeatsPerBuyer > 0 {
 		out.RemainingLimit = &hold.RemainingLimit
 	}
-	return out
+	return r.json(status, out)
+}
+
+func (s *Server) holdResponse(event *eventcache.Event, hold client.Hold) holdResponse {
+	v := event.Summary(s.now())
+	remaining := checkout.Remaining(hold)
+	return holdResponse{ID: holdName(event.Ref.ID, hold.ID), Event: event.Ref.Name, State: hold.State.String(), Seats: seatResponses(&v, hold.Seats, v.Event.SeatPrices(&hold)),
+		Amount:      checkout.Total(v.Event, &hold),
+		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }
 
 func seatResponses(v *eventcache.View, seats []holdfast.SeatIndex, prices []command.SeatPrice) []seatResponse {
@@ -364,7 +390,7 @@ func (s *Server) getHold(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event, hold, false))
+	return r.json(http.StatusOK, s.holdResponse(r.event, hold))
 }
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
@@ -373,11 +399,11 @@ func (s *Server) changeHold(r *request, ref client.HoldRef) error {
 	if err := r.readJSON(&in); err != nil {
 		return err
 	}
-	hold, err := s.holdWithinLimits(r, ref, &in)
+	hold, err := s.swapSeats(r, ref, &in)
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event, hold, true))
+	return s.writeNewSeats(r, http.StatusOK, hold)
 }
 
 func (s *Server) releaseHold(r *request, ref client.HoldRef) error {
@@ -424,7 +450,7 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event, hold, false))
+	return r.json(http.StatusOK, s.holdResponse(r.event, hold))
 }
 
 // seats validates the request and looks up each seat's price type by name in types.

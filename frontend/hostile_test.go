@@ -133,6 +133,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	b.join(queued)
 	for _, code := range []string{"SESAME", "GUESS"} {
 		b.requestHold(queued, with(code)).wantError(403, "session_required")
+		b.api(queued, "PATCH", "/api/v1/holds/"+holdName(1, holdfast.HoldID{1}), with(code)).wantError(403, "session_required")
 	}
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", command.CodeTerms{Allocation: 1})

@@ -48,7 +48,7 @@ func (s *Server) apiRoutes() []route {
 		{"DELETE /api/v1/events/{event}/queue/entry", overload.Waiter, s.leaveQueue},
 		{"POST /api/v1/events/{event}/waitlist", overload.Waiter, s.joinWaitlist},
 		{"DELETE /api/v1/events/{event}/waitlist", overload.Waiter, s.leaveWaitlist},
-		{"POST /api/v1/events/{event}/holds", overload.Buyer, s.createHold},
+		{"POST /api/v1/events/{event}/holds", overload.Buyer, s.withBuyer(s.createHold)},
 		{"GET /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.getHold)},
 		{"PATCH /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.changeHold)},
 		{"DELETE /api/v1/holds/{hold}", overload.Buyer, s.withHold(s.releaseHold)},

@@ -257,10 +257,11 @@ func (s *Server) holdForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/seats")
 	}
+	hold := s.holdSeats
 	if open, ok := p.openHold(p.Context()); ok {
-		ref.Hold = open.ID
+		hold, ref.Hold = s.swapSeats, open.ID
 	}
-	h, err := s.holdWithinLimits(p.request, ref, p.holdFormRequest())
+	h, err := hold(p.request, ref, p.holdFormRequest())
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
 		return p.redirectError(err, "/queue")
