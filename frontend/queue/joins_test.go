@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
@@ -53,12 +54,12 @@ func (b *fakeShard) enter(ctx context.Context, id holdfast.CommandID, count int,
 	return firstNumber, failure
 }
 
-func newTestJoins(t *testing.T, b *fakeShard) (*JoinBatcher, func()) {
-	t.Helper()
+func newTestJoins(t *testing.T, b *fakeShard) *JoinBatcher {
 	b.byID = map[holdfast.CommandID]holdfast.QueueNumber{}
-	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: ctx, wg: &wg, byKey: map[holdfast.QueueKey]*pendingJoin{}}, func() { cancel(); wg.Wait() }
+	t.Cleanup(wg.Wait)
+	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: t.Context(), wg: &wg,
+		byKey: map[holdfast.QueueKey]*pendingJoin{}}
 }
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
@@ -68,8 +69,7 @@ func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 
 func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
-		d, stop := newTestJoins(t, b)
-		defer stop()
+		d := newTestJoins(t, b)
 		const n = 700
 		entries := make([]Entry, n)
 		var wg sync.WaitGroup
@@ -114,8 +114,7 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lost := func() error { return &holdfast.Error{Kind: holdfast.Unknown} }
 		b := &fakeShard{fail: []error{lost(), lost(), lost()}, entered: []bool{true, false, false}}
-		d, stop := newTestJoins(t, b)
-		defer stop()
+		d := newTestJoins(t, b)
 		p, err := d.Join(t.Context(), key(1), false)
 		if err != nil || p.Number != 0 || b.next != 1 {
 			t.Fatalf("number %d of %d, %v", p.Number, b.next, err)
@@ -128,8 +127,7 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
-		d, stop := newTestJoins(t, b)
-		defer stop()
+		d := newTestJoins(t, b)
 		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		var first, second Entry
@@ -161,8 +159,7 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
 		b := &fakeShard{gate: make(chan struct{}), fail: []error{refused, refused}, entered: []bool{false, false}}
-		d, stop := newTestJoins(t, b)
-		defer stop()
+		d := newTestJoins(t, b)
 		var told, full sync.WaitGroup
 		var mu sync.Mutex
 		counts := map[string]int{}
@@ -199,13 +196,49 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	})
 }
 
+// A full queue refuses a whole list of joins if it contains one new visitor. The visitors in that list who have joined
+// before must still get their own entries.
+func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
+		d, gate, longest := newTestJoins(t, &fakeShard{}), make(chan struct{}), 0
+		d.joinOnce = func(_ context.Context, keys ...holdfast.QueueKey) (entries []Entry, err error) {
+			<-gate
+			longest = max(longest, len(keys))
+			for _, k := range keys {
+				number, known := joined[k]
+				if !known {
+					return nil, &client.Refusal{Op: "join once", Outcome: holdfast.QueueFull}
+				}
+				entries = append(entries, Entry{Number: number})
+			}
+			return entries, nil
+		}
+		var all sync.WaitGroup
+		for i := range 8 {
+			all.Go(func() {
+				entry, err := d.Join(t.Context(), key(i), true)
+				want, known := joined[key(i)]
+				if known && (err != nil || entry.Number != want) || !known && !errors.Is(err, holdfast.QueueFull) {
+					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v", i, known, entry.Number, err)
+				}
+			})
+			synctest.Wait() // the first join waits at the gate, so the other seven form one list
+		}
+		close(gate)
+		all.Wait()
+		if entries := d.Stats().Entries; longest != 7 || entries != 4 {
+			t.Errorf("the longest list had %d joins, want 7; %d entries were counted, want 4", longest, entries)
+		}
+	})
+}
+
 // The number of batches per queue is limited, so the batcher collects joins for longer as that limit approaches. A join
 // that arrives after a quiet period is still sent at once.
 func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{}
-		d, stop := newTestJoins(t, b)
-		defer stop()
+		d := newTestJoins(t, b)
 		d.SetBatches(holdfast.JoinBatchesMax / 2)
 		began := time.Now()
 		if _, err := d.Join(t.Context(), key(0), false); err != nil || time.Since(began) > 0 {
