@@ -61,11 +61,9 @@ func TestStartWithoutProvider(t *testing.T) {
 func (w *world) startIn(fault sandbox.Fault) {
 	t := w.t
 	w.halt()
-	b := w.must(w.begin(1, 2, holdfast.CaptureManual))
+	b := w.begin(1, 2, holdfast.CaptureManual)
 	w.pay(b, "pm_card_visa")
-	if err := w.bank.SetFaults(fault); err != nil {
-		t.Fatal(err)
-	}
+	w.must(w.bank.SetFaults(fault))
 	began := time.Now()
 	w.start()
 	if took := time.Since(began); took > 2*time.Second {
@@ -84,9 +82,7 @@ func (w *world) startIn(fault sandbox.Fault) {
 	w.settled(10 * time.Minute)
 
 	strange, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_another"), Backend: "http://bank", Transport: w.bank.Transport()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	w.must(err)
 	if _, err := settlement.New(w.ctx, settlement.Config{Client: w.client, Provider: strange, Name: "strange"}); payment.KindOf(err) != payment.WrongAccount {
 		t.Errorf("keys of an unknown account: %v", err)
 	}
@@ -148,26 +144,22 @@ func TestCrashAfterEveryStep(t *testing.T) {
 // everyEnding runs one buyer for each possible payment outcome.
 func (w *world) everyEnding() {
 	w.t.Helper()
-	paid := w.must(w.begin(1, 2, manual))
+	paid := w.begin(1, 2, manual)
 	w.pay(paid, "pm_card_visa")
-	w.must(w.begin(2, 1, manual)) // buyer 2 leaves without paying
-	declined := w.must(w.begin(3, 1, manual))
+	w.begin(2, 1, manual) // buyer 2 leaves without paying
+	declined := w.begin(3, 1, manual)
 	w.pay(declined, "pm_sandbox_captureFail")
-	late := w.must(w.begin(4, 1, manual))
+	late := w.begin(4, 1, manual)
 	w.pay(late, "pm_sandbox_late")
-	w.must(w.begin(5, 1, atOnce)) // buyer 5 leaves without paying
+	w.begin(5, 1, atOnce) // buyer 5 leaves without paying
 	// Buyer 8 is asked for 3-D Secure authentication and never completes it.
-	w.pay(w.must(w.begin(8, 1, manual)), "pm_card_authenticationRequired")
-	cancelled := w.must(w.begin(6, 1, manual))
-	if err := w.bank.Act(cancelled.paying.Ref, sandbox.ActCancel, sandbox.Arguments{}); err != nil {
-		w.t.Fatal(err)
-	}
+	w.pay(w.begin(8, 1, manual), "pm_card_authenticationRequired")
+	cancelled := w.begin(6, 1, manual)
+	w.must(w.bank.Act(cancelled.paying.Ref, sandbox.ActCancel, sandbox.Arguments{}))
 	// Buyer 7 starts a second payment attempt, and then pays both the first and the second.
-	twice := w.must(w.begin(7, 1, atOnce))
+	twice := w.begin(7, 1, atOnce)
 	first := twice.paying
-	if err := w.attempt(w.ctx, &twice, 2, atOnce); err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(w.attempt(w.ctx, &twice, 2, atOnce))
 	// Ignore the error: a worker may have cancelled the first payment already.
 	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"})
 	// Check the status before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the
@@ -180,12 +172,11 @@ func (w *world) everyEnding() {
 	}
 }
 
+// refund refunds an order, if the shard allows that.
 func (w *world) refund(b begun) {
 	w.t.Helper()
-	_, err := w.client.Refund(w.ctx, client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundOrganizer})
-	var refused *client.Refusal
-	if err != nil && !errors.As(err, &refused) {
-		w.t.Fatal(err)
+	if err := w.refundAll(b, holdfast.RefundOrganizer); !errors.As(err, new(*client.Refusal)) {
+		w.must(err)
 	}
 }
 
@@ -220,9 +211,7 @@ func (w *world) schedule(r *rand.Rand) {
 	}
 	running.Go(func() { w.trouble(ctx, rand.New(rand.NewPCG(r.Uint64(), 1))) })
 	running.Wait()
-	if err := w.bank.SetFaults(); err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(w.bank.SetFaults())
 	w.onStep(nil)
 	w.mu.Lock()
 	w.online = true
@@ -266,7 +255,7 @@ func drawBuyer(r *rand.Rand, buyer byte) plan {
 // buyer plays one buyer who follows the plan p, and gives up if an injected fault gets in the way.
 func (w *world) buyer(p plan) {
 	time.Sleep(p.comes)
-	b, err := w.begin(p.buyer, p.places, p.capture)
+	b, err := w.tryBegin(p.buyer, p.places, p.capture)
 	if err != nil {
 		return // no response in time, or no seats: the buyer leaves
 	}

@@ -12,16 +12,13 @@ import (
 
 // keysForgotten is a delay long enough for the provider to forget an idempotency key, so that it would treat a retry as
 // a new request.
-
 const keysForgotten = 25 * time.Hour
 
 // deadLettered counts the effects, such as refunds, that have failed for good and are left to an operator.
 func (w *world) deadLettered() (n int) {
 	w.t.Helper()
 	for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		w.must(err)
 		if e.DeadLettered {
 			n++
 		}
@@ -45,9 +42,7 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 	for method, refunded := range map[string]int64{"pm_card_pendingRefund": 5150, "pm_sandbox_refundPendingFail": 0} {
 		t.Run(method, func(t *testing.T) {
 			inWorld(t, sandbox.Config{RefundAfter: pending}, func(t *testing.T, w *world) {
-				b := w.must(w.begin(1, 2, manual))
-				w.pay(b, method)
-				w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+				b := w.buy(2, method)
 				w.refundOne(b)
 				began := time.Now()
 				w.await("the bank has the refund", time.Minute, func() bool { return w.bank.Payments()[0].Refunds == 1 })
@@ -84,10 +79,10 @@ func TestLostResponseIsNotRepeated(t *testing.T) {
 			t.Run(step+" "+ahead.String(), func(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 					w.cluster.Advance(ahead)
-					b := w.must(w.begin(1, 2, manual))
+					b := w.begin(1, 2, manual)
 					if step == "after refund" {
 						w.pay(b, "pm_card_visa")
-						w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+						w.awaitPaid(b, time.Minute)
 					}
 					died := w.dying(step, 1)
 					switch step {
@@ -119,7 +114,7 @@ func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 	for method, sold := range map[string]int{"pm_sandbox_debit": 2, "pm_sandbox_debitFail": 0} {
 		inWorld(t, sandbox.Config{LateAfter: takes}, func(t *testing.T, w *world) {
 			w.methods = payment.Methods{"card", "sepa_debit"}
-			w.pay(w.must(w.begin(1, 2, holdfast.CaptureAutomatic)), method)
+			w.pay(w.begin(1, 2, holdfast.CaptureAutomatic), method)
 			for began := time.Now(); time.Since(began) < takes+2*time.Hour; {
 				e, err := w.client.Event(w.ctx, w.event)
 				if err != nil || w.deadLettered() != 0 || time.Since(began) < takes && e.Total.Paying != 2 {

@@ -33,26 +33,20 @@ func TestBuyersGetOrdersDespiteProviderFaults(t *testing.T) {
 			inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 				var all []begun
 				for buyer := range byte(6) {
-					b := w.must(w.begin(buyer+1, 1, manual))
+					b := w.begin(buyer+1, 1, manual)
 					all = append(all, b)
 				}
-				leaves := w.must(w.begin(9, 1, manual))
-				if err := w.bank.SetFaults(fault); err != nil {
-					t.Fatal(err)
-				}
+				leaves := w.begin(9, 1, manual)
+				w.must(w.bank.SetFaults(fault))
 				for _, b := range all {
 					w.pay(b, "pm_card_visa")
 					time.Sleep(5 * time.Second)
 				}
 				w.settled(2 * time.Hour)
 				for _, b := range all {
-					if o := w.order(b); o.State != holdfast.OrderPaid {
-						t.Errorf("the order of a buyer who paid in time is %v", o.State)
-					}
+					w.wantOrder(b, holdfast.OrderPaid)
 				}
-				if o := w.order(leaves); o.State != 0 {
-					t.Errorf("a buyer who left has an order that is %v", o.State)
-				}
+				w.wantOrder(leaves, 0)
 			})
 		})
 	}
@@ -61,14 +55,14 @@ func TestBuyersGetOrdersDespiteProviderFaults(t *testing.T) {
 func TestWebhookResponses(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		stats := w.worker.Stats()
-		paid := w.must(w.begin(1, 1, manual))
+		paid := w.begin(1, 1, manual)
 		w.pay(paid, "pm_card_visa")
-		w.await("the order is paid", 5*time.Second, func() bool { return w.order(paid).State == holdfast.OrderPaid })
+		w.awaitPaid(paid, 5*time.Second)
 		w.await("both webhooks are handled", time.Minute, func() bool { return stats.WebhooksHandled.Load() >= 2 })
 
 		// Without a leader, the webhook fails fast, and the provider redelivers it.
+		b := w.begin(2, 1, manual)
 		w.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
-		b := w.must(begunBefore(w, 2))
 		began := time.Now()
 		w.pay(b, "pm_card_visa")
 		w.await("a webhook is deferred", 10*time.Second, func() bool { return stats.WebhooksDeferred.Load() > 0 })
@@ -76,7 +70,7 @@ func TestWebhookResponses(t *testing.T) {
 			t.Errorf("the webhook was deferred only after %v", took)
 		}
 		w.cluster.FailNext(nil, 0)
-		w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+		w.awaitPaid(b, time.Minute)
 
 		// Payments of another cluster in the same account, and payments from before a restore, are ignored.
 		for _, key := range []payment.Key{{Cluster: "other", Event: w.event.ID, Hold: holdfast.HoldID{7}, Attempt: 1},
@@ -84,9 +78,7 @@ func TestWebhookResponses(t *testing.T) {
 			{Cluster: paid.quote.Cluster, Event: 77, Hold: holdfast.HoldID{7}, Attempt: 1}} {
 			foreign := stats.WebhooksForeign.Load()
 			p, err := w.provider.Create(t.Context(), payment.Intent{Key: key, Amount: paid.quote.Total, Capture: manual, Since: time.Now()})
-			if err != nil {
-				t.Fatal(err)
-			}
+			w.must(err)
 			w.pay(begun{paying: p}, "pm_card_visa")
 			w.await("the payment counts as foreign", time.Minute, func() bool { return stats.WebhooksForeign.Load() > foreign })
 			if current, err := w.provider.Fetch(t.Context(), p.Ref); err != nil || current.Status != payment.StatusAuthorised {
@@ -109,36 +101,16 @@ func TestWebhookResponses(t *testing.T) {
 	})
 }
 
-// begunBefore suspends the injected cluster failures just long enough to begin a payment attempt.
-func begunBefore(w *world, buyer byte) (begun, error) {
-	w.cluster.FailNext(nil, 0)
-	b, err := w.begin(buyer, 1, manual)
-	w.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
-	return b, err
-}
-
 // A worker must find a payment whose reference the shard never learned, because the frontend crashed right after
 // creating the payment.
 func TestFindPaymentWithoutReference(t *testing.T) {
 	for name, late := range map[string]time.Duration{"while its key is remembered": 0, "after a day": 25 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
-				h, err := w.client.Hold(t.Context(), client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
-				if err != nil {
-					t.Fatal(err)
-				}
-				q, err := w.client.Quote(t.Context(), w.event, h.ID, holdfast.PromoCode{})
-				if err != nil {
-					t.Fatal(err)
-				}
-				if _, err := w.client.BeginPayment(t.Context(), client.PaymentRequest{Event: w.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: q.Total}); err != nil {
-					t.Fatal(err)
-				}
-				key := payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: h.ID, Attempt: 1}
-				p, err := w.provider.Create(t.Context(), payment.Intent{Key: key, Amount: q.Total, Capture: manual, Since: time.Now()})
-				if err != nil {
-					t.Fatal(err)
-				}
+				b := w.beginWithoutPayment()
+				key := payment.Key{Cluster: b.quote.Cluster, Event: w.event.ID, Hold: b.hold.ID, Attempt: 1}
+				p, err := w.provider.Create(t.Context(), payment.Intent{Key: key, Amount: b.quote.Total, Capture: manual, Since: time.Now()})
+				w.must(err)
 				if late > 0 {
 					w.halt() // stop the worker, so that the payment stays unprocessed during the sleep below
 				}
@@ -152,9 +124,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 				if late > 0 {
 					want = 0 // no order is expected: the payment was found after the time to pay had run out
 				}
-				if o := w.order(begun{hold: h}); o.State != want {
-					t.Errorf("the order is %v, want %v", o.State, want)
-				}
+				w.wantOrder(b, want)
 				if n := len(w.bank.Payments()); n != 1 {
 					t.Errorf("%d payments at the provider, want 1", n)
 				}
@@ -167,16 +137,8 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 // them, so it would wrongly report them as missing.
 func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	inWorld(t, sandbox.Config{Account: "acct_other"}, func(t *testing.T, w *world) {
-		h, err := w.client.Hold(t.Context(), client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		q, err := w.client.Quote(t.Context(), w.event, h.ID, holdfast.PromoCode{})
-		if err != nil || q.Account != "acct_sandbox" {
-			t.Fatalf("%+v, %v", q, err)
-		}
-		if _, err := w.client.BeginPayment(t.Context(), client.PaymentRequest{Event: w.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: q.Total}); err != nil {
-			t.Fatal(err)
+		if q := w.beginWithoutPayment().quote; q.Account != "acct_sandbox" {
+			t.Fatalf("%+v", q)
 		}
 		time.Sleep(10 * time.Minute)
 		owed := 0
@@ -187,47 +149,39 @@ func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	})
 }
 
+// fail tells the shard that the first attempt has failed, although its payment is still open.
+func (w *world) fail(b begun) {
+	w.t.Helper()
+	ref := client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: 1, Payment: string(b.paying.Ref)}
+	w.must(w.client.ReportPaymentFailure(w.ctx, ref))
+}
+
 // The test provokes each kind of mismatch between provider and shard, and checks that Reconcile reports it.
 func TestReconcileFindsEveryDifference(t *testing.T) {
-	paid := func(w *world) begun {
-		b := w.must(w.begin(1, 1, manual))
-		w.pay(b, "pm_card_visa")
-		w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
-		return b
-	}
+	paid := func(w *world) begun { return w.buy(1, "pm_card_visa") }
 	stranger := func(w *world, status string, hold holdfast.HoldID) {
-		q := w.must(w.begin(2, 1, manual)).quote
+		q := w.begin(2, 1, manual).quote
 		w.offline()
 		p, err := w.provider.Create(w.ctx, payment.Intent{Key: payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: hold, Attempt: 1}, Amount: q.Total,
 			Capture: manual, Since: time.Now()})
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		w.must(err)
 		w.pay(begun{paying: p}, "pm_card_visa")
 		if status == "captured" {
-			if err := w.bank.Act(p.Ref, sandbox.ActCapture, sandbox.Arguments{}); err != nil {
-				w.t.Fatal(err)
-			}
+			w.must(w.bank.Act(p.Ref, sandbox.ActCapture, sandbox.Arguments{}))
 		}
 	}
 	over := func(w *world, act sandbox.Act) {
-		b := w.must(w.begin(1, 1, manual))
-		if err := w.client.ReportPaymentFailure(w.ctx, client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: 1, Payment: string(b.paying.Ref)}); err != nil {
-			w.t.Fatal(err)
-		}
+		b := w.begin(1, 1, manual)
+		w.fail(b)
 		w.offline()
 		w.pay(b, "pm_card_visa")
 		if act != "" {
-			if err := w.bank.Act(b.paying.Ref, act, sandbox.Arguments{}); err != nil {
-				w.t.Fatal(err)
-			}
+			w.must(w.bank.Act(b.paying.Ref, act, sandbox.Arguments{}))
 		}
 	}
 	act := func(w *world, b begun, act sandbox.Act, with sandbox.Arguments) {
 		w.offline()
-		if err := w.bank.Act(b.paying.Ref, act, with); err != nil {
-			w.t.Fatal(err)
-		}
+		w.must(w.bank.Act(b.paying.Ref, act, with))
 	}
 	for kind, make := range map[string]func(*world){
 		"charged_unknown":      func(w *world) { stranger(w, "captured", holdfast.HoldID{9}) },
@@ -277,9 +231,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 // The order shows the failure after the webhook. The organizer pays the buyer by bank transfer, and no alarm is left.
 func TestRefundThatFailsLater(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 2, manual))
-		w.pay(b, "pm_card_refundFail")
-		w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+		b := w.buy(2, "pm_card_refundFail")
 		w.refundOne(b)
 		w.await("the refund is recorded", 20*time.Second, func() bool { return w.order(b).RefundedMinor == 5150 })
 		w.await("the order says that the refund failed", time.Minute, func() bool { return len(w.order(b).FailedRefunds) > 0 })
@@ -288,14 +240,10 @@ func TestRefundThatFailsLater(t *testing.T) {
 			t.Errorf("the order is %+v", o)
 		}
 		// A later refund of the other ticket is still attempted, and the bank rejects it too.
-		if _, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundOrganizer}); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.refundAll(b, holdfast.RefundOrganizer))
 		w.await("the other refund failed", 2*time.Minute, func() bool { return len(w.order(b).FailedRefunds) == 2 })
 		for _, r := range w.order(b).FailedRefunds {
-			if err := w.client.MarkRefunded(t.Context(), w.event, r.Effect, "SEPA 7"); err != nil {
-				t.Fatal(err)
-			}
+			w.must(w.client.MarkRefunded(t.Context(), w.event, r.Effect, "SEPA 7"))
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.RefundedManually != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
@@ -311,10 +259,8 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 		w.reconcileEvery = 10 * time.Minute
 		w.halt()
 		w.start()
-		b := w.must(w.begin(1, 1, manual))
-		if err := w.client.ReportPaymentFailure(w.ctx, client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: 1, Payment: string(b.paying.Ref)}); err != nil {
-			t.Fatal(err)
-		}
+		b := w.begin(1, 1, manual)
+		w.fail(b)
 		w.pay(b, "pm_card_visa")
 		w.await("the payment is voided", 20*time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
 		stats := w.worker.Stats()
@@ -340,17 +286,13 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		w.halt()
 		w.start()
 		stats := w.worker.Stats()
-		if err := w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "cancel"}); err != nil {
-			t.Fatal(err)
-		}
-		b := w.must(w.begin(1, 2, atOnce))
+		w.must(w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "cancel"}))
+		b := w.begin(1, 2, atOnce)
 		w.await("the metric shows a payment that has waited for two hours", 4*time.Hour, func() bool { return stats.WaitingSeconds.Load() > 7200 })
 		if h, err := w.client.GetHold(w.ctx, w.event, b.hold.ID); err != nil || h.State != holdfast.HoldCancelling || stats.Differences.Load() != 0 {
 			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())
 		}
-		if err := w.bank.SetFaults(); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.bank.SetFaults())
 		w.await("no payment waits any more", 4*time.Hour, func() bool { return stats.WaitingSeconds.Load() == 0 })
 		w.settled(10 * time.Minute)
 	})

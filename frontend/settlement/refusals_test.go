@@ -63,15 +63,11 @@ func (w *world) refuse(kind payment.Kind) *refusingProvider {
 // A bank timeout is not a decline: the buyer keeps the seats, and the capture succeeds on retry.
 func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		if err := w.bank.SetFaults(sandbox.Fault{Kind: sandbox.BankTimeout, Op: "capture", Count: 3}); err != nil {
-			t.Fatal(err)
-		}
-		b := w.must(w.begin(1, 2, manual))
+		w.must(w.bank.SetFaults(sandbox.Fault{Kind: sandbox.BankTimeout, Op: "capture", Count: 3}))
+		b := w.begin(1, 2, manual)
 		w.pay(b, "pm_card_visa")
 		w.settled(10 * time.Minute)
-		if o := w.order(b); o.State != holdfast.OrderPaid {
-			t.Errorf("the order is %v", o.State)
-		}
+		w.wantOrder(b, holdfast.OrderPaid)
 	})
 }
 
@@ -79,20 +75,16 @@ func TestCaptureIsRepeatedWhenTheBankDoesNotAnswer(t *testing.T) {
 func TestCaptureWaitsForValidKeys(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		p := w.refuse(payment.WrongAccount)
-		b := w.must(w.begin(1, 2, manual))
+		b := w.begin(1, 2, manual)
 		w.pay(b, "pm_card_visa")
 		w.await("the provider has refused the keys", time.Minute, func() bool { return p.calls.Load() > 3 })
-		if o := w.order(b); o.State != holdfast.OrderCapturing {
-			t.Errorf("with wrong keys the order is %v", o.State)
-		}
+		w.wantOrder(b, holdfast.OrderCapturing)
 		if n := w.worker.Stats().Calls[payment.PriorityCapture].Denied.Load(); n < 3 {
 			t.Errorf("%d calls count as denied", n)
 		}
 		p.kind.Store(0)
 		w.settled(10 * time.Minute)
-		if o := w.order(b); o.State != holdfast.OrderPaid {
-			t.Errorf("with valid keys the order is %v", o.State)
-		}
+		w.wantOrder(b, holdfast.OrderPaid)
 	})
 }
 
@@ -111,9 +103,9 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 		w.start()
 		// The worker handles 16 effects at a time, so 17 hanging notifications could occupy all of its slots.
 		for buyer := range byte(17) {
-			b := w.must(w.begin(buyer+1, 1, manual))
+			b := w.begin(buyer+1, 1, manual)
 			w.pay(b, "pm_card_visa")
-			w.await("the order is paid", 3*time.Second, func() bool { return w.order(b).State == holdfast.OrderPaid })
+			w.awaitPaid(b, 3*time.Second)
 		}
 		w.await("all notifications that the worker may send are silent", 3*time.Second, func() bool { return silent.Load() == 16 })
 	})
@@ -123,15 +115,11 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 // being retried for two days.
 func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
-		w.pay(b, "pm_card_visa")
-		w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+		b := w.buy(1, "pm_card_visa")
 		p := w.refuse(payment.Invalid)
-		if _, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundBuyer}); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.refundAll(b, holdfast.RefundBuyer))
 		// This buyer never pays. The provider also refuses the resulting void, which must be dead-lettered too.
-		unpaid := w.must(w.begin(2, 1, manual))
+		unpaid := w.begin(2, 1, manual)
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}
 			for e, err := range w.client.Effects(w.ctx, w.event.Shard) {

@@ -15,9 +15,9 @@ const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
 
 func TestPaymentBecomesPaidOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 2, manual))
+		b := w.begin(1, 2, manual)
 		w.pay(b, "pm_card_visa")
-		w.await("the order is paid", 5*time.Second, func() bool { return w.order(b).State == holdfast.OrderPaid })
+		w.awaitPaid(b, 5*time.Second)
 		o := w.order(b)
 		if o.Amount != b.quote.Total || o.CapturedMinor != 2*5150 || o.Payment != string(b.paying.Ref) {
 			t.Errorf("the order is %+v", o)
@@ -31,16 +31,16 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 
 func TestStatusCheckAtDeadlineSellsWithoutWebhook(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
+		b := w.begin(1, 1, manual)
 		w.pay(b, "pm_card_visa")
-		w.await("the order is paid", 4*time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
+		w.awaitPaid(b, 4*time.Minute)
 		w.settled(time.Minute)
 	})
 }
 
 func TestReturningBuyerGetsOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
+		b := w.begin(1, 1, manual)
 		if v, err := w.worker.CheckStatus(t.Context(), b.paying.Ref, b.quote.ClusterIdentity); err != nil || !v.Pending {
 			t.Errorf("before the payment CheckStatus returned %+v, %v", v, err)
 		}
@@ -53,23 +53,23 @@ func TestReturningBuyerGetsOrder(t *testing.T) {
 	})
 }
 
+func (w *world) allFree() bool {
+	e, err := w.client.Event(w.ctx, w.event)
+	return err == nil && e.Total.Free == w.capacity
+}
+
 func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 3, manual))
+		b := w.begin(1, 3, manual)
 		began := time.Now()
-		w.await("the seats are free", 4*time.Minute, func() bool {
-			e, err := w.client.Event(w.ctx, w.event)
-			return err == nil && e.Total.Free == w.capacity
-		})
+		w.await("the seats are free", 4*time.Minute, w.allFree)
 		// The seats must be released right after the 180 s payment window; 2 s are allowed for processing. There is no
 		// grace period, since the buyer did not try to pay.
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
 		w.await("the payment is cancelled", time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
-		if o := w.order(b); o.State != 0 {
-			t.Errorf("there is an order: %+v", o)
-		}
+		w.wantOrder(b, 0)
 		w.settled(time.Minute)
 	})
 }
@@ -79,7 +79,7 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 func TestPaymentAtDeadline(t *testing.T) {
 	for _, capture := range []holdfast.CaptureMethod{manual, atOnce} {
 		inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-			b := w.must(w.begin(1, 2, capture))
+			b := w.begin(1, 2, capture)
 			var owed, paid atomic.Bool
 			w.onStep(func(ctx context.Context, step string) error {
 				switch {
@@ -94,21 +94,16 @@ func TestPaymentAtDeadline(t *testing.T) {
 				return ctx.Err()
 			})
 			w.settled(30 * time.Minute)
-			if o := w.order(b); o.State != holdfast.OrderPaid {
-				t.Errorf("a buyer with a valid payment has an order that is %s", o.State)
-			}
+			w.wantOrder(b, holdfast.OrderPaid)
 		})
 	}
 }
 
 func TestGracePeriodDuring3DSecure(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		w.pay(w.must(w.begin(1, 3, manual)), "pm_card_authenticationRequired")
+		w.pay(w.begin(1, 3, manual), "pm_card_authenticationRequired")
 		began := time.Now()
-		w.await("the seats are free", 4*time.Minute, func() bool {
-			e, err := w.client.Event(w.ctx, w.event)
-			return err == nil && e.Total.Free == w.capacity
-		})
+		w.await("the seats are free", 4*time.Minute, w.allFree)
 		if took := time.Since(began); took < 180*time.Second+holdfast.GraceMax {
 			t.Errorf("the seats were released after %v", took)
 		}
@@ -118,19 +113,7 @@ func TestGracePeriodDuring3DSecure(t *testing.T) {
 
 func TestAttemptWithoutPaymentEnds(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		h, err := w.client.Hold(t.Context(), client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		q, err := w.client.Quote(t.Context(), w.event, h.ID, holdfast.PromoCode{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		// Simulate a frontend that records the attempt in the shard, and crashes before it creates the payment at the
-		// provider.
-		if _, err := w.client.BeginPayment(t.Context(), client.PaymentRequest{Event: w.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: q.Total}); err != nil {
-			t.Fatal(err)
-		}
+		w.beginWithoutPayment()
 		w.settled(5 * time.Minute)
 	})
 }
@@ -150,12 +133,10 @@ func TestBankDecisions(t *testing.T) {
 	} {
 		t.Run(c.method, func(t *testing.T) {
 			inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-				b := w.must(w.begin(1, 2, c.capture))
+				b := w.begin(1, 2, c.capture)
 				w.pay(b, c.method)
 				w.settled(30 * time.Minute)
-				if o := w.order(b); o.State != c.state {
-					t.Errorf("the order is %v, want %v", o.State, c.state)
-				}
+				w.wantOrder(b, c.state)
 			})
 		})
 	}
@@ -163,27 +144,24 @@ func TestBankDecisions(t *testing.T) {
 
 func TestLateAuthorisationIsCancelled(t *testing.T) {
 	inWorld(t, sandbox.Config{LateAfter: 10 * time.Minute}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 2, manual))
+		b := w.begin(1, 2, manual)
 		w.pay(b, "pm_sandbox_late")
 		w.settled(30 * time.Minute)
-		if o := w.order(b); o.State != 0 {
-			t.Errorf("there is an order: %+v", o)
-		}
+		w.wantOrder(b, 0)
 	})
 }
 
+// A payment that arrives after the hold has expired gets the seats if they are still free.
 func TestLatePaymentStillSellsSeats(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 2, atOnce))
+		b := w.begin(1, 2, atOnce)
 		// No worker runs when the hold expires, and the buyer pays afterwards.
 		w.halt()
 		time.Sleep(10 * time.Minute)
 		w.pay(b, "pm_card_visa")
 		w.start()
 		w.settled(30 * time.Minute)
-		if o := w.order(b); o.State != holdfast.OrderPaid {
-			t.Errorf("the seats were still free, but the late payment got none: %v", o.State)
-		}
+		w.wantOrder(b, holdfast.OrderPaid)
 	})
 }
 
@@ -191,14 +169,8 @@ func TestRefunds(t *testing.T) {
 	for _, method := range []string{"pm_card_visa", "pm_card_pendingRefund"} {
 		t.Run(method, func(t *testing.T) {
 			inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-				b := w.must(w.begin(1, 2, manual))
-				w.pay(b, method)
-				w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
-				_, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), Seats: b.hold.Seats[:1],
-					ReturnSeats: true, Reason: holdfast.RefundOrganizer})
-				if err != nil {
-					t.Fatal(err)
-				}
+				b := w.buy(2, method)
+				w.refundOne(b)
 				w.settled(10 * time.Minute)
 				if o := w.order(b); o.State != holdfast.OrderPaid || o.RefundedMinor != 5150 || o.CapturedMinor != 2*5150 {
 					t.Errorf("after the first refund the order is %+v", o)
@@ -210,12 +182,8 @@ func TestRefunds(t *testing.T) {
 
 func TestFailedRefundIsDeadLettered(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
-		w.pay(b, "pm_sandbox_refundPendingFail")
-		w.await("the order is paid", time.Minute, func() bool { return w.order(b).State == holdfast.OrderPaid })
-		if _, err := w.client.Refund(t.Context(), client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true, Reason: holdfast.RefundBuyer}); err != nil {
-			t.Fatal(err)
-		}
+		b := w.buy(1, "pm_sandbox_refundPendingFail")
+		w.must(w.refundAll(b, holdfast.RefundBuyer))
 		var deadLettered client.Effect
 		w.await("the refund is dead-lettered", 10*time.Minute, func() bool {
 			for e, err := range w.client.Effects(w.ctx, w.event.Shard) {
@@ -234,12 +202,8 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		}
 
 		// An operator refunds the payment at the provider and retries the effect. Then the shard records the refund.
-		if err := w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.Arguments{AmountMinor: 5150}); err != nil {
-			t.Fatal(err)
-		}
-		if err := w.client.RetryEffect(t.Context(), w.event, deadLettered.ID); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.Arguments{AmountMinor: 5150}))
+		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
 		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).RefundedMinor == 5150 })
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
 			t.Errorf("the sandbox has %+v", payments)
@@ -249,12 +213,10 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 
 func TestDisputeReachesOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
+		b := w.begin(1, 1, manual)
 		w.pay(b, "pm_card_createDispute")
 		w.await("the order is disputed", 5*time.Minute, func() bool { return w.order(b).Disputed })
-		if err := w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
 		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
@@ -267,7 +229,7 @@ func TestDisputeReachesOrder(t *testing.T) {
 // rejects a dispute until it knows of the capture, so the dispute must be reported again later.
 func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
+		b := w.begin(1, 1, manual)
 		died := w.dying("after capture", 1)
 		w.pay(b, "pm_card_createDispute")
 		w.await("the worker stops after the capture, before it acknowledges it", time.Minute, died)
@@ -280,9 +242,7 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		})
 		w.start()
 		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
-		if err := w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
 		w.await("the disputed amount is charged back", 30*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
 	})
 }
@@ -291,7 +251,7 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 // end up as won.
 func TestWonDisputeIsNotReopened(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
-		b := w.must(w.begin(1, 1, manual))
+		b := w.begin(1, 1, manual)
 		var first atomic.Bool
 		w.onStep(func(ctx context.Context, step string) error {
 			if step == "before dispute" && !first.Swap(true) {
@@ -314,13 +274,11 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 // If an earlier attempt is charged after a later one has bought the seats, the extra charge is refunded.
 func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 	inWorld(t, sandbox.Config{LateAfter: time.Minute}, func(t *testing.T, w *world) {
-		first := w.must(w.begin(1, 2, atOnce))
+		first := w.begin(1, 2, atOnce)
 		// With this test method the bank answers after a minute, and the payment cannot be cancelled until then.
 		w.pay(first, "pm_sandbox_late")
 		second := first
-		if err := w.attempt(t.Context(), &second, 2, atOnce); err != nil {
-			t.Fatal(err)
-		}
+		w.must(w.attempt(t.Context(), &second, 2, atOnce))
 		w.pay(second, "pm_card_visa")
 		w.settled(30 * time.Minute)
 		if o := w.order(second); o.State != holdfast.OrderPaid || o.Attempt != 2 {

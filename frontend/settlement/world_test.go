@@ -92,14 +92,10 @@ func (w *world) openBank(cfg sandbox.Config) {
 		cfg.ReadsPerSecond, cfg.WritesPerSecond = 100, 100
 	}
 	bank, err := sandbox.New(cfg)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(err)
 	secret, _ := bank.Keys()
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: bank.Transport(), WebhookSecrets: []payment.Secret{hook}})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(err)
 	w.bank, w.provider = bank, provider
 }
 
@@ -176,9 +172,7 @@ func (w *world) start() {
 			}
 			return hook(ctx, step)
 		}})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
 	stop := func() {
@@ -224,11 +218,18 @@ type begun struct {
 }
 
 // begin reserves seats, starts an attempt and creates its payment, like a frontend.
-func (w *world) begin(buyer byte, places uint8, capture holdfast.CaptureMethod) (b begun, err error) {
+func (w *world) begin(buyer byte, count uint8, capture holdfast.CaptureMethod) begun {
+	w.t.Helper()
+	b, err := w.tryBegin(buyer, count, capture)
+	w.must(err)
+	return b
+}
+
+func (w *world) tryBegin(buyer byte, count uint8, capture holdfast.CaptureMethod) (b begun, err error) {
 	ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
 	defer cancel()
 	id := holdfast.BuyerID{buyer}
-	b.hold, err = w.client.Hold(ctx, client.HoldRequest{Event: w.event, Buyer: id, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: places}}})
+	b.hold, err = w.client.Hold(ctx, client.HoldRequest{Event: w.event, Buyer: id, Selections: places(count)})
 	if err != nil {
 		return b, err
 	}
@@ -265,13 +266,53 @@ func (w *world) offline() {
 	w.online = false
 }
 
-// must fails the test if begin failed.
-func (w *world) must(b begun, err error) begun {
+func (w *world) must(err error) {
 	w.t.Helper()
 	if err != nil {
 		w.t.Fatal(err)
 	}
+}
+
+// beginWithoutPayment acts like a frontend that records an attempt in the shard, and crashes before it creates the
+// payment at the provider.
+func (w *world) beginWithoutPayment() begun {
+	w.t.Helper()
+	h, err := w.client.Hold(w.ctx, client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)})
+	w.must(err)
+	q, err := w.client.Quote(w.ctx, w.event, h.ID, holdfast.PromoCode{})
+	w.must(err)
+	_, err = w.client.BeginPayment(w.ctx, client.PaymentRequest{Event: w.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1,
+		Amount: q.Total})
+	w.must(err)
+	return begun{hold: h, quote: q}
+}
+
+// buy lets buyer 1 pay with a test card, and waits until the order is paid.
+func (w *world) buy(count uint8, method string) begun {
+	w.t.Helper()
+	b := w.begin(1, count, manual)
+	w.pay(b, method)
+	w.awaitPaid(b, time.Minute)
 	return b
+}
+
+func (w *world) awaitPaid(b begun, within time.Duration) {
+	w.t.Helper()
+	w.await("the order is paid", within, func() bool { return w.order(b).State == holdfast.OrderPaid })
+}
+
+func (w *world) refundAll(b begun, reason holdfast.RefundReason) error {
+	_, err := w.client.Refund(w.ctx, client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true,
+		Reason: reason})
+	return err
+}
+
+// wantOrder checks the state of an order. 0 means that there must be no order.
+func (w *world) wantOrder(b begun, want holdfast.OrderState) {
+	w.t.Helper()
+	if o := w.order(b); o.State != want {
+		w.t.Errorf("the order is %v, want %v: %+v", o.State, want, o)
+	}
 }
 
 // pay pays with a test card.
@@ -326,9 +367,7 @@ func (w *world) settled(within time.Duration) settlement.Report {
 	ctx, cancel := context.WithTimeout(w.ctx, time.Hour)
 	defer cancel()
 	r, err := w.worker.Reconcile(ctx, w.event, settlement.ReconcileOptions{})
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(err)
 	for _, d := range r.Differences {
 		w.t.Errorf("the reconciliation found differences: %+v", d)
 	}
@@ -344,9 +383,7 @@ func (w *world) moneyEqualsSeats() {
 	w.t.Helper()
 	paid, charged, sold := map[holdfast.HoldID]int64{}, map[holdfast.HoldID]int64{}, 0
 	for o, err := range w.client.Orders(w.ctx, w.event) {
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		w.must(err)
 		if o.State == holdfast.OrderPaid {
 			paid[o.ID.Hold()] = o.Amount.AmountMinor - o.RefundedMinor
 		}
@@ -359,9 +396,7 @@ func (w *world) moneyEqualsSeats() {
 	}
 	for _, e := range w.bank.Payments() {
 		key, err := payment.ParseKey(e.Key)
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		w.must(err)
 		if e.Status == "requires_capture" {
 			w.t.Errorf("payment %s of %s is authorised after all work is finished", e.Payment, key.Hold)
 		}
@@ -378,9 +413,7 @@ func (w *world) moneyEqualsSeats() {
 		}
 	}
 	sales, err := w.client.Sales(w.ctx, w.event)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.must(err)
 	payout := int64(0)
 	for _, amount := range charged {
 		payout += amount
