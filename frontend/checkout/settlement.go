@@ -33,7 +33,7 @@ type Settlement struct {
 // NewSettlement returns a Settlement. The last argument holds the provider settings that are sent to browsers.
 func NewSettlement(c *client.Client, p payment.Provider, w *settlement.Worker, public Provider) *Settlement {
 	public.TestMode = p.Mode() != holdfast.ModeLive
-	public.OrdersPerSecond = w.RateLimiter().Limits().OrdersPerSecond()
+	public.OrdersPerSecond = w.Limits().OrdersPerSecond()
 	return &Settlement{client: c, provider: p, worker: w, public: public, log: w.Logger()}
 }
 
@@ -188,8 +188,8 @@ func (r *refCache) get(key attemptKey) (payment.Ref, bool) {
 // buyerError translates a provider's error into an error for buyers. It returns other errors unchanged. docs/providers.md
 // lists the same cases.
 func buyerError(err error) error {
-	var failure *payment.Error
-	if !errors.As(err, &failure) {
+	failure, ok := errors.AsType[*payment.Error](err)
+	if !ok {
 		return err
 	}
 	e := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_" + failure.Kind.String(), RetryAfter: 2 * time.Second,

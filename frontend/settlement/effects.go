@@ -15,18 +15,15 @@ import (
 // to the shard. If a method returns an error, nothing was acknowledged, and the effect is retried after its lease
 // expires.
 
-// paymentKey identifies an attempt's payment at the provider.
-func paymentKey(id client.ClusterIdentity, event holdfast.EventID, hold holdfast.HoldID, attempt holdfast.Attempt) payment.Key {
-	return payment.Key{Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch, Event: event, Hold: hold, Attempt: attempt}
-}
-
 // Handle executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result, or
 // if the effect is obsolete.
 func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
 	// The payment's key includes the restore epoch, which changes when the cluster is restored from a backup. Use the
 	// epoch stored in the effect, if any, so that the key stays the same.
-	id.RestoreEpoch = cmp.Or(e.RestoreEpoch, id.RestoreEpoch)
-	a := paymentAttempt{Event: e.Event, Key: paymentKey(id, e.Event.ID, e.Hold, e.Attempt), Ref: payment.Ref(e.Payment), Total: e.Total, CaptureMethod: e.CaptureMethod, StartedAt: e.StartedAt}
+	key := payment.Key{Cluster: id.Cluster, RestoreEpoch: cmp.Or(e.RestoreEpoch, id.RestoreEpoch), Event: e.Event.ID,
+		Hold: e.Hold, Attempt: e.Attempt}
+	a := paymentAttempt{Event: e.Event, Key: key, Ref: payment.Ref(e.Payment), Total: e.Total,
+		CaptureMethod: e.CaptureMethod, StartedAt: e.StartedAt}
 	switch e.Kind {
 	case holdfast.EffectCheckStatus:
 		return c.checkAtDeadline(ctx, e, a)
@@ -57,7 +54,7 @@ func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.Cluste
 func (c *Executor) checkAtDeadline(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	result, err := c.checkAttempt(ctx, a)
 	switch {
-	case err != nil && isProviderError(err):
+	case isProviderError(err):
 		return c.ackRetry(ctx, e, err)
 	case err != nil:
 		return err
@@ -123,7 +120,7 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 		p, err := c.fetchOrCreatePayment(ctx, a)
 		if payment.KindOf(err) == payment.Missing {
 			return c.ackDone(ctx, e, ackDetails{})
-		} else if err != nil && isProviderError(err) {
+		} else if isProviderError(err) {
 			return c.ackRetry(ctx, e, err)
 		} else if err != nil {
 			return err
@@ -166,7 +163,7 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	r, refundedManually, err := c.findRefund(ctx, e, a)
 	switch {
-	case err != nil && isProviderError(err):
+	case isProviderError(err):
 		return c.ackRetry(ctx, e, err)
 	case err != nil:
 		return err
@@ -185,7 +182,7 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 	case err == nil && r.Status == payment.RefundPending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Code: "pending"})
 	case err == nil:
-		return c.ackFailed(ctx, e, ackDetails{}, orElse(r.Failure, "refund_failed"))
+		return c.ackFailed(ctx, e, ackDetails{}, cmp.Or(r.Failure, "refund_failed"))
 	case kind == payment.Declined, kind == payment.Missing, kind == payment.WrongState, isInvalidRequest(kind):
 		return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 	}
@@ -273,25 +270,17 @@ func (c *Executor) ack(ctx context.Context, e client.Effect, report client.Effec
 
 // isProviderError reports whether the provider returned the error, not the shard or this process.
 func isProviderError(err error) bool {
-	var failure *payment.Error
-	return errors.As(err, &failure)
+	return errors.As(err, new(*payment.Error))
 }
 
 // errorCode returns a short code for a provider's error.
 func errorCode(err error) string {
-	var failure *payment.Error
-	if !errors.As(err, &failure) {
+	failure, ok := errors.AsType[*payment.Error](err)
+	if !ok {
 		return "unknown"
 	}
 	if failure.Kind == payment.WrongState && failure.Payment != nil {
 		return failure.Payment.Status.String()
 	}
-	return orElse(failure.Decline, orElse(failure.Code, failure.Kind.String()))
-}
-
-func orElse(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
+	return cmp.Or(failure.Decline, failure.Code, failure.Kind.String())
 }

@@ -1,6 +1,7 @@
 package settlement
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -44,15 +45,11 @@ const (
 
 // newRateLimiter returns the limiter of this process for one account.
 func newRateLimiter(c *client.Client, account func() string, limits payment.Limits) *RateLimiter {
-	limits = withDefaults(limits)
 	g := &RateLimiter{client: c, account: account, limits: limits, reserve: payment.NewRateBudget(payment.Limits{
 		ReadsPerSecond: max(limits.ReadsPerSecond/reserveDivisor, 1), WritesPerSecond: max(limits.WritesPerSecond/reserveDivisor, 1)})}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	return g
 }
-
-// Limits returns the account's rate limits.
-func (g *RateLimiter) Limits() payment.Limits { return g.limits }
 
 // Close stops the limiter. Waiting callers get an error.
 func (g *RateLimiter) Close() {
@@ -67,15 +64,9 @@ func (g *RateLimiter) Close() {
 const limitDefault = 80
 
 func withDefaults(l payment.Limits) payment.Limits {
-	if l.ReadsPerSecond == 0 {
-		l.ReadsPerSecond = limitDefault
-	}
-	if l.WritesPerSecond == 0 {
-		l.WritesPerSecond = limitDefault
-	}
-	if l.Burst == 0 {
-		l.Burst = time.Second
-	}
+	l.ReadsPerSecond = cmp.Or(l.ReadsPerSecond, limitDefault)
+	l.WritesPerSecond = cmp.Or(l.WritesPerSecond, limitDefault)
+	l.Burst = cmp.Or(l.Burst, time.Second)
 	return l
 }
 

@@ -57,7 +57,7 @@ const (
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
 func (w *Worker) Reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions) (Report, error) {
-	event, err := w.client().Locate(ctx, event)
+	event, err := w.cfg.Client.Locate(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
@@ -105,7 +105,7 @@ type shardRecords struct {
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
-	payments, err := w.client().Payments(ctx, event)
+	payments, err := w.cfg.Client.Payments(ctx, event)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 		b.byHold[p.Hold] = append(b.byHold[p.Hold], p)
 		hasOrder[p.Hold] = hasOrder[p.Hold] || p.Ordered
 	}
-	for o, err := range w.client().Orders(ctx, event) {
+	for o, err := range w.cfg.Client.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
 		}
@@ -147,7 +147,7 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 	count := 0
 	for after := payment.Cursor(""); ; {
 		var page payment.Page
-		err := w.call(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
+		err := w.Call(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
 			page, err = w.cfg.Provider.List(ctx, l.span, after)
 			return err
 		})
@@ -342,14 +342,14 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 	if err != nil {
 		return 0, err
 	}
-	events, err := w.client().Events(ctx)
+	events, err := w.cfg.Client.Events(ctx)
 	if err != nil {
 		return 0, err
 	}
 	var listed *listing
 	oldest := time.Now()
 	for _, e := range events {
-		event, err := w.client().Event(ctx, e.EventRef, client.AllowStale())
+		event, err := w.cfg.Client.Event(ctx, e.EventRef, client.AllowStale())
 		if err != nil {
 			return differences, err
 		}
@@ -357,7 +357,7 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			continue
 		}
 		if listed == nil {
-			id, err := w.identity(ctx, event.Shard)
+			id, err := w.Identity(ctx, event.Shard)
 			if err != nil {
 				return differences, err
 			}

@@ -2,7 +2,6 @@ package settlement
 
 import (
 	"sync/atomic"
-	"time"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/payment"
@@ -38,7 +37,6 @@ type Stats struct {
 type EffectStats struct {
 	// Acknowledged counts executions whose result reached the shard. Abandoned counts the others, which are retried.
 	Acknowledged, Abandoned atomic.Uint64
-	Nanos                   atomic.Uint64 // total execution time
 }
 
 // CallStats counts one class of calls to the provider.
@@ -48,12 +46,11 @@ type CallStats struct {
 	Denied atomic.Uint64
 }
 
-func (s *Stats) countEffect(kind holdfast.EffectKind, d time.Duration, err error) {
+func (s *Stats) countEffect(kind holdfast.EffectKind, err error) {
 	if int(kind) >= len(s.Effects) {
 		return
 	}
 	e := &s.Effects[kind]
-	e.Nanos.Add(uint64(d))
 	if err != nil {
 		e.Abandoned.Add(1)
 		return

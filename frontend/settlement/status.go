@@ -169,10 +169,7 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 		return err
 	})
 	var refused *client.Refusal
-	if !errors.As(err, &refused) {
-		return result, err
-	}
-	if temporaryRefusals[refused.Outcome] {
+	if !errors.As(err, &refused) || temporaryRefusals[refused.Outcome] {
 		return result, err
 	}
 	result.Refused = refused.Outcome

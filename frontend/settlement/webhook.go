@@ -57,7 +57,7 @@ const soldTimeout = 500 * time.Millisecond
 func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
 	defer cancel()
-	o, err := w.client().GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
+	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
 	if err != nil || o.Payment != string(ref) || o.State != holdfast.OrderCapturing && o.State != holdfast.OrderPaid {
 		return nil
 	}
@@ -65,19 +65,13 @@ func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Ke
 }
 
 // Identity returns the cluster's name and its restore epoch, which changes with each restore from backup. The values
-// are cached, so the epoch may be out of date for a few seconds after a restore.
+// are cached from the shard's last lease response, so the epoch may be out of date for a few seconds after a restore.
 func (w *Worker) Identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
-	return w.identity(ctx, shard)
-}
-
-// identity returns the cluster's name and restore epoch. It uses the values cached from the shard's last lease
-// response, and asks the shard only if there are none.
-func (w *Worker) identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	if id, ok := w.identityByShard.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil
 	}
 	// A lease request with Max left at 0 leases no effects, but its response still contains the cluster's identity.
-	lease, err := w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
+	lease, err := w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
 		return client.ClusterIdentity{}, err
 	}

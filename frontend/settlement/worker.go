@@ -113,8 +113,8 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	}
 	w.services = w.splitByService()
 	w.limiter = newRateLimiter(cfg.Client, w.knownAccount, cfg.Limits)
-	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.call, Command: w.command, Account: w.providerAccount,
-		Identity: w.identity, Sold: w.sold, Now: time.Now, Stats: &w.stats, Log: w.log}
+	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.Call, Command: w.command, Account: w.providerAccount,
+		Identity: w.Identity, Sold: w.sold, Now: time.Now, Stats: &w.stats, Log: w.log}
 	if cfg.Provider == nil {
 		w.cfg.ReconcileEvery = -1 // never
 		return w, nil
@@ -189,8 +189,8 @@ func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id client.Clu
 // Logger returns the worker's logger.
 func (w *Worker) Logger() *slog.Logger { return w.log }
 
-// RateLimiter returns the limiter that all calls of this process to the provider must use.
-func (w *Worker) RateLimiter() *RateLimiter { return w.limiter }
+// Limits returns the rate limits of the provider account.
+func (w *Worker) Limits() payment.Limits { return w.cfg.Limits }
 
 // Close releases the worker's resources. Call it after Run has returned.
 func (w *Worker) Close() { w.limiter.Close() }
@@ -263,11 +263,7 @@ type inFlightEffects struct {
 func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
 	inFlight.mu.Lock()
 	defer inFlight.mu.Unlock()
-	ids := make([]holdfast.EffectID, 0, len(inFlight.effects))
-	for id := range inFlight.effects {
-		ids = append(ids, id)
-	}
-	return ids
+	return slices.Collect(maps.Keys(inFlight.effects))
 }
 
 // nextRequest returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
@@ -373,7 +369,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, i
 		}
 	}()
 	w.stats.Leases.Add(1)
-	lease, err := w.client().LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
+	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
 		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
@@ -384,14 +380,12 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, i
 
 var errEffectFinished = errors.New("an effect has finished")
 
-func (w *Worker) client() *client.Client { return w.cfg.Client }
-
 // releaseLeases gives up this worker's leases, so that other workers can take over its effects without waiting for the
 // leases to expire.
 func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.client().LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // handleEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
@@ -416,18 +410,12 @@ func (w *Worker) handleWithinLease(ctx context.Context, s service, e client.Effe
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	began := time.Now()
 	err := w.cfg.Step(ctx, "begin "+e.Kind.String())
 	if err == nil {
 		err = w.executor.Handle(ctx, e, lease.ClusterIdentity)
 	}
-	w.stats.countEffect(e.Kind, time.Since(began), err)
+	w.stats.countEffect(e.Kind, err)
 	return err
-}
-
-// Call makes one call to the provider within the rate limits, and counts its result.
-func (w *Worker) Call(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error {
-	return w.call(ctx, class, step, call)
 }
 
 // logDenied logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
@@ -443,8 +431,8 @@ func (w *Worker) logDenied(err error) {
 	}
 }
 
-// call makes one call to the provider within the rate limits.
-func (w *Worker) call(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error {
+// Call makes one call to the provider within the rate limits, and counts its result.
+func (w *Worker) Call(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error {
 	if err := w.cfg.Step(ctx, "before "+step); err != nil {
 		return err
 	}
@@ -484,10 +472,8 @@ func pause(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
