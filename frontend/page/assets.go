@@ -19,10 +19,11 @@ import (
 //go:embed static
 var staticFiles embed.FS
 
+const staticPath = "/static/"
+
 // assets holds the style sheet and the scripts, translated into one language. Each file is served under a name that
 // contains its content hash, so that browsers and caches may keep it forever.
 type assets struct {
-	prefix string
 	locale *locale.Locale
 	urls   map[string]string // hashed URL of each file, keyed by its plain name
 	served map[string]asset  // keyed by hashed name, for all languages
@@ -42,8 +43,8 @@ var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
 // strings.
 func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
-func newAssets(prefix, themeCSS string, l *locale.Locale, served map[string]asset) (*assets, error) {
-	a := &assets{prefix: prefix, locale: l, urls: map[string]string{}, served: served}
+func newAssets(themeCSS string, l *locale.Locale, served map[string]asset) (*assets, error) {
+	a := &assets{locale: l, urls: map[string]string{}, served: served}
 	files, err := fs.Glob(staticFiles, "static/*")
 	if err != nil {
 		return nil, err
@@ -87,11 +88,11 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	}
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
-	a.urls[name], a.served[hashed] = a.prefix+hashed, asset{kind: kind, Body: httpcache.NewBody(raw)}
+	a.urls[name], a.served[hashed] = staticPath+hashed, asset{kind: kind, Body: httpcache.NewBody(raw)}
 	return nil
 }
 
-// Static serves the scripts and the style sheet below Config.Prefix.
+// Static serves the scripts and the style sheet below /static/.
 func (p *Pages) Static() http.Handler { return p.assets[locale.English] }
 
 func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -100,7 +101,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "static files support GET and HEAD only", http.StatusMethodNotAllowed)
 		return
 	}
-	name, ours := strings.CutPrefix(r.URL.Path, a.prefix)
+	name, ours := strings.CutPrefix(r.URL.Path, staticPath)
 	file, found := a.served[name]
 	if !ours || !found {
 		http.NotFound(w, r)

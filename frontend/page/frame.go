@@ -93,8 +93,6 @@ type Sale struct {
 	// OpensInMs is the time until the sale opens; 0 means it is open, or no time is set.
 	OpensInMs int64
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
-	// Reason is the organizer's reason for a pause; may be empty.
-	Reason string
 	// Leaderless is true while the event's shard has no leader. No seats can be held or sold until one is elected.
 	Leaderless bool
 	// Free, Held, Paying and Total count seats. Total includes seats that are sold or blocked.
@@ -156,8 +154,6 @@ type LineItem struct {
 	Text   string
 	Count  int // 0 for items without a quantity, such as fees
 	Amount holdfast.Money
-	// Note is an additional remark, such as "included in the total" for a tax.
-	Note string
 }
 
 // Extra is an add-on, such as parking, that buyers can order with their tickets.

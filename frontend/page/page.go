@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
@@ -21,8 +20,6 @@ type Config struct {
 	Theme Theme
 	// Locale is the default language for views that do not set one. nil means English.
 	Locale *locale.Locale
-	// Prefix is the path below which Static is mounted; default /static/.
-	Prefix string
 }
 
 // Pages renders the pages of the shop. Its methods may be called concurrently.
@@ -42,16 +39,10 @@ func New(c Config) (*Pages, error) {
 	if err := theme.check(); err != nil {
 		return nil, err
 	}
-	if c.Prefix == "" {
-		c.Prefix = "/static/"
-	}
-	if !strings.HasPrefix(c.Prefix, "/") || !strings.HasSuffix(c.Prefix, "/") {
-		return nil, configError("prefix", fmt.Sprintf("%q does not begin and end with a slash", c.Prefix))
-	}
 	p := &Pages{theme: theme, locale: cmp.Or(c.Locale, locale.English), assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
 	served := map[string]asset{}
 	for _, l := range locale.All {
-		a, err := newAssets(c.Prefix, theme.css(), l, served)
+		a, err := newAssets(theme.css(), l, served)
 		if err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package page
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"iter"
 	"net/http"
@@ -24,6 +25,15 @@ func newPages(t testing.TB, c Config) *Pages {
 	return p
 }
 
+func rendered[V any](t *testing.T, write func(io.Writer, V) error, view V) string {
+	t.Helper()
+	var b strings.Builder
+	if err := write(&b, view); err != nil {
+		t.Error(err)
+	}
+	return b.String()
+}
+
 // evil is an XSS payload that tries to escape from text, attribute and URL contexts.
 const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
 
@@ -36,44 +46,19 @@ func TestUserInputIsEscaped(t *testing.T) {
 	sections := []Section{{Name: evil}}
 	join := JoinForm{Open: true, NeedsMail: true, Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}}}
 	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
-	for name, write := range map[string]func(b *bytes.Buffer) error{
-		"list": func(b *bytes.Buffer) error {
-			return p.List(b, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}})
-		},
-		"event": func(b *bytes.Buffer) error {
-			return p.Event(b, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2, Reason: evil}})
-		},
-		"room": func(b *bytes.Buffer) error {
-			return p.WaitingRoom(b, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, PauseReason: evil, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw})
-		},
-		"seats": func(b *bytes.Buffer) error {
-			return p.Seats(b, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}})
-		},
-		"checkout": func(b *bytes.Buffer) error {
-			return p.Checkout(b, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, LineItems: []LineItem{{Text: evil, Note: evil}},
-				Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil}}}})
-		},
-		"order": func(b *bytes.Buffer) error {
-			return p.Order(b, OrderView{Frame: frame, Event: head, Mail: evil, Tickets: []Ticket{{Seat: hold.Seats[0], Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}})
-		},
-		"returns": func(b *bytes.Buffer) error {
-			return p.Waitlist(b, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections})
-		},
-		"find": func(b *bytes.Buffer) error {
-			return p.Find(b, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}})
-		},
-		"draw": func(b *bytes.Buffer) error {
-			return p.Draw(b, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}})
-		},
-		"error": func(b *bytes.Buffer) error {
-			return p.Error(b, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}})
-		},
+	for name, html := range map[string]string{
+		"list":  rendered(t, p.List, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}}),
+		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
+		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
+		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
+		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, LineItems: []LineItem{{Text: evil}},
+			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil}}}}),
+		"order":   rendered(t, p.Order, OrderView{Frame: frame, Event: head, Mail: evil, Tickets: []Ticket{{Seat: hold.Seats[0], Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}),
+		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
+		"find":    rendered(t, p.Find, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}}),
+		"draw":    rendered(t, p.Draw, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}}),
+		"error":   rendered(t, p.Error, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}}),
 	} {
-		var b bytes.Buffer
-		if err := write(&b); err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		html := b.String()
 		if n := strings.Count(html, "&lt;script&gt;"); n < 2 {
 			t.Errorf("%s shows the text %d times, expected it escaped in several places", name, n)
 		}
@@ -116,9 +101,6 @@ func TestThemeErrorsNameField(t *testing.T) {
 			t.Errorf("the logo %s: %v", logo, err)
 		}
 	}
-	if _, err := New(Config{Prefix: "static"}); !errors.Is(err, holdfast.Invalid) {
-		t.Errorf("a prefix without slashes: %v", err)
-	}
 }
 
 func TestThemeIsApplied(t *testing.T) {
@@ -127,9 +109,8 @@ func TestThemeIsApplied(t *testing.T) {
 	if !strings.Contains(css, "--accent:#7a1f4f;") || !strings.Contains(css, `--fonts:"Hall Sans", serif;`) {
 		t.Errorf("the style sheet begins %.300s", css)
 	}
-	var b bytes.Buffer
-	if err := p.Find(&b, FindView{}); err != nil || !strings.Contains(b.String(), `<img src="https://hall.example/logo.svg" alt=""`) {
-		t.Errorf("the logo is missing: %v", err)
+	if !strings.Contains(rendered(t, p.Find, FindView{}), `<img src="https://hall.example/logo.svg" alt=""`) {
+		t.Error("the logo is missing")
 	}
 	if policy := p.Policy(PolicyOptions{Nonce: "n"}); !strings.Contains(policy, "img-src 'self' data: https://hall.example;") {
 		t.Errorf("the policy does not allow the logo: %s", policy)
@@ -252,7 +233,7 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 
 // TestScriptImportsResolve checks that every file imported by a served script can be fetched.
 func TestScriptImportsResolve(t *testing.T) {
-	p := newPages(t, Config{Prefix: "/s/"})
+	p := newPages(t, Config{})
 	imported := regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
 	found := 0
 	for name, url := range allAssets(p) {
@@ -261,7 +242,7 @@ func TestScriptImportsResolve(t *testing.T) {
 		}
 		for _, m := range imported.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
 			found++
-			if code := fetch(t, p, "/s/"+m[1], "").Code; code != 200 {
+			if code := fetch(t, p, staticPath+m[1], "").Code; code != 200 {
 				t.Errorf("%s imports %s: %d", name, m[1], code)
 			}
 		}

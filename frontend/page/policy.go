@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 )
@@ -44,11 +45,7 @@ func (p *Pages) Policy(n PolicyOptions) string {
 		name    string
 		sources []string
 	}{{"script-src", script}, {"connect-src", connect}, {"img-src", image}, {"form-action", form}, {"frame-src", frame}, {"frame-ancestors", n.Ancestors}} {
-		sources := strings.Join(d.sources, " ")
-		if sources == "" {
-			sources = "'none'"
-		}
-		b.WriteString("; " + d.name + " " + sources)
+		b.WriteString("; " + d.name + " " + cmp.Or(strings.Join(d.sources, " "), "'none'"))
 	}
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -33,10 +34,7 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"wait": l.Wait,
 		"rfc":  formatRFC3339,
 		"local": func(ms int64, zone *time.Location) string {
-			if zone == nil {
-				zone = time.UTC
-			}
-			return l.Time(time.UnixMilli(ms).In(zone))
+			return l.Time(time.UnixMilli(ms).In(cmp.Or(zone, time.UTC)))
 		},
 		"plural": func(n any, one, many string) (string, error) {
 			i, err := integer(n)

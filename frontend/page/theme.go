@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -57,17 +58,11 @@ func DefaultTheme() Theme {
 
 func (t Theme) withDefaults() Theme {
 	d := DefaultTheme()
-	fill := func(to *string, from string) {
-		if *to == "" {
-			*to = from
-		}
-	}
-	fill(&t.Name, d.Name)
-	fill(&t.Fonts, d.Fonts)
+	t.Name, t.Fonts = cmp.Or(t.Name, d.Name), cmp.Or(t.Fonts, d.Fonts)
 	for _, pair := range [][2]*Palette{{&t.Light, &d.Light}, {&t.Dark, &d.Dark}} {
 		to, from := pair[0].fields(), pair[1].fields()
 		for i := range to {
-			fill(to[i].value, *from[i].value)
+			*to[i].value = cmp.Or(*to[i].value, *from[i].value)
 		}
 	}
 	return t

@@ -135,10 +135,9 @@ type WaitingRoomView struct {
 	Sale   Sale
 	Tiers  []Tier
 	Phases []Phase // the current and upcoming phases of the sale
-	// Paused is true if the organizer has paused the queue. PauseReason says why.
-	Paused      bool
-	PauseReason string
-	Join        JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
+	// Paused is true if the organizer has paused the queue.
+	Paused bool
+	Join   JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
 	// SignIn is true if the visitor opened their queue entry from a mailed link, and must still sign in before buying.
 	SignIn bool
 	Entry  QueueEntry

@@ -1,8 +1,6 @@
 package sample
 
 import (
-	"io"
-
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
@@ -16,23 +14,15 @@ func Seats() page.SeatsView {
 // Checkout returns a sample checkout page with a fee and a tax.
 func Checkout() page.CheckoutView {
 	return page.CheckoutView{Frame: frame(), Event: Head(), Hold: hold(), Total: euros(18_200),
-		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}, {Text: "VAT 7 %", Amount: euros(1191), Note: "included in the total"}},
+		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}, {Text: "VAT 7 %", Amount: euros(1191)}},
 		Pay: page.Pay{Provider: "sandbox", PublishableKey: "pk_test_sample", TestMode: true, SandboxURL: "http://127.0.0.1:12111",
 			FormMethods: []string{"card", "link"},
 			Methods:     []page.SandboxMethod{{ID: "pm_card_visa", Text: "A card that pays"}, {ID: "pm_card_declined", Text: "A card that is declined"}}}}
 }
 
 func buying() []State {
-	seatMap := func(name string, change func(*page.SeatsView)) State {
-		v := Seats()
-		change(&v)
-		return State{"seats-" + name, func(p *page.Pages, w io.Writer) error { return p.Seats(w, v) }}
-	}
-	checkout := func(name string, change func(*page.CheckoutView)) State {
-		v := Checkout()
-		change(&v)
-		return State{"checkout-" + name, func(p *page.Pages, w io.Writer) error { return p.Checkout(w, v) }}
-	}
+	seatMap := variants("seats-", (*page.Pages).Seats, Seats)
+	checkout := variants("checkout-", (*page.Pages).Checkout, Checkout)
 	h := hold()
 	return []State{
 		seatMap("plain", func(v *page.SeatsView) { v.RemainingLimit = 4 }),

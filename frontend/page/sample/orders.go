@@ -2,7 +2,6 @@ package sample
 
 import (
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/holdfast-db/holdfast"
@@ -40,11 +39,7 @@ func Order() page.OrderView {
 }
 
 func orders() []State {
-	order := func(name string, change func(*page.OrderView)) State {
-		v := Order()
-		change(&v)
-		return State{"order-" + name, func(p *page.Pages, w io.Writer) error { return p.Order(w, v) }}
-	}
+	order := variants("order-", (*page.Pages).Order, Order)
 	void := func(v *page.OrderView, why string) {
 		for i := range v.Tickets {
 			v.Tickets[i].InvalidReason = why
@@ -74,13 +69,12 @@ func orders() []State {
 }
 
 func rest() []State {
-	waitlist := func(name string, change func(*page.WaitlistView)) State {
-		v := page.WaitlistView{Frame: frame(), Event: Head(), Sale: page.Sale{State: holdfast.SaleOpen, Total: 2840}, Tiers: Tiers(), Sections: Sections(), PerHold: 6,
+	waitlist := variants("waitlist-", (*page.Pages).Waitlist, func() page.WaitlistView {
+		return page.WaitlistView{Frame: frame(), Event: Head(), Sale: page.Sale{State: holdfast.SaleOpen, Total: 2840}, Tiers: Tiers(), Sections: Sections(), PerHold: 6,
 			Joinable: true, Length: 41, NeedsMail: true, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}
-		change(&v)
-		return State{"waitlist-" + name, func(p *page.Pages, w io.Writer) error { return p.Waitlist(w, v) }}
-	}
-	h := hold()
+	})
+	h, busy := hold(), frame()
+	busy.Back, busy.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
 	return []State{
 		waitlist("sold-out", func(*page.WaitlistView) {}),
 		waitlist("all-reserved", func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant }),
@@ -89,33 +83,26 @@ func rest() []State {
 		waitlist("joined-unknown", func(v *page.WaitlistView) { v.Joined = true }),
 		waitlist("offer", func(v *page.WaitlistView) { v.Joined, v.Offer = true, &h }),
 		waitlist("none", func(v *page.WaitlistView) { v.Joinable = false }),
-		{"find-form", func(p *page.Pages, w io.Writer) error { return p.Find(w, page.FindView{Frame: frame()}) }},
-		{"find-sent", func(p *page.Pages, w io.Writer) error {
-			return p.Find(w, page.FindView{Frame: frame(), Mail: "ada@example.org", Sent: true})
-		}},
-		{"find-wrong", func(p *page.Pages, w io.Writer) error {
-			return p.Find(w, page.FindView{Frame: frame(), Mail: "ada", Errors: map[string]string{"mail": "Please enter a valid email address."}})
-		}},
-		{"draw-before", func(p *page.Pages, w io.Writer) error {
-			return p.Draw(w, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(false), Limits: Limits()})
-		}},
-		{"draw-done", func(p *page.Pages, w io.Writer) error {
-			return p.Draw(w, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(true), RecordURL: "/api/v1/events/moonlight/draw", Limits: Limits(),
-				Own: &page.OwnEntry{Number: 30_117, Key: strings.Repeat("7f", 32), Path: []string{strings.Repeat("01", 32), strings.Repeat("02", 32)}}})
-		}},
-		{"confirm", func(p *page.Pages, w io.Writer) error {
-			return p.Confirm(w, page.ConfirmView{Frame: frame(), Title: "Use this place in the queue?", Button: "Use the place from the link", Action: "/e/moonlight/queue",
-				Message: "This browser has another place in the queue.", Fields: []page.Field{{Name: "token", Value: "hf1.a.b.c"}}})
-		}},
-		{"error-overloaded", func(p *page.Pages, w io.Writer) error {
-			f := frame()
-			f.Back, f.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
-			return p.Error(w, page.ErrorView{Frame: f, Status: 503, Title: "We are very busy right now", Code: "overloaded", RetryAfterMs: 5000,
-				Message: "Please wait a moment. You keep your place in the queue, your reserved seats and your orders."})
-		}},
-		{"error-not-found", func(p *page.Pages, w io.Writer) error {
-			return p.Error(w, page.ErrorView{Frame: frame(), Status: 404, Title: "Page not found", Code: "not_found", Message: "This page does not exist.", Next: &page.Link{Text: "All events", URL: "/"}})
-		}},
+		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame()}),
+		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada@example.org", Sent: true}),
+		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada",
+			Errors: map[string]string{"mail": "Please enter a valid email address."}}),
+		state("draw-before", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(false),
+			Limits: Limits()}),
+		state("draw-done", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(true),
+			RecordURL: "/api/v1/events/moonlight/draw", Limits: Limits(),
+			Own: &page.OwnEntry{Number: 30_117, Key: strings.Repeat("7f", 32),
+				Path: []string{strings.Repeat("01", 32), strings.Repeat("02", 32)}}}),
+		state("confirm", (*page.Pages).Confirm, page.ConfirmView{Frame: frame(), Title: "Use this place in the queue?",
+			Button: "Use the place from the link", Action: "/e/moonlight/queue",
+			Message: "This browser has another place in the queue.",
+			Fields:  []page.Field{{Name: "token", Value: "hf1.a.b.c"}}}),
+		state("error-overloaded", (*page.Pages).Error, page.ErrorView{Frame: busy, Status: 503,
+			Title: "We are very busy right now", Code: "overloaded", RetryAfterMs: 5000,
+			Message: "Please wait a moment. You keep your place in the queue, your reserved seats and your orders."}),
+		state("error-not-found", (*page.Pages).Error, page.ErrorView{Frame: frame(), Status: 404,
+			Title: "Page not found", Code: "not_found", Message: "This page does not exist.",
+			Next: &page.Link{Text: "All events", URL: "/"}}),
 	}
 }
 

@@ -5,6 +5,7 @@ package sample
 import (
 	"html/template"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -24,12 +25,21 @@ const (
 )
 
 // All returns all sample pages, in the order in which a buyer would see them.
-func All() []State {
-	var all []State
-	for _, part := range [][]State{shop(), waitingRoom(), buying(), orders(), rest()} {
-		all = append(all, part...)
+func All() []State { return slices.Concat(shop(), waitingRoom(), buying(), orders(), rest()) }
+
+// state returns an example that renders v with a method of page.Pages.
+func state[V any](name string, write func(*page.Pages, io.Writer, V) error, v V) State {
+	return State{name, func(p *page.Pages, w io.Writer) error { return write(p, w, v) }}
+}
+
+// variants returns a function that makes an example by changing a fresh view from base.
+func variants[V any](prefix string, write func(*page.Pages, io.Writer, V) error,
+	base func() V) func(string, func(*V)) State {
+	return func(name string, change func(*V)) State {
+		v := base()
+		change(&v)
+		return state(prefix+name, write, v)
 	}
-	return all
 }
 
 func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
@@ -117,19 +127,15 @@ func shop() []State {
 		{EventHead: Head(), Dates: []page.ListedEvent{{EventHead: Head(), Sale: open(), From: euros(3900)}, second}},
 		{EventHead: opera, Dates: []page.ListedEvent{{EventHead: opera, Sale: page.Sale{State: holdfast.SaleOpen, Total: 900}, From: euros(4800)}}},
 	}
-	list := func(name string, v page.ListView) State {
-		return State{"list-" + name, func(p *page.Pages, w io.Writer) error { v.Frame = frame(); return p.List(w, v) }}
-	}
-	event := func(name string, change func(*page.EventView)) State {
-		v := page.EventView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), PerHold: 8, PerBuyer: 8,
+	event := variants("event-", (*page.Pages).Event, func() page.EventView {
+		return page.EventView{Frame: frame(), Event: Head(), Sale: open(), Tiers: Tiers(), PerHold: 8, PerBuyer: 8,
 			Ends: "22:30", Performers: []string{"Harbour Orchestra"},
 			ContactName: "Old Theatre", ContactMail: "tickets@example.org", Calendar: "/e/moonlight/calendar.ics", OtherDates: []page.ListedEvent{second}, Structured: map[string]any{"@type": "Event"}}
-		change(&v)
-		return State{"event-" + name, func(p *page.Pages, w io.Writer) error { return p.Event(w, v) }}
-	}
+	})
 	h := hold()
 	return []State{
-		list("full", page.ListView{Shows: shows}), list("empty", page.ListView{}),
+		state("list-full", (*page.Pages).List, page.ListView{Frame: frame(), Shows: shows}),
+		state("list-empty", (*page.Pages).List, page.ListView{Frame: frame()}),
 		event("without-queue", func(*page.EventView) {}),
 		event("soon", func(v *page.EventView) { v.Sale = soon() }),
 		event("join", func(v *page.EventView) {
@@ -141,9 +147,7 @@ func shop() []State {
 		event("in-queue", func(v *page.EventView) { v.HasQueue, v.InQueue = true, true }),
 		event("admitted", func(v *page.EventView) { v.HasQueue, v.InQueue, v.Admitted = true, true, true }),
 		event("hold", func(v *page.EventView) { v.Hold = &h }),
-		event("paused", func(v *page.EventView) {
-			v.Sale.State, v.Sale.Reason = holdfast.SalePaused, "We are checking the map of the balcony."
-		}),
+		event("paused", func(v *page.EventView) { v.Sale.State = holdfast.SalePaused }),
 		event("leaderless", func(v *page.EventView) { v.Sale.Leaderless = true }),
 		event("all-reserved", func(v *page.EventView) { v.Sale.Free = 0 }),
 		event("sold-out", func(v *page.EventView) { v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840} }),

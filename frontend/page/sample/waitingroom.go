@@ -1,8 +1,6 @@
 package sample
 
 import (
-	"io"
-
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
@@ -14,12 +12,11 @@ func Waiting() page.QueueEntry {
 }
 
 func waitingRoom() []State {
-	queue := func(name string, change func(*page.WaitingRoomView)) State {
+	queue := variants("queue-", (*page.Pages).WaitingRoom, func() page.WaitingRoomView {
 		v := page.WaitingRoomView{Frame: frame(), Event: Head(), Screen: page.ScreenWaiting, Sale: open(), Tiers: Tiers(), Entry: Waiting(), Draw: DrawFacts(true)}
 		v.Refresh = 15
-		change(&v)
-		return State{"queue-" + name, func(p *page.Pages, w io.Writer) error { return p.WaitingRoom(w, v) }}
-	}
+		return v
+	})
 	outside := func(name string, join page.JoinForm) State {
 		return queue(name, func(v *page.WaitingRoomView) {
 			v.Screen, v.Join, v.Draw, v.Sale, v.Entry, v.Refresh = page.ScreenJoin, join, DrawFacts(false), soon(), page.QueueEntry{}, 0
@@ -47,9 +44,7 @@ func waitingRoom() []State {
 			v.Entry = page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: -1, Joined: 51_402, NextPollMs: 4000}
 		}),
 		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Free = 0 }),
-		queue("paused", func(v *page.WaitingRoomView) {
-			v.Paused, v.PauseReason, v.Entry.WaitMinMs, v.Entry.WaitMaxMs = true, "The bank's network is slow.", 0, 0
-		}),
+		queue("paused", func(v *page.WaitingRoomView) { v.Paused, v.Entry.WaitMinMs, v.Entry.WaitMaxMs = true, 0, 0 }),
 		queue("leaderless", func(v *page.WaitingRoomView) { v.Sale.Leaderless = true }),
 		queue("turn", func(v *page.WaitingRoomView) { v.Screen, v.Entry.CallRemainingMs = page.ScreenTurn, 117_000 }),
 		queue("admitted", func(v *page.WaitingRoomView) { v.Screen, v.Entry.SessionRemainingMs = page.ScreenAdmitted, 840_000 }),
