@@ -101,12 +101,6 @@ func (o Log) Deliver(_ context.Context, l Message) error {
 	return nil
 }
 
-// Discard is a Sender that does nothing.
-type Discard struct{}
-
-// Deliver validates the message and drops it.
-func (Discard) Deliver(_ context.Context, l Message) error { return l.check() }
-
 // The values of the flag --mail.
 const (
 	BySMTP = "smtp" // send through the server of the configuration file
@@ -127,7 +121,7 @@ func Open(way, configFile string, log *slog.Logger) (Sender, error) {
 	case ByLog:
 		return Log{Logger: log}, nil
 	case ByNone:
-		return Discard{}, nil
+		return Log{Logger: slog.New(slog.DiscardHandler)}, nil
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "must be smtp, log or none"}
 }

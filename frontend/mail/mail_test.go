@@ -24,6 +24,13 @@ import (
 
 var anna = person.Person{Mail: "anna@example.org", Name: "Anna Ångström"}
 
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func outbox(t *testing.T, s *mailtest.Server, change func(*mail.Config)) *mail.SMTP {
 	t.Helper()
 	cfg := mail.Config{Host: s.Host, Port: s.Port, CAFile: s.CAFile, From: "Tickets <tickets@shop.example>", Timeout: 5 * time.Second}
@@ -31,9 +38,7 @@ func outbox(t *testing.T, s *mailtest.Server, change func(*mail.Config)) *mail.S
 		change(&cfg)
 	}
 	o, err := mail.NewSMTP(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return o
 }
 
@@ -46,9 +51,7 @@ func parts(t *testing.T, m mailtest.Mail) (plain, rich string) {
 	t.Helper()
 	parsed := m.Message(t)
 	_, params, err := mime.ParseMediaType(parsed.Header.Get("Content-Type"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for r := multipart.NewReader(parsed.Body, params["boundary"]); ; {
 		part, err := r.NextRawPart()
 		if errors.Is(err, io.EOF) {
@@ -57,9 +60,7 @@ func parts(t *testing.T, m mailtest.Mail) (plain, rich string) {
 			t.Fatal(err)
 		}
 		body, err := io.ReadAll(quotedprintable.NewReader(part))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if strings.HasPrefix(part.Header.Get("Content-Type"), "text/html") {
 			rich = string(body)
 		} else {
@@ -71,9 +72,7 @@ func parts(t *testing.T, m mailtest.Mail) (plain, rich string) {
 func TestSMTPDeliversMessage(t *testing.T) {
 	server := mailtest.New(t)
 	o := outbox(t, server, func(c *mail.Config) { c.ReplyTo = "Help <help@shop.example>" })
-	if err := o.Deliver(t.Context(), sampleMessage()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, o.Deliver(t.Context(), sampleMessage()))
 	mails := server.Mails()
 	if len(mails) != 1 || !mails[0].TLS || mails[0].From != "tickets@shop.example" || len(mails[0].To) != 1 || mails[0].To[0] != "anna@example.org" {
 		t.Fatalf("the server got %d mails: %+v", len(mails), mails)
@@ -106,9 +105,7 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 	l := sampleMessage()
 	l.To = person.Person{Mail: "anna@Müller.example", Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
 	l.Subject = "Your tickets for Sigur\u00a0Rós \u2013 \u96ea\u3000\U0001F469\u200d\U0001F3A4"
-	if err := o.Deliver(t.Context(), l); err != nil {
-		t.Fatal(err)
-	}
+	must(t, o.Deliver(t.Context(), l))
 	got := server.Mails()[0]
 	h := got.Message(t).Header
 	if subject, err := new(mime.WordDecoder).DecodeHeader(h.Get("Subject")); err != nil || subject != l.Subject {
@@ -142,7 +139,7 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 	} {
 		l := sampleMessage()
 		change(&l)
-		for _, box := range []mail.Sender{o, mail.Discard{}, mail.Log{Logger: slog.New(slog.DiscardHandler)}} {
+		for _, box := range []mail.Sender{o, mail.Log{Logger: slog.New(slog.DiscardHandler)}} {
 			if err := box.Deliver(t.Context(), l); !errors.Is(err, payment.Invalid) {
 				t.Errorf("%s: %T gave %v", name, box, err)
 			}
@@ -224,15 +221,15 @@ func TestSMTPTimeout(t *testing.T) {
 func TestSMTPPassword(t *testing.T) {
 	server := mailtest.New(t)
 	server.Username, server.Password = "shop", "correct-horse"
-	file := filepath.Join(t.TempDir(), "password")
-	if err := os.WriteFile(file, []byte("correct-horse\n"), 0o600); err != nil {
-		t.Fatal(err)
+	withPassword := func(password string) *mail.SMTP {
+		file := filepath.Join(t.TempDir(), "password")
+		must(t, os.WriteFile(file, []byte(password+"\n"), 0o600))
+		return outbox(t, server, func(c *mail.Config) { c.Username, c.PasswordFile = "shop", file })
 	}
-	in := outbox(t, server, func(c *mail.Config) { c.Username, c.PasswordFile = "shop", file })
+	in, out := withPassword("correct-horse"), withPassword("wrong-horse")
 	if err := in.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password: %v", err)
 	}
-	out := outbox(t, server, func(c *mail.Config) { c.Username, c.Password = "shop", payment.NewSecret("wrong-horse") })
 	if err := out.Deliver(t.Context(), sampleMessage()); !payment.KindOf(err).Retryable() || strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)
 	}
@@ -266,9 +263,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "mail.yaml")
 	write := func(text string) {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	write("host: mail.example.org\nfrom: Tickets <tickets@example.org>\nport: 2525\ntimeout: 3s\n")
 	if c, err := mail.ReadConfig(file); err != nil || c.Port != 2525 || c.Timeout != 3*time.Second {
@@ -293,9 +288,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 func TestLogSenderHidesRecipient(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	if err := (mail.Log{Logger: log}).Deliver(t.Context(), sampleMessage()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, (mail.Log{Logger: log}).Deliver(t.Context(), sampleMessage()))
 	log.Info("it", "message", sampleMessage())
 	if s := out.String(); !strings.Contains(s, "receipt.0123") || strings.Contains(s, "anna") || strings.Contains(s, "Ångström") || strings.Contains(s, "Hello") {
 		t.Errorf("the log contains %s", s)

@@ -2,7 +2,7 @@ package mail
 
 import (
 	"bytes"
-	"embed"
+	_ "embed"
 	html "html/template"
 	"net/url"
 	"strings"
@@ -14,8 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/ordersummary"
 )
 
-//go:embed message.txt message.html
-var files embed.FS
+//go:embed message.txt
+var textSource string
+
+//go:embed message.html
+var htmlSource string
 
 // templates are the plain text and the HTML form of a message in one language.
 type templates struct {
@@ -24,27 +27,13 @@ type templates struct {
 	html   *html.Template
 }
 
-func parseTemplates() (map[*locale.Locale]templates, error) {
+func parseTemplates() map[*locale.Locale]templates {
 	all := map[*locale.Locale]templates{}
 	for _, l := range locale.All {
-		plain, err := files.ReadFile("message.txt")
-		if err != nil {
-			return nil, err
-		}
-		rich, err := files.ReadFile("message.html")
-		if err != nil {
-			return nil, err
-		}
-		t := templates{locale: l}
-		if t.text, err = text.New("text").Parse(l.Template(string(plain))); err != nil {
-			return nil, err
-		}
-		if t.html, err = html.New("html").Parse(l.Template(string(rich))); err != nil {
-			return nil, err
-		}
-		all[l] = t
+		all[l] = templates{locale: l, text: text.Must(text.New("text").Parse(l.Template(textSource))),
+			html: html.Must(html.New("html").Parse(l.Template(htmlSource)))}
 	}
-	return all, nil
+	return all
 }
 
 // messageView is the data passed to the mail templates.

@@ -46,8 +46,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	t, err := parseTemplates()
-	return &Receipts{cfg: cfg, templates: t}, err
+	return &Receipts{cfg: cfg, templates: parseTemplates()}, nil
 }
 
 // Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.

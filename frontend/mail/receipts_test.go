@@ -39,17 +39,11 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Title: "Spring <Concert>", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
-		if err == nil {
-			err = s.client.PutPerson(ctx, event, h.ID, blob)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, s.client.PutPerson(ctx, event, h.ID, blob))
 	}
 	if _, err := s.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByInvoice, Amount: h.Amount}); err != nil {
 		t.Fatal(err)
@@ -58,9 +52,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
 			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
 		}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
 	return s
 }
@@ -69,9 +61,7 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	s := newShop(t, anna)
 	// Send the same receipt twice, as a worker does if its first acknowledgement is lost.
 	for range 2 {
-		if err := s.receipts.Send(t.Context(), s.cause); err != nil {
-			t.Fatal(err)
-		}
+		must(t, s.receipts.Send(t.Context(), s.cause))
 	}
 	mails := s.server.Mails()
 	if len(mails) != 2 || mails[0].To[0] != anna.Mail {
@@ -94,9 +84,7 @@ func TestReceiptIsIdempotent(t *testing.T) {
 		}
 	}
 	s.cause.Effect++
-	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.receipts.Send(t.Context(), s.cause))
 	if other := s.server.Mails()[2].Message(t).Header.Get("Message-ID"); other == first {
 		t.Error("another receipt has the same ID")
 	}
@@ -106,9 +94,7 @@ func TestReceiptIsIdempotent(t *testing.T) {
 func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	s := newShop(t, anna)
 	event, err := s.client.Event(t.Context(), s.cause.Event)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	event.Spec.TimeZone.Name = "Europe/Berlin"
 	event.Spec.Details = command.Details{Venue: command.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
 		Doors: command.LocalTime{UnixMs: 1_804_873_500_000, Local: "2027-03-12 18:45"}, Starts: command.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}
@@ -117,19 +103,13 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.receipts.Send(t.Context(), s.cause))
 	m := s.server.Mails()[0].Message(t)
 	_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	mixed := multipart.NewReader(m.Body, params["boundary"])
 	text, err := mixed.NextPart()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	body, _ := io.ReadAll(text)
 	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "One interval.", "Stadttheater, Theaterplatz 1, Berlin"} {
 		if strings.Count(string(body), want) != 2 {
@@ -140,9 +120,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		t.Errorf("the HTML part lacks the picture:\n%s", body)
 	}
 	attached, err := mixed.NextPart()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	entry, err := io.ReadAll(base64.NewDecoder(base64.StdEncoding, attached))
 	if err != nil || attached.FileName() != "event.ics" || !strings.Contains(string(entry), "DTSTART:20270312T183000Z\r\n") || !strings.Contains(string(entry), "URL:https://tickets.example/e/concert\r\n") {
 		t.Errorf("attached: %v, %v\n%s", attached.Header, err, entry)
@@ -154,9 +132,7 @@ func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
 	buyer := anna
 	buyer.Language = "de"
 	s := newShop(t, buyer)
-	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.receipts.Send(t.Context(), s.cause))
 	m := s.server.Mails()[0]
 	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Message(t).Header.Get("Subject"))
 	plain, rich := parts(t, m)
@@ -175,9 +151,7 @@ func TestEveryReasonHasMessage(t *testing.T) {
 	subjects := map[string]bool{}
 	for _, topic := range []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed} {
 		s.cause.Reason = topic
-		if err := s.receipts.Send(t.Context(), s.cause); err != nil {
-			t.Fatal(err)
-		}
+		must(t, s.receipts.Send(t.Context(), s.cause))
 		mails := s.server.Mails()
 		subjects[mails[len(mails)-1].Message(t).Header.Get("Subject")] = true
 	}

@@ -34,9 +34,8 @@ type Config struct {
 	TLS    string `yaml:"tls"`
 	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
 
-	Username     string         `yaml:"username"` // empty means no authentication
-	PasswordFile string         `yaml:"password_file"`
-	Password     payment.Secret `yaml:"-"` // set in code, as an alternative to PasswordFile
+	Username     string `yaml:"username"` // empty means no authentication
+	PasswordFile string `yaml:"password_file"`
 
 	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
 	ReplyTo string        `yaml:"reply_to"`
@@ -70,10 +69,7 @@ type SMTP struct {
 
 // NewSMTP validates the configuration and returns a sender. It does not connect yet.
 func NewSMTP(c Config) (*SMTP, error) {
-	s := &SMTP{timeout: c.Timeout}
-	if s.timeout == 0 {
-		s.timeout = timeoutDefault
-	}
+	s := &SMTP{timeout: cmp.Or(c.Timeout, timeoutDefault)}
 	var err error
 	if s.from, err = mail.ParseAddress(c.From); err != nil {
 		return nil, badConfig("from", "must be an address like Tickets <tickets@example.org>")
@@ -151,12 +147,9 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 	if c.Username == "" {
 		return options, nil
 	}
-	password := c.Password
-	if password.IsZero() {
-		var err error
-		if password, err = payment.ReadSecret(c.PasswordFile, PasswordEnv); err != nil {
-			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: "password_file", Message: "the mail server needs a password", Err: err}
-		}
+	password, err := payment.ReadSecret(c.PasswordFile, PasswordEnv)
+	if err != nil {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: "password_file", Message: "the mail server needs a password", Err: err}
 	}
 	return append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(c.Username), gomail.WithPassword(password.Reveal())), nil
 }

@@ -10,6 +10,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -35,9 +36,6 @@ type Options struct {
 	PersonalData person.Ciphertexts // required if an endpoint gets personal data
 	Vault        *person.Vault      // required if an endpoint gets personal data
 	Logger       *slog.Logger       // nil means no logs
-
-	// Now is the clock for timestamps; nil means the system's clock.
-	Now func() time.Time
 }
 
 // Webhooks posts notifications about orders to organizers' servers. It is safe for concurrent use. Call Close after
@@ -74,13 +72,7 @@ func New(o Options) (*Webhooks, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	if o.Now == nil {
-		o.Now = time.Now
-	}
-	timeout := o.Config.Timeout
-	if timeout == 0 {
-		timeout = timeoutDefault
-	}
+	timeout := cmp.Or(o.Config.Timeout, timeoutDefault)
 	return &Webhooks{cfg: o, endpoints: endpoints, public: newClient(timeout, publicOnly), any: newClient(timeout, nil)}, nil
 }
 
@@ -145,7 +137,7 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	if err != nil {
 		return sendError(payment.Invalid, "url", "the endpoint's address is invalid")
 	}
-	at := w.cfg.Now()
+	at := time.Now()
 	q.Header.Set("Content-Type", "application/json")
 	q.Header.Set("User-Agent", "holdfast")
 	q.Header.Set(headerID, id)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -26,6 +27,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/payment"
 )
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // organizer is a server that receives notifications.
 type organizer struct {
@@ -49,9 +57,7 @@ func newOrganizer(t *testing.T) *organizer {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.got = append(o.got, notification{r.Header, body})
-		for name, values := range o.header {
-			w.Header()[name] = values
-		}
+		maps.Copy(w.Header(), o.header)
 		w.WriteHeader(o.status)
 		_, _ = io.WriteString(w, o.answer)
 	}))
@@ -92,9 +98,7 @@ func newShop(t *testing.T) *shop {
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}})
 	buyer := holdfast.BuyerID{1}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{2, 3}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldFree, Amount: hold.Amount}); err != nil {
 		t.Fatal(err)
 	}
@@ -109,9 +113,7 @@ func newShop(t *testing.T) *shop {
 func (s *shop) webhooks(t *testing.T, logger *slog.Logger, endpoints ...Endpoint) *Webhooks {
 	t.Helper()
 	w, err := New(Options{Config: Config{Endpoints: endpoints, Timeout: 2 * time.Second}, Orders: s.book, PersonalData: s.people, Vault: s.vault, Logger: logger})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(w.Close)
 	return w
 }
@@ -123,9 +125,7 @@ func secretOf(b byte) string {
 func secretFile(t *testing.T, b byte) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(file, []byte(secretOf(b)+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(file, []byte(secretOf(b)+"\n"), 0o600))
 	return file
 }
 
@@ -133,9 +133,7 @@ func TestNotificationIsSigned(t *testing.T) {
 	s, o := newShop(t), newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1), secretFile(t, 2)}})
 	for range 2 {
-		if err := w.Send(t.Context(), s.cause); err != nil {
-			t.Fatal(err)
-		}
+		must(t, w.Send(t.Context(), s.cause))
 	}
 	first, n := o.got[0], o.last(t)
 	for _, secret := range []byte{1, 2} {
@@ -147,9 +145,7 @@ func TestNotificationIsSigned(t *testing.T) {
 		t.Errorf("the repeated notification has the ID %q, the first had %q", n.header.Get(headerID), first.header.Get(headerID))
 	}
 	var p payload
-	if err := json.Unmarshal(n.body, &p); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(n.body, &p))
 	if p.Version != 1 || p.Type != "order.paid" || p.Data.Event.Name != "concert" || p.Data.Event.Title != "Spring Concert" ||
 		p.Data.Order.ID != s.cause.Order.String() || p.Data.Order.Currency != "eur" || p.Data.Index == 0 ||
 		len(p.Data.Order.Seats) != 2 || p.Data.Order.Seats[0].Label != "Stalls, row A, seat 3" {
@@ -163,9 +159,7 @@ func TestNotificationIsSigned(t *testing.T) {
 func TestVerifyRefusesForgedAndOldNotifications(t *testing.T) {
 	s, o := newShop(t), newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
-	if err := w.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, w.Send(t.Context(), s.cause))
 	n, now := o.last(t), time.Now()
 	changed := n.header.Clone()
 	changed.Set(headerID, "msg_other")
@@ -203,9 +197,7 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	var log bytes.Buffer
 	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Endpoint{URL: o.URL, AllowPrivate: true, Personal: true, SecretFiles: []string{secretFile(t, 1)}})
-	if err := w.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, w.Send(t.Context(), s.cause))
 	if n := o.last(t); !bytes.Contains(n.body, []byte(`"buyer":{"mail":"anna@example.org","name":"Anna"}`)) {
 		t.Errorf("the notification is %s", n.body)
 	}
@@ -246,9 +238,7 @@ func TestTimeout(t *testing.T) {
 	defer server.Close()
 	defer close(stuck)
 	w, err := New(Options{Config: Config{Timeout: 50 * time.Millisecond, Endpoints: []Endpoint{{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}}}}, Orders: s.book})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer w.Close()
 	began := time.Now()
 	err = w.Send(t.Context(), s.cause)
@@ -292,9 +282,7 @@ func TestEndpointOfEventIsPreferred(t *testing.T) {
 	s, all, own := newShop(t), newOrganizer(t), newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
 		Endpoint{URL: own.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 2)}, Events: []string{"concert"}, Topics: []string{"refunded"}})
-	if err := w.Send(t.Context(), s.cause); err != nil {
-		t.Fatal(err)
-	}
+	must(t, w.Send(t.Context(), s.cause))
 	if len(all.got)+len(own.got) != 0 {
 		t.Error("a notification was sent for a reason that the endpoint did not select")
 	}
@@ -311,9 +299,7 @@ func TestEndpointOfEventIsPreferred(t *testing.T) {
 func TestConfigErrorsNameField(t *testing.T) {
 	secret := secretFile(t, 1)
 	weak := filepath.Join(t.TempDir(), "weak")
-	if err := os.WriteFile(weak, []byte("whsec_aHVzaA=="), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(weak, []byte("whsec_aHVzaA=="), 0o600))
 	good := Endpoint{URL: "https://shop.example.org/hooks", SecretFiles: []string{secret}}
 	for field, change := range map[string]func(*Endpoint){
 		"url":          func(e *Endpoint) { e.URL = "http://shop.example.org" },
@@ -343,9 +329,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "notify.yaml")
 	for text, ok := range map[string]bool{"timeout: 3s\nendpoints:\n- url: https://a.example\n  events: [concert]\n  secret_files: [x]\n  personal: true\n": true,
 		"endpoints:\n- address: https://a.example\n": false} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must(t, os.WriteFile(file, []byte(text), 0o600))
 		c, err := ReadConfig(file)
 		if (err == nil) != ok || ok && (c.Timeout != 3*time.Second || !c.Endpoints[0].Personal) {
 			t.Errorf("%q reads %+v, %v", text, c, err)

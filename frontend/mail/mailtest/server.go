@@ -4,6 +4,7 @@ package mailtest
 
 import (
 	"bytes"
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -17,6 +18,7 @@ import (
 	"net/textproto"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -32,15 +34,13 @@ type Server struct {
 	// connection.
 	Username, Password string
 
-	listener net.Listener
-	tls      *tls.Config
-	running  sync.WaitGroup
+	tls     *tls.Config
+	running sync.WaitGroup
 
 	mu    sync.Mutex
 	mails []Mail
 	verb  map[string]string // replies set by SetReply, keyed by SMTP command
-	conns map[net.Conn]bool
-	stuck chan struct{} // if not nil, new connections get no response until this channel is closed
+	stuck chan struct{}     // if not nil, new connections get no response until this channel is closed
 }
 
 // Mail is one accepted email.
@@ -69,10 +69,11 @@ func New(tb testing.TB) *Server {
 		tb.Fatal(err)
 	}
 	address := listener.Addr().(*net.TCPAddr)
-	s := &Server{Host: address.IP.String(), Port: address.Port, listener: listener, verb: map[string]string{}, conns: map[net.Conn]bool{}}
+	s := &Server{Host: address.IP.String(), Port: address.Port, verb: map[string]string{}}
 	s.certify(tb)
-	s.running.Go(s.accept)
-	tb.Cleanup(s.close)
+	ctx, cancel := context.WithCancel(context.Background())
+	s.running.Go(func() { s.accept(ctx, listener) })
+	tb.Cleanup(func() { cancel(); s.running.Wait() })
 	return s
 }
 
@@ -80,7 +81,7 @@ func New(tb testing.TB) *Server {
 func (s *Server) Mails() []Mail {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]Mail(nil), s.mails...)
+	return slices.Clone(s.mails)
 }
 
 // SetReply makes the server answer an SMTP command with the given line. verb is a command such as RCPT or DATA, or "."
@@ -89,9 +90,6 @@ func (s *Server) SetReply(verb, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.verb[verb] = line
-	if line == "" {
-		delete(s.verb, verb)
-	}
 }
 
 // Stall makes the server accept connections without responding, until resume is called.
@@ -121,33 +119,20 @@ func (s *Server) certify(tb testing.TB) {
 	}
 }
 
-func (s *Server) close() {
-	s.listener.Close()
-	s.mu.Lock()
-	for conn := range s.conns {
-		conn.Close()
-	}
-	s.mu.Unlock()
-	s.running.Wait()
-}
-
-func (s *Server) accept() {
+// accept serves connections until ctx ends, and then closes them.
+func (s *Server) accept(ctx context.Context, listener net.Listener) {
+	context.AfterFunc(ctx, func() { listener.Close() })
 	for {
-		conn, err := s.listener.Accept()
+		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
+		context.AfterFunc(ctx, func() { conn.Close() })
 		s.mu.Lock()
-		s.conns[conn] = true
 		stuck := s.stuck
 		s.mu.Unlock()
 		s.running.Go(func() {
-			defer func() {
-				conn.Close()
-				s.mu.Lock()
-				delete(s.conns, conn)
-				s.mu.Unlock()
-			}()
+			defer conn.Close()
 			if stuck != nil {
 				<-stuck
 				return
