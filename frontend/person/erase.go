@@ -132,27 +132,22 @@ const (
 // ended. Several sweepers in a cluster do no harm.
 type Sweeper struct {
 	Client *client.Client
-	Logger *slog.Logger // nil means no logs
+	Logger *slog.Logger // required by Run
 }
 
 // Run sweeps until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	log := s.Logger
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
-	ticker := time.NewTicker(sweepEvery)
-	defer ticker.Stop()
+	tick := time.Tick(sweepEvery)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-tick:
 		}
 		if n, err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
-			log.Warn("personal data of some abandoned holds is not erased yet", "holds", n, "error", err)
+			s.Logger.Warn("personal data of some abandoned holds is not erased yet", "holds", n, "error", err)
 		} else if n > 0 {
-			log.Info("personal data of abandoned holds erased", "holds", n)
+			s.Logger.Info("personal data of abandoned holds erased", "holds", n)
 		}
 	}
 }

@@ -66,22 +66,14 @@ func newWorld(t *testing.T) *world {
 	var endpoints []string
 	for i, peer := range peers {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		name := fmt.Sprintf("n%d", i+1)
 		n, err := node.New(node.Config{Name: name, Dir: filepath.Join(w.dir, name), RaftAddress: peer, ClientAddress: listener.Addr().String(), Peers: peers,
 			BootstrapExpect: 3, Network: network.Host(name), Logger: log, Headroom: 1 << 20, SnapshotEntries: 20})
-		if err == nil {
-			err = n.Open(t.Context())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, n.Open(t.Context()))
 		server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Logger: log})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		go func() { _ = server.Serve() }()
 		w.nodes, w.servers = append(w.nodes, n), append(w.servers, server)
 		endpoints = append(endpoints, listener.Addr().String())
@@ -115,9 +107,7 @@ func (w *world) disks(t *testing.T) string {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return all.String()
 }
 
@@ -194,9 +184,7 @@ func (w *world) lease(t *testing.T, event client.EventRef, kinds ...holdfast.Eff
 
 func (w *world) ack(t *testing.T, e client.Effect, moved holdfast.Money) {
 	t.Helper()
-	if err := w.client.ReportEffect(t.Context(), client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, w.client.ReportEffect(t.Context(), client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved}))
 }
 
 // buy goes through a whole purchase, including storing the buyer's name and address, while it watches the event's
@@ -207,12 +195,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	applied, err := w.client.ApplyEvent(ctx, command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
 		Sections:     []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
 		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Notify: true}})
-	if err == nil {
-		err = w.client.OpenSale(ctx, applied.EventRef)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, w.client.OpenSale(ctx, applied.EventRef))
 	event = applied.EventRef
 	watching, stop := context.WithCancel(ctx)
 	var watched sync.WaitGroup
@@ -222,21 +206,14 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 		}
 	})
 	h, err := w.client.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{4}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer); err == nil {
-		err = w.client.PutPerson(ctx, event, h.ID, blob)
-	}
-	if err == nil {
-		_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, Contact: vault.ContactID(event.ID, buyer.Mail)})
-	}
-	if err == nil {
-		_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
+	must(t, err)
+	must(t, w.client.PutPerson(ctx, event, h.ID, blob))
+	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, Contact: vault.ContactID(event.ID, buyer.Mail)})
+	must(t, err)
+	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
+	must(t, err)
 	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
 	for range 30 {
 		if _, err := w.client.HashState(ctx, event.Shard); err != nil {
@@ -257,19 +234,13 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	t.Helper()
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
 	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for _, box := range []mail.Sender{outbox, mail.Log{Logger: log}} {
 		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: w.client, Vault: vault, Sender: box, Logger: log,
 			OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" }})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		var carry settlement.EffectHandler = receipts.Handle
-		if err := carry(t.Context(), receipt); err != nil {
-			t.Fatal(err)
-		}
+		must(t, carry(t.Context(), receipt))
 		server.SetReply("RCPT", "550 5.1.1 <Quirina.Zwetschge@obstgarten.example> is unknown")
 		fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), receipt))
 	}
@@ -277,9 +248,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		t.Fatalf("%d mails, want one to the buyer: otherwise the test proves nothing", n)
 	}
 	secret := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(secret, []byte("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"), 0o600))
 	status := http.StatusOK
 	organizer := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		var body bytes.Buffer
@@ -289,14 +258,10 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	}))
 	defer organizer.Close()
 	hooks, err := notify.New(notify.Options{Config: notify.Config{Endpoints: []notify.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}, Orders: book, Logger: log})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer hooks.Close()
 	var carry settlement.EffectHandler = hooks.Handle
-	if err := carry(t.Context(), note); err != nil {
-		t.Fatal(err)
-	}
+	must(t, carry(t.Context(), note))
 	status = http.StatusInternalServerError
 	fmt.Fprintf(&w.said, "refused: %v\n", carry(t.Context(), note))
 }

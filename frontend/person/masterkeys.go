@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 )
 
@@ -47,15 +46,6 @@ func ReadMasterKeys(path string) (*MasterKeys, error) {
 		return nil, err
 	}
 	return NewMasterKeys(secrets), nil
-}
-
-// ParseMasterKeys parses the content of a file with master keys.
-func ParseMasterKeys(data []byte) (*MasterKeys, error) {
-	set, err := secretfile.Parse(data)
-	if err != nil {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "read master keys", Field: "master-keys-file", Err: err}
-	}
-	return NewMasterKeys(func() *secretfile.Set { return set }), nil
 }
 
 // RandomMasterKeys returns a key that is lost when the process ends, for demos and tests.

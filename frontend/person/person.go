@@ -10,6 +10,7 @@
 package person
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -169,10 +170,8 @@ func unpack(b []byte) (p Person, err error) {
 		}
 		*text, b = string(b[2:2+n]), b[2+n:]
 	}
-	for _, zero := range b {
-		if zero != 0 {
-			return Person{}, broken
-		}
+	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
+		return Person{}, broken
 	}
 	language, serial, _ := strings.Cut(p.Language, serialSubtag)
 	if n, err := strconv.ParseUint(serial, 10, 16); err == nil {

@@ -2,7 +2,6 @@ package person_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -29,6 +28,13 @@ var (
 	hold  = holdfast.HoldID{1, 2, 3}
 )
 
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func vault(t *testing.T) (*person.Vault, *client.Client, *clienttest.Cluster) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c := cluster.Client()
@@ -39,9 +45,7 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 	v, c, _ := vault(t)
 	ctx := t.Context()
 	blob, err := v.Encrypt(ctx, event, hold, anna)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if len(blob) > holdfast.PersonBytesMax || bytes.Contains(blob, []byte("example")) {
 		t.Errorf("the ciphertext is %q", blob)
 	}
@@ -77,15 +81,11 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	// The buyer corrects a typo, which leaves two encrypted copies for the same hold.
 	for _, mail := range []string{"ana@example.org", "anna@example.org"} {
 		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: mail})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		copies = append(copies, blob)
 	}
 	other, err := v.Encrypt(ctx, event, holdfast.HoldID{8}, anna)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if f, err := c.ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
@@ -102,36 +102,36 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 }
 
+// keyFile writes a file that is old enough for its newest key to be in use.
+func keyFile(t *testing.T, content string) string {
+	t.Helper()
+	file, spread := filepath.Join(t.TempDir(), "keys"), time.Now().Add(-secretfile.PropagationDelay)
+	must(t, os.WriteFile(file, []byte(content), 0o600))
+	must(t, os.Chtimes(file, spread, spread))
+	return file
+}
+
+func masterKeys(t *testing.T, content string) *person.MasterKeys {
+	t.Helper()
+	m, err := person.ReadMasterKeys(keyFile(t, content))
+	must(t, err)
+	return m
+}
+
 func TestReplaceMasterKey(t *testing.T) {
 	line := func(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 	cluster := clienttest.New(t, clienttest.Config{})
 	at := func(lines ...string) *person.Vault {
-		file := filepath.Join(t.TempDir(), "keys")
-		if err := os.WriteFile(file, []byte("# keys\n\n"+strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		spread := time.Now().Add(-secretfile.PropagationDelay)
-		if err := os.Chtimes(file, spread, spread); err != nil {
-			t.Fatal(err)
-		}
-		m, err := person.ReadMasterKeys(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return person.NewVault(m, cluster.Client())
+		return person.NewVault(masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"), cluster.Client())
 	}
 	old, both, wrong := at(line(1)), at(line(1), line(2)), at(line(2))
 	blob, err := old.Encrypt(t.Context(), event, hold, anna)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if got, err := both.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
 		t.Errorf("with the old and the new key decrypting returned %v", err)
 	}
 	newer, err := both.Encrypt(t.Context(), event, hold, anna)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := old.Decrypt(t.Context(), event, hold, newer); err == nil {
 		t.Error("the new key was not used")
 	}
@@ -140,11 +140,8 @@ func TestReplaceMasterKey(t *testing.T) {
 	}
 	// The same secret must work whether the file holds it in hex or as raw bytes.
 	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
-		m, err := person.ParseMasterKeys([]byte(same))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := person.NewVault(m, cluster.Client()).Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
+		v := person.NewVault(masterKeys(t, same), cluster.Client())
+		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}
 	}
@@ -152,7 +149,7 @@ func TestReplaceMasterKey(t *testing.T) {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
-		if _, err := person.ParseMasterKeys([]byte(bad)); err == nil || (len(bad) > 20 && strings.Contains(err.Error(), bad[:20])) {
+		if _, err := person.ReadMasterKeys(keyFile(t, bad)); err == nil || (len(bad) > 20 && strings.Contains(err.Error(), bad[:20])) {
 			t.Errorf("%.20q gave %v", bad, err)
 		}
 	}
@@ -233,24 +230,10 @@ func TestEncryptDecryptRoundTrip(t *testing.T) {
 	})
 }
 
-// anyKey is a fake KeyStore that returns the last stored key, whichever key is requested.
-type anyKey struct{ kept holdfast.PersonKey }
-
-func (k *anyKey) PutPersonKey(_ context.Context, kept holdfast.PersonKey) error {
-	k.kept = kept
-	return nil
-}
-
-func (k *anyKey) PersonKey(context.Context, holdfast.HoldID, [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error) {
-	return k.kept, nil
-}
-
 func FuzzOpen(f *testing.F) {
-	v := person.NewVault(person.RandomMasterKeys(), &anyKey{})
+	v := person.NewVault(person.RandomMasterKeys(), &oneKey{})
 	blob, err := v.Encrypt(f.Context(), event, hold, anna)
-	if err != nil {
-		f.Fatal(err)
-	}
+	must(f, err)
 	f.Add(blob)
 	f.Add(blob[:30])
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -43,21 +43,13 @@ func TestStoredPersonalDataIsReadable(t *testing.T) {
 		writeStored(t, file)
 	}
 	raw, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var s storedPerson
-	if err := json.Unmarshal(raw, &s); err != nil {
-		t.Fatal(err)
-	}
-	masters, err := person.ParseMasterKeys([]byte(s.Master))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(raw, &s))
 	key := holdfast.PersonKey{Event: event, Hold: hold}
 	copy(key.Salt[:], s.Salt)
 	copy(key.Wrapped[:], s.Wrapped)
-	v := person.NewVault(masters, &oneKey{key})
+	v := person.NewVault(masterKeys(t, s.Master), &oneKey{key})
 	if got, err := v.Decrypt(t.Context(), event, hold, s.Blob); err != nil || got != anna {
 		t.Errorf("decrypted as %q %q, %v", got.Mail, got.Name, err)
 	}
@@ -69,25 +61,14 @@ func TestStoredPersonalDataIsReadable(t *testing.T) {
 func writeStored(t *testing.T, file string) {
 	t.Helper()
 	s := storedPerson{Master: strings.Repeat("0123456789abcdef", 4)}
-	masters, err := person.ParseMasterKeys([]byte(s.Master))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var key oneKey
-	v := person.NewVault(masters, &key)
-	if s.Blob, err = v.Encrypt(t.Context(), event, hold, anna); err != nil {
-		t.Fatal(err)
-	}
+	v := person.NewVault(masterKeys(t, s.Master), &key)
+	blob, err := v.Encrypt(t.Context(), event, hold, anna)
+	must(t, err)
 	contact := v.ContactID(event, anna.Mail)
-	s.Salt, s.Wrapped, s.Contact = key.kept.Salt[:], key.kept.Wrapped[:], contact[:]
+	s.Blob, s.Salt, s.Wrapped, s.Contact = blob, key.kept.Salt[:], key.kept.Wrapped[:], contact[:]
 	raw, err := json.MarshalIndent(s, "", "\t")
-	if err == nil {
-		err = os.MkdirAll(filepath.Dir(file), 0o755)
-	}
-	if err == nil {
-		err = os.WriteFile(file, append(raw, '\n'), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, os.MkdirAll(filepath.Dir(file), 0o755))
+	must(t, os.WriteFile(file, append(raw, '\n'), 0o644))
 }

@@ -27,16 +27,10 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		t.Helper()
 		buyer++
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 0, Count: 1}}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
-		if err == nil {
-			err = c.PutPerson(ctx, event, h.ID, blob)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, c.PutPerson(ctx, event, h.ID, blob))
 		return h
 	}
 	pay := func(h client.Hold) {
@@ -49,23 +43,17 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: sold.ID, SaleKind: command.SoldByInvoice, Amount: sold.Amount}); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))
 	pay(voiding)
 	pay(failed)
 	cluster.Advance(10 * time.Minute) // let both payment attempts time out, which starts their cancellation
-	if err := c.ReportPaymentFailure(ctx, client.AttemptRef{Event: event, Hold: failed.ID, Attempt: 1}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.ReportPaymentFailure(ctx, client.AttemptRef{Event: event, Hold: failed.ID, Attempt: 1}))
 	open := hold()
 
 	known := func() []holdfast.HoldID {
 		t.Helper()
 		all, _, err := c.PersonHolds(ctx, event.ID)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return all
 	}
 	if n := len(known()); n != 6 {
