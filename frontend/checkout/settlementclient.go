@@ -172,14 +172,10 @@ func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, 
 		return false, &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the settlement frontend's answer cannot be read"}
 	}
 	e := &refused.Error
-	switch e.Code {
-	case ErrAttemptOver.Code:
+	if e.Code == ErrAttemptOver.Code {
 		return true, ErrAttemptOver
-	case apierror.Draining, ErrUnavailable.Code, ErrNotSigned.Code:
-		answered = false
-	default:
-		answered = true
 	}
+	answered = e.Code != apierror.Draining && e.Code != ErrUnavailable.Code && e.Code != ErrNotSigned.Code
 	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
 }
 
@@ -200,7 +196,7 @@ func signed(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
 		return false
 	}
 	age := now.Sub(time.Unix(seconds, 0))
-	return max(age, -age) <= SignatureLife && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
+	return age.Abs() <= SignatureLife && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
 }
 
 // HandleSettlementRequest is the server side of SettlementClient: it verifies a forwarded payment request and executes

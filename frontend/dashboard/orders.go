@@ -83,8 +83,7 @@ func (d *Dashboard) ordersPage(req *request) error {
 		if req.PostFormValue("rows") == "orders" { // for "order list", which also shows orders without tickets
 			table = report.OrderTable(req.Event, orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State))
 		}
-		return d.sendTable(req, strings.ToLower(table.Name), format,
-			func(use func(sheet.Table) error) error { return use(table) })
+		return d.sendTable(req, strings.ToLower(table.Name), format, table)
 	}
 	deadline := time.Now().Add(searchTimeMax)
 	ctx, cancel := context.WithDeadline(req.Context(), deadline)

@@ -9,10 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/report"
 	"github.com/holdfast-db/holdfast/frontend/sheet"
-	"github.com/holdfast-db/holdfast/timezone"
 )
 
 const (
@@ -66,15 +64,14 @@ func (d *Dashboard) download(req *request) error {
 	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
 		return apierror.NotFound("report")
 	}
-	return d.sendTable(req, kind, format,
-		func(use func(sheet.Table) error) error { return d.withReport(req, kind, use) })
+	return d.withReport(req, kind, func(t sheet.Table) error { return d.sendTable(req, kind, format, t) })
 }
 
-// sendTable sends a table as a download. The function "with" opens the table and passes it to its callback.
-func (d *Dashboard) sendTable(req *request, kind, format string, with func(use func(sheet.Table) error) error) error {
+// sendTable sends a table as a download.
+func (d *Dashboard) sendTable(req *request, kind, format string, t sheet.Table) error {
 	file := attachment{w: req.w, name: req.Event.Name + "-" + kind + "." + format,
 		contentType: sheet.ContentTypes[format]}
-	err := with(func(t sheet.Table) error { return sheet.Write(&file, format, t) })
+	err := sheet.Write(&file, format, t)
 	switch {
 	case err == nil:
 		file.begin() // an empty JSON report writes nothing, but still needs its headers
@@ -112,7 +109,7 @@ func (d *Dashboard) guestsPage(req *request) error {
 			At      string
 			Rows    [][]any
 			Tickets int
-		}{At: locale.English.Time(timezone.In(d.Staff.Now().UnixMilli(), req.Event.Spec.TimeZone.Name))}
+		}{At: req.Local(d.Staff.Now().UnixMilli())}
 		for row, err := range t.Rows {
 			if err != nil {
 				return err

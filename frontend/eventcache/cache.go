@@ -28,7 +28,7 @@ type Config struct {
 	// LeaderTimeout is how long the leader of an event's shard may be silent before it is considered lost (default 1.2
 	// s).
 	LeaderTimeout time.Duration
-	// Prepare sets the fields of a new Event that do not come from the cluster, such as Joins.
+	// Prepare sets the fields of a new Event that do not come from the cluster, such as Joins. It is required.
 	Prepare func(*Event)
 	// EventsMax is the maximum number of cached events (default 512). When the cache is full, it evicts the least
 	// recently used event that no browser is streaming.
@@ -171,9 +171,7 @@ func (c *Cache) watch(description client.Event) *Event {
 	ctx, cancel := context.WithCancel(c.ctx)
 	e := newEvent(description, c.cfg.LeaderTimeout, c.cfg.Now())
 	e.cancel = cancel
-	if c.cfg.Prepare != nil {
-		c.cfg.Prepare(e)
-	}
+	c.cfg.Prepare(e)
 	e.used.Store(c.cfg.Now().Unix())
 	c.wg.Go(func() { e.follow(ctx, c.cfg.Client, c.cfg.Now) })
 	c.wg.Go(func() { e.watchLeader(ctx, c.cfg.Now) })
@@ -207,13 +205,12 @@ func (c *Cache) evict(e *Event) {
 
 // EvictIdle evicts events that had no request for idleTimeout. It runs until the server closes.
 func (c *Cache) EvictIdle() {
-	tick := time.NewTicker(time.Minute)
-	defer tick.Stop()
+	tick := time.Tick(time.Minute)
 	for {
 		select {
 		case <-c.ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 		before := c.cfg.Now().Add(-idleTimeout).Unix()
 		for _, e := range c.Watched() {

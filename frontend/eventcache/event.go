@@ -163,13 +163,12 @@ func (e *Event) leaderless(now time.Time) bool {
 // watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
 // is cancelled.
 func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
-	tick := time.NewTicker(leaderCheckInterval)
-	defer tick.Stop()
+	tick := time.Tick(leaderCheckInterval)
 	for was := false; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 		if is := e.leaderless(now()); is != was {
 			was = is
@@ -183,8 +182,7 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 // refresh periodically reloads the event's description and its count of queue join batches, until ctx ends. It also
 // wakes up for scheduled changes, such as the start of the next phase.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
-	tick := time.NewTicker(refreshInterval)
-	defer tick.Stop()
+	tick := time.Tick(refreshInterval)
 	for {
 		var change <-chan time.Time
 		if until := e.description.Load().until; !until.IsZero() {
@@ -196,7 +194,7 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 		case <-change:
 			e.setDescription(e.description.Load().read, now())
 			continue
-		case <-tick.C:
+		case <-tick:
 		}
 		ask, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(ask, e.Ref, client.AllowStale())

@@ -286,7 +286,7 @@ func (g *Geometry) setRestricted(event client.Event, ms int64) {
 // publicState returns the seat state that visitors see. An unsold restricted seat appears as blocked, so that buyers do
 // not try to select it. All other seats show their real state.
 func (g *Geometry) publicState(unit holdfast.SeatIndex, state holdfast.SeatState) holdfast.SeatState {
-	if g.restricted != nil && int(unit) < len(g.restricted) && g.restricted[unit] && state != holdfast.Sold {
+	if int(unit) < len(g.restricted) && g.restricted[unit] && state != holdfast.Sold {
 		return holdfast.Blocked
 	}
 	return state

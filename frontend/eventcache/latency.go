@@ -59,13 +59,12 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 // ordersPerSecond is the payment provider's rate limit (0 if unknown). It is divided among the events that have waiting
 // visitors. slowest is called each second with the p90 hold latency of the slowest event.
 func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+	tick := time.Tick(time.Second)
 	for {
 		select {
 		case <-c.ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 		reports, waiting, hold := c.takeLatencies()
 		slowest(hold)

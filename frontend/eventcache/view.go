@@ -1,6 +1,7 @@
 package eventcache
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -129,9 +130,7 @@ func (r *recentChanges) add(c Changes) {
 		r.after = r.list[drop].Revision
 		drop++
 	}
-	if drop > 0 {
-		r.list = slices.Delete(r.list, 0, drop)
-	}
+	r.list = slices.Delete(r.list, 0, drop)
 }
 
 // ChangesSince returns the seat changes after the given revision, the current revision, and a channel that is closed at
@@ -146,13 +145,7 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 		return nil, e.revision, e.changed, false // some changes are missing: the stream must read all seats again
 	}
 	at, _ := slices.BinarySearchFunc(e.recent.list, revision+1, func(c Changes, r holdfast.Revision) int {
-		switch {
-		case c.Revision < r:
-			return -1
-		case c.Revision > r:
-			return 1
-		}
-		return 0
+		return cmp.Compare(c.Revision, r)
 	})
 	// A browser that reconnects from another frontend may ask for a revision that this one has not reached. It gets an
 	// empty list, and waits for the next change.

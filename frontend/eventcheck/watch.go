@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"strings"
 	"time"
 
@@ -34,8 +35,7 @@ var before = []time.Duration{24 * time.Hour, time.Hour}
 
 // Run checks events until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
+	tick := time.Tick(watchInterval)
 	for {
 		if err := w.Tick(ctx); err != nil && ctx.Err() == nil {
 			w.Logger.Warn("events could not be checked, and will be in a minute", "err", err)
@@ -43,7 +43,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 	}
 }
@@ -57,11 +57,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 	if w.checked == nil {
 		w.checked = map[string]time.Time{}
 	}
-	for key, at := range w.checked {
-		if now.Sub(at) > 2*before[0] {
-			delete(w.checked, key)
-		}
-	}
+	maps.DeleteFunc(w.checked, func(_ string, at time.Time) bool { return now.Sub(at) > 2*before[0] })
 	events, err := w.Client.Events(ctx, client.AllowStale())
 	if err != nil {
 		return err

@@ -16,12 +16,7 @@ import (
 )
 
 // Title returns the title of an event, or its name if it has none.
-func Title(spec *command.EventSpec) string {
-	if spec.Title == "" {
-		return spec.Name
-	}
-	return spec.Title
-}
+func Title(spec *command.EventSpec) string { return cmp.Or(spec.Title, spec.Name) }
 
 // VenueTime returns t in the venue's time zone. If the organizer entered a local time (t.Local), that is used instead
 // of t.UnixMs, because it stays correct when the zone's daylight saving rules change.

@@ -3,11 +3,13 @@
 package ordersummary
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -86,7 +88,6 @@ func (s Summary) EventCancelled() bool {
 // for concurrent use.
 type OrderReader struct {
 	client *client.Client
-	now    func() time.Time
 
 	mu     sync.Mutex
 	events map[client.EventRef]cachedEvent
@@ -105,7 +106,7 @@ const (
 
 // NewOrderReader returns a reader with an empty cache.
 func NewOrderReader(c *client.Client) *OrderReader {
-	return &OrderReader{client: c, now: time.Now, events: map[client.EventRef]cachedEvent{}}
+	return &OrderReader{client: c, events: map[client.EventRef]cachedEvent{}}
 }
 
 // Summary reads an order and its event, and returns the order's summary.
@@ -145,11 +146,11 @@ func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfas
 		return s, ends, err
 	}
 	order := client.Order{ID: id.Order(), Event: ref, Seats: hold.Seats, Prices: hold.Prices, Amount: quote.Total, LineItems: quote.LineItems}
-	return New(order, event.Spec, event.Layout), b.now().Add(hold.Remaining), nil
+	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
 func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool) (client.Event, error) {
-	now := b.now()
+	now := time.Now()
 	b.mu.Lock()
 	known, ok := b.events[ref]
 	b.mu.Unlock()
@@ -163,13 +164,8 @@ func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, ok := b.events[ref]; !ok && len(b.events) >= eventsMax {
-		oldest, first := client.EventRef{}, true
-		for ref, r := range b.events {
-			if first || r.at.Before(b.events[oldest].at) {
-				oldest, first = ref, false
-			}
-		}
-		delete(b.events, oldest)
+		byAge := func(x, y client.EventRef) int { return b.events[x].at.Compare(b.events[y].at) }
+		delete(b.events, slices.MinFunc(slices.Collect(maps.Keys(b.events)), byAge))
 	}
 	b.events[ref] = cachedEvent{event, now}
 	return event, nil
@@ -180,13 +176,10 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary
 	money := func(minor int64) holdfast.Money {
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
-	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: spec.Title, Spec: &spec, Order: o.ID,
-		Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
+	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
+		Order: o.ID, Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
 	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
-	if s.Title == "" {
-		s.Title = spec.Name
-	}
 	for i, unit := range o.Seats {
 		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}
 		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {

@@ -139,13 +139,12 @@ func (b *Beacons) Run(ctx context.Context) {
 	if len(b.Relays) == 0 {
 		return
 	}
-	tick := time.NewTicker(cmp.Or(b.Interval, beaconInterval))
-	defer tick.Stop()
+	tick := time.Tick(cmp.Or(b.Interval, beaconInterval))
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 		b.refresh(ctx)
 		for _, q := range b.queues {

@@ -195,7 +195,7 @@ func (j *JoinBatcher) run() {
 			limit = batchEntriesMax
 		}
 		n = min(n, limit)
-		batch := append([]*pendingJoin(nil), j.waiting[:n]...)
+		batch := slices.Clone(j.waiting[:n])
 		j.waiting = append(j.waiting[:0], j.waiting[n:]...)
 		j.mu.Unlock()
 		if pause = 0; n > 1 && n < limit {
@@ -301,8 +301,8 @@ func (j *JoinBatcher) commitWithRetries(count int, root [32]byte) (holdfast.Queu
 		attemptCtx, stop := context.WithTimeout(ctx, joinAttemptTimeout)
 		firstNumber, err := j.joinBatch(attemptCtx, id, count, root)
 		stop()
-		var failure *holdfast.Error
-		if err == nil || !errors.As(err, &failure) || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
+		failure, ok := errors.AsType[*holdfast.Error](err)
+		if !ok || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
 			return firstNumber, err
 		}
 		id = failure.Command

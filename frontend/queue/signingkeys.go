@@ -149,13 +149,12 @@ func (k *SigningKeys) readSince(ctx context.Context, since time.Time) error {
 
 // Run publishes this frontend's key, and replaces it before it expires, until ctx ends.
 func (k *SigningKeys) Run(ctx context.Context) {
-	tick := time.NewTicker(keyCheckInterval)
-	defer tick.Stop()
+	tick := time.Tick(keyCheckInterval)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-tick:
 		}
 		k.mu.RLock()
 		own, published := k.own, k.published

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -81,11 +82,8 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 		e.reason, e.since = stopped, now
 		return
 	}
-	keep := 0
-	for keep < len(e.samples) && now.Sub(e.samples[keep].at) > rateWindows[len(rateWindows)-1] {
-		keep++
-	}
-	e.samples = append(e.samples[:0], e.samples[keep:]...)
+	longest := rateWindows[len(rateWindows)-1]
+	e.samples = slices.DeleteFunc(e.samples, func(s waitSample) bool { return now.Sub(s.at) > longest })
 	e.samples = append(e.samples, waitSample{now, called})
 	slow, _, ok := e.rates(now)
 	switch {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,9 +33,6 @@ type Secret [SecretBytes]byte
 
 // String returns a placeholder, so that logging a configuration does not reveal the secret.
 func (Secret) String() string { return "(secret)" }
-
-// GoString redacts the secret for %#v.
-func (Secret) GoString() string { return "(secret)" }
 
 // Format redacts the secret for every fmt verb.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
@@ -73,7 +71,7 @@ func Parse(data []byte) (*Set, error) {
 		switch {
 		case !ok:
 			return nil, fmt.Errorf("line %d is not 32 bytes in hex or base64; make a secret with: openssl rand -hex 32", number+1)
-		case s.has(secret):
+		case slices.Contains(s.Secrets, secret):
 			return nil, fmt.Errorf("line %d repeats an earlier secret", number+1)
 		case len(s.Secrets) == secretsMax:
 			return nil, fmt.Errorf("line %d: more than %d secrets", number+1, secretsMax)
@@ -95,15 +93,6 @@ func decode(text string) (s Secret, ok bool) {
 	return s, false
 }
 
-func (s *Set) has(secret Secret) bool {
-	for _, other := range s.Secrets {
-		if other == secret {
-			return true
-		}
-	}
-	return false
-}
-
 // Open returns a function that yields the current secrets of the file at path, and picks up changes to the file. Only
 // the file's owner may have read access. If path is empty, the secrets come from the named environment variable. field
 // is the name of the path's setting, for error messages.
@@ -123,7 +112,7 @@ func Open(path, variable, field string, log *slog.Logger) (get func() *Set, err 
 		if err != nil {
 			return nil, fail(path, err)
 		}
-		if last != nil && !next.has(last.Secrets[last.Newest(time.Now())]) {
+		if last != nil && !slices.Contains(next.Secrets, last.Secrets[last.Newest(time.Now())]) {
 			return nil, fail(path+" lacks the secret that is in use: without it, visitors would lose their queue entries and links; "+
 				"add the new one as the last line and keep the others, or restart this frontend to drop it at once", nil)
 		}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -55,9 +56,7 @@ func newProvider(t *testing.T, inHeader bool) *provider {
 			return http.StatusBadRequest, map[string]string{"error": "authorization_pending"}
 		}
 		claims := jwt.MapClaims{"iss": p.URL, "sub": "1", "aud": clientID, "exp": time.Now().Add(time.Hour).Unix()}
-		for name, value := range p.claims {
-			claims[name] = value
-		}
+		maps.Copy(claims, p.claims)
 		signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(p.key)
 		if err != nil {
 			t.Error(err)
@@ -92,14 +91,11 @@ func (p *provider) service(t *testing.T) *Service {
 	if err := c.PutUser(t.Context(), holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}); err != nil {
 		t.Fatal(err)
 	}
-	key := []byte("key")
+	keys := mac.Keys{[]byte("key")}
 	verifier := oidc.NewVerifier(p.URL, &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}}, &oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}})
 	return New(Config{Client: c, Now: time.Now,
-		AddMAC: func(purpose string, body []byte) []byte { return mac.Append(body, key, []byte(purpose), body) },
-		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) {
-			body := signed[:len(signed)-mac.Size]
-			return body, string(mac.Append(nil, key, []byte(purpose), body)) == string(signed[len(signed)-mac.Size:])
-		},
+		AddMAC:   func(purpose string, body []byte) []byte { return keys.Append(body, []byte(purpose), body) },
+		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return keys.Cut(signed, purpose) },
 		Provider: func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
 			return &oauth2.Config{ClientID: clientID, ClientSecret: clientSecret, Scopes: []string{"openid", "email"},
 				Endpoint: oauth2.Endpoint{DeviceAuthURL: p.URL + "/device", TokenURL: p.URL + "/token"}}, verifier, nil

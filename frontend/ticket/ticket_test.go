@@ -28,12 +28,9 @@ func signer(t testing.TB, b byte) *ticket.Signer {
 	return s
 }
 
-func newVerifier(t testing.TB, signers ...*ticket.Signer) *ticket.Verifier {
+func newVerifier(t testing.TB, s *ticket.Signer) *ticket.Verifier {
 	t.Helper()
-	d, err := ticket.NewVerifier()
-	for _, s := range signers {
-		d, err = ticket.NewVerifier(s.Public())
-	}
+	d, err := ticket.NewVerifier(s.Public())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package visitor
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -72,11 +71,9 @@ func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
 		if err != nil || !IsWaiting(p.State) {
 			return p, err
 		}
-		timer := time.NewTimer(max(time.Duration(p.NextPollMs)*time.Millisecond, retryLeast))
 		select {
-		case <-timer.C:
+		case <-time.After(max(time.Duration(p.NextPollMs)*time.Millisecond, retryLeast)):
 		case <-ctx.Done():
-			timer.Stop()
 			return p, ctx.Err()
 		}
 	}
@@ -212,7 +209,7 @@ func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 // Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
 // the payment succeeded.
 func (v *Visitor) Pay(ctx context.Context, provider string, c Checkout, method string) error {
-	intent, _, ok := cutSecret(c.ClientSecret)
+	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
@@ -222,7 +219,7 @@ func (v *Visitor) Pay(ctx context.Context, provider string, c Checkout, method s
 
 // Authenticate completes the sandbox's 3-D Secure challenge. answer is "yes" or "no".
 func (v *Visitor) Authenticate(ctx context.Context, provider string, c Checkout, answer string) error {
-	intent, _, ok := cutSecret(c.ClientSecret)
+	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
@@ -231,7 +228,7 @@ func (v *Visitor) Authenticate(ctx context.Context, provider string, c Checkout,
 
 // post sends a form to the provider and ignores the response.
 func (v *Visitor) post(ctx context.Context, address, publishable string, form url.Values) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader([]byte(form.Encode())))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))
 	if err != nil {
 		return err
 	}
@@ -246,9 +243,4 @@ func (v *Visitor) post(ctx context.Context, address, publishable string, form ur
 	defer res.Body.Close()
 	_, err = io.Copy(io.Discard, io.LimitReader(res.Body, bodyMax))
 	return err
-}
-
-// cutSecret splits a client secret such as pi_1_secret_2 into the payment's reference and the rest.
-func cutSecret(secret string) (intent, rest string, ok bool) {
-	return strings.Cut(secret, "_secret_")
 }

@@ -9,6 +9,7 @@ package visitor
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -51,9 +52,7 @@ type Visitor struct {
 
 // New returns a visitor with a random secret.
 func New(cfg Config) *Visitor {
-	if cfg.HTTP == nil {
-		cfg.HTTP = http.DefaultClient
-	}
+	cfg.HTTP = cmp.Or(cfg.HTTP, http.DefaultClient)
 	if cfg.Browser {
 		return &Visitor{cfg: cfg} // a browser gets its secret from the frontend, in a cookie
 	}
@@ -96,8 +95,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 	}
 	for began := time.Now(); ; {
 		err := v.attempt(ctx, method, path, key, body, out)
-		var p *APIError
-		answered := errors.As(err, &p)
+		p, answered := errors.AsType[*APIError](err)
 		if err == nil || answered && !p.retryable() {
 			return err
 		}
@@ -114,11 +112,9 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 		if !answered || p.Status == http.StatusServiceUnavailable {
 			v.at = (v.at + 1) % len(v.cfg.Frontends)
 		}
-		timer := time.NewTimer(wait)
 		select {
-		case <-timer.C:
+		case <-time.After(wait):
 		case <-ctx.Done():
-			timer.Stop()
 			return err
 		}
 	}
