@@ -289,13 +289,11 @@ func (m *stateHashes) compute(index uint64, view stateView) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.hashes) == stateHashesMax {
-		select {
-		case <-m.hashes[0].done:
-			m.hashes = slices.Delete(m.hashes, 0, 1)
-		default:
+		if !isClosed(m.hashes[0].done) {
 			view.Release()
 			return
 		}
+		m.hashes = slices.Delete(m.hashes, 0, 1)
 	}
 	hash := &stateHash{index: index, done: make(chan struct{})}
 	m.hashes = append(m.hashes, hash)

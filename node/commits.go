@@ -35,9 +35,7 @@ func (p *proposer) removeInFlight(i int) {
 	if p.inFlight[i].commands == 0 {
 		p.emptyInFlight--
 	}
-	copy(p.inFlight[i:], p.inFlight[i+1:])
-	p.inFlight[len(p.inFlight)-1] = nil
-	p.inFlight = p.inFlight[:len(p.inFlight)-1]
+	p.inFlight = slices.Delete(p.inFlight, i, i+1)
 	if len(p.inFlight) == 0 && p.noneInFlight != nil {
 		close(p.noneInFlight)
 		p.noneInFlight = nil
@@ -106,12 +104,10 @@ func (p *proposer) awaitCommits() {
 // removed, for example by takeInFlight, its callers get their answer from there.
 func (p *proposer) dropEntry(e *entry, err error) {
 	p.mu.Lock()
-	found := false
-	for i := range p.inFlight {
-		if found = p.inFlight[i] == e; found {
-			p.removeInFlight(i)
-			break
-		}
+	i := slices.Index(p.inFlight, e)
+	found := i >= 0
+	if found {
+		p.removeInFlight(i)
 	}
 	if found && e.barrier && e.leaderEpoch == p.leaderEpoch {
 		// A new leader cannot serve until its first entry, the barrier, is applied. Let it propose another one.
@@ -240,11 +236,9 @@ func (p *proposer) failInFlight() {
 // close stops proposing entries, and waits up to timeout for those already proposed to commit or fail.
 func (p *proposer) close(timeout time.Duration) {
 	close(p.stop)
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case <-p.commitsDone:
-	case <-timer.C:
+	case <-time.After(timeout):
 	}
 }
 

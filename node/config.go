@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -67,12 +68,8 @@ type Config struct {
 
 // withDefaults fills in defaults, adds this node to the peers and sorts them.
 func (c Config) withDefaults() Config {
-	if c.Shards == 0 {
-		c.Shards = 1
-	}
-	if c.SnapshotEntries == 0 {
-		c.SnapshotEntries = snapshotEntriesMax
-	}
+	c.Shards = cmp.Or(c.Shards, 1)
+	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, snapshotEntriesMax)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -83,10 +80,7 @@ func (c Config) withDefaults() Config {
 		c.Network = transport.TCP()
 	}
 	c.Timing = c.Timing.withDefaults()
-	c.Peers = slices.Clone(c.Peers)
-	if !slices.Contains(c.Peers, c.RaftAddress) {
-		c.Peers = append(c.Peers, c.RaftAddress)
-	}
+	c.Peers = append(slices.Clone(c.Peers), c.RaftAddress)
 	slices.Sort(c.Peers)
 	c.Peers = slices.Compact(c.Peers)
 	return c
@@ -198,17 +192,15 @@ func DefaultTiming() Timing {
 // withDefaults fills in zero fields.
 func (t Timing) withDefaults() Timing {
 	d := DefaultTiming()
-	for _, f := range []struct {
-		value    *time.Duration
-		fallback time.Duration
-	}{
-		{&t.HeartbeatTimeout, d.HeartbeatTimeout}, {&t.ElectionTimeout, d.ElectionTimeout}, {&t.Lease, d.Lease}, {&t.Commit, d.Commit}, {&t.Tick, d.Tick},
-		{&t.PeerPoll, d.PeerPoll}, {&t.RPC, d.RPC}, {&t.SkewMax, d.SkewMax}, {&t.RebalanceInterval, d.RebalanceInterval},
-	} {
-		if *f.value == 0 {
-			*f.value = f.fallback
-		}
-	}
+	t.HeartbeatTimeout = cmp.Or(t.HeartbeatTimeout, d.HeartbeatTimeout)
+	t.ElectionTimeout = cmp.Or(t.ElectionTimeout, d.ElectionTimeout)
+	t.Lease = cmp.Or(t.Lease, d.Lease)
+	t.Commit = cmp.Or(t.Commit, d.Commit)
+	t.Tick = cmp.Or(t.Tick, d.Tick)
+	t.PeerPoll = cmp.Or(t.PeerPoll, d.PeerPoll)
+	t.RPC = cmp.Or(t.RPC, d.RPC)
+	t.SkewMax = cmp.Or(t.SkewMax, d.SkewMax)
+	t.RebalanceInterval = cmp.Or(t.RebalanceInterval, d.RebalanceInterval)
 	return t
 }
 
@@ -271,4 +263,24 @@ func sleep(ctx context.Context, d time.Duration, early <-chan struct{}) error {
 		return ctx.Err()
 	}
 	return nil
+}
+
+// trySend sends v if c has room for it, and reports whether it did. It never blocks.
+func trySend[T any](c chan<- T, v T) bool {
+	select {
+	case c <- v:
+		return true
+	default:
+		return false
+	}
+}
+
+// isClosed reports whether c is closed. Nothing may be sent on c.
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }

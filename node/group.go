@@ -148,12 +148,7 @@ func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
 }
 
 // notifyLeaderTasks wakes the runLeaderTasks goroutine. It never blocks.
-func (g *group) notifyLeaderTasks() {
-	select {
-	case g.taskSignal <- struct{}{}:
-	default:
-	}
-}
+func (g *group) notifyLeaderTasks() { trySend(g.taskSignal, struct{}{}) }
 
 // commandValidity is the time after which an id from newCommandID expires and its command is no longer executed.
 const commandValidity = 10 * time.Second
@@ -230,15 +225,7 @@ type pendingFutures struct {
 func (a *pendingFutures) add(answered <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.answers = slices.DeleteFunc(a.answers, func(c <-chan struct{}) bool {
-		select {
-		case <-c:
-			return true
-		default:
-			return false
-		}
-	})
-	a.answers = append(a.answers, answered)
+	a.answers = append(slices.DeleteFunc(a.answers, isClosed), answered)
 }
 
 // waitAll waits until all futures are answered, at most for timeout.

@@ -104,19 +104,15 @@ func (n *Node) Close() error {
 func (n *Node) shutDown() (err error) {
 	n.cancel()
 	n.running.Wait()
-	var mu sync.Mutex
 	var closing sync.WaitGroup
-	for _, s := range n.shards() {
+	failures := make([]error, len(n.shards()))
+	for i, s := range n.shards() {
 		if g := s.currentGroup(); g != nil {
-			closing.Go(func() {
-				failed := g.close()
-				mu.Lock()
-				defer mu.Unlock()
-				err = errors.Join(err, failed)
-			})
+			closing.Go(func() { failures[i] = g.close() })
 		}
 	}
 	closing.Wait()
+	err = errors.Join(failures...)
 	if n.peers != nil {
 		err = errors.Join(err, n.peers.Close())
 	}

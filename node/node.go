@@ -302,10 +302,7 @@ func (n *Node) entriesApplied(id holdfast.ShardID) {
 	if id != holdfast.Directory {
 		return
 	}
-	select {
-	case n.directoryChanged <- struct{}{}:
-	default:
-	}
+	trySend(n.directoryChanged, struct{}{})
 	for _, s := range n.shards()[1:] {
 		if g := s.currentGroup(); g != nil {
 			g.notifyLeaderTasks()
@@ -321,9 +318,7 @@ func (n *Node) diskFailed(err error) {
 		why = "it may open no more files; its data is intact: raise the limit of open files, and start it again"
 	}
 	n.log.Error("THE NODE STOPS: "+why, "error", err)
-	select {
-	case n.failed <- err:
-	default:
+	if !trySend(n.failed, err) {
 		return
 	}
 	for _, s := range n.shards() {

@@ -204,12 +204,7 @@ func (p *proposer) newError(kind holdfast.Kind, message string, after time.Durat
 	return &holdfast.Error{Kind: kind, Shard: p.shard, Message: message, RetryAfter: after}
 }
 
-func (p *proposer) notify() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *proposer) notify() { trySend(p.wake, struct{}{}) }
 
 // setLeading records that this node gained or lost leadership. It must be called for every change, in order.
 func (p *proposer) setLeading(leading bool) {

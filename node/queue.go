@@ -44,13 +44,8 @@ func (g *group) manageQueues(now time.Duration) {
 		return
 	}
 	l := &g.tasks.queues
-	if l.pending != nil {
-		select {
-		case <-l.pending:
-			l.pending = nil
-		default:
-			return
-		}
+	if l.pending != nil && !isClosed(l.pending) {
+		return
 	}
 	elapsed := now - l.lastRead
 	if l.lastRead == 0 {

@@ -62,14 +62,11 @@ func (n *Node) newGroup(s *shard) *group {
 		storage: n.storage, peers: n.peers, snapshotSlot: n.snapshotSlot, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
 		clusterVersion: &n.version, tally: &s.tally,
 		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
-		restart: func(reason string) {
-			select {
-			case s.restart <- reason:
-			default:
-			}
-		},
-		onApplied:  func() { n.entriesApplied(s.id) },
-		leadership: make(chan bool, 4), taskSignal: make(chan struct{}, 1), transfers: make(chan transferRequest), changes: make(chan changeRequest), opened: make(chan struct{}), stopped: make(chan struct{}),
+		restart:        func(reason string) { trySend(s.restart, reason) },
+		onApplied:      func() { n.entriesApplied(s.id) },
+
+		leadership: make(chan bool, 4), taskSignal: make(chan struct{}, 1), transfers: make(chan transferRequest),
+		changes: make(chan changeRequest), opened: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 

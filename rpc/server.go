@@ -68,12 +68,10 @@ func New(cfg Config) (*Server, error) {
 			"give the node certificates, or listen on a loopback address such as 127.0.0.1")
 	}
 	conns := cmp.Or(cfg.ConnsMax, ConnsMaxDefault)
-	s := &Server{node: cfg.Node, identity: cfg.Identity, log: cfg.Logger, listener: limitConns(cfg.Listener, conns, conns/connsPeerShare),
+	s := &Server{node: cfg.Node, identity: cfg.Identity, listener: limitConns(cfg.Listener, conns, conns/connsPeerShare),
 		tracer: cfg.Tracer, calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_rpc_calls_total",
 			Help: "gRPC calls that have ended. A stream counts once."}, []string{"method", "code"})}
-	if s.log == nil {
-		s.log = slog.New(slog.DiscardHandler)
-	}
+	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.closing, s.cancel = context.WithCancel(context.Background())
 	options := append(limits(), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream))
 	if cfg.Identity != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -126,9 +127,7 @@ func (s *segmentReader) next() (Record, error) {
 	if length > entryBytesMax || r.Index <= s.last {
 		return Record{}, fmt.Errorf("%w after entry %d", errTorn, s.last)
 	}
-	if cap(s.entry) < int(length) {
-		s.entry = make([]byte, length)
-	}
+	s.entry = slices.Grow(s.entry[:0], int(length))
 	r.Entry = s.entry[:length]
 	if _, err := io.ReadFull(s.r, r.Entry); err != nil {
 		return Record{}, asTorn(err)

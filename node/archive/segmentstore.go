@@ -46,13 +46,7 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	if l.SegmentBytes == 0 {
-		l.SegmentBytes = 64 << 20
-	}
-	if l.TotalBytes == 0 {
-		l.TotalBytes = 4 << 30
-	}
-	return l
+	return Limits{SegmentBytes: cmp.Or(l.SegmentBytes, 64<<20), TotalBytes: cmp.Or(l.TotalBytes, 4<<30)}
 }
 
 // openSegmentStore lists the files of an archive. It truncates a record that a crash left incomplete.
@@ -284,10 +278,7 @@ func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) 
 }
 
 func (s *segmentStore) totalBytes() (bytes int64) {
-	for _, f := range s.segments {
-		bytes += f.bytes
-	}
-	for _, f := range s.checkpoints {
+	for _, f := range slices.Concat(s.segments, s.checkpoints) {
 		bytes += f.bytes
 	}
 	return bytes

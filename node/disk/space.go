@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -33,9 +34,7 @@ type SpaceMonitor struct {
 }
 
 func MonitorSpace(disk Disk, bytes uint64, log *slog.Logger) (*SpaceMonitor, error) {
-	if bytes == 0 {
-		bytes = HeadroomDefault
-	}
+	bytes = cmp.Or(bytes, HeadroomDefault)
 	h := &SpaceMonitor{disk: disk, headroom: bytes, log: log, stop: make(chan struct{}), done: make(chan struct{})}
 	free, err := disk.Free()
 	if err != nil {

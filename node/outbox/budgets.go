@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"maps"
 	"time"
 
 	"github.com/holdfast-db/holdfast/payment"
@@ -77,11 +78,7 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.Limits)
 	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, rateDefault), cmp.Or(limits.WritesPerSecond, rateDefault)
 	a := b.accounts[name]
 	if a == nil && len(b.accounts) >= AccountsMax {
-		for other, old := range b.accounts {
-			if now-old.refilledAt > limitsValidFor {
-				delete(b.accounts, other)
-			}
-		}
+		maps.DeleteFunc(b.accounts, func(_ string, old *account) bool { return now-old.refilledAt > limitsValidFor })
 		if len(b.accounts) >= AccountsMax {
 			return nil
 		}

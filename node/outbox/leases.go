@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -77,11 +78,9 @@ func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string)
 
 // ReleaseFinished ends all of the worker's leases, except those on the listed effects, which it is still executing.
 func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
-	for id, was := range l.held {
-		if was.worker == worker && !slices.Contains(have, id) {
-			delete(l.held, id)
-		}
-	}
+	maps.DeleteFunc(l.held, func(id holdfast.EffectID, was lease) bool {
+		return was.worker == worker && !slices.Contains(have, id)
+	})
 }
 
 // latest records q as its worker's most recent query. It returns false if a newer query from that worker has already
@@ -122,16 +121,8 @@ func (l *Leases) sweep(now time.Duration) {
 		return
 	}
 	l.swept = now
-	for id, was := range l.held {
-		if now >= was.until {
-			delete(l.held, id)
-		}
-	}
-	for worker, last := range l.workers {
-		if now-last.at > 2*LeaseTTL {
-			delete(l.workers, worker)
-		}
-	}
+	maps.DeleteFunc(l.held, func(_ holdfast.EffectID, was lease) bool { return now >= was.until })
+	maps.DeleteFunc(l.workers, func(_ string, last latestQuery) bool { return now-last.at > 2*LeaseTTL })
 }
 
 // searchMax limits how many pending effects one call of Due examines, because the shard is blocked meanwhile. Effects

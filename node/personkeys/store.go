@@ -5,10 +5,12 @@
 package personkeys
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 
 	"github.com/holdfast-db/holdfast"
@@ -125,10 +127,7 @@ func (s *Store) applyBatch(batch []changeRequest) {
 		failure = s.addKeys(fresh)
 	}
 	for i, w := range batch {
-		if answers[i] == nil {
-			answers[i] = failure
-		}
-		w.done <- answers[i]
+		w.done <- cmp.Or(answers[i], failure)
 	}
 }
 
@@ -242,10 +241,8 @@ func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 	if len(holds) > EraseMax {
 		return invalid("holds", "%d holds, at most %d at once", len(holds), EraseMax)
 	}
-	for _, hold := range holds {
-		if hold.IsZero() {
-			return invalid("holds", "one of the hold ids is empty")
-		}
+	if slices.ContainsFunc(holds, holdfast.HoldID.IsZero) {
+		return invalid("holds", "one of the hold ids is empty")
 	}
 	return s.submit(ctx, changeRequest{erase: holds})
 }

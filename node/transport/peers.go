@@ -114,12 +114,10 @@ func (p *Peers) poll(address string) {
 			p.update(address, h, sent, rtt)
 			pause = p.timing.PeerPoll
 		}
-		timer := time.NewTimer(pause)
 		select {
 		case <-p.stop:
-			timer.Stop()
 			return
-		case <-timer.C:
+		case <-time.After(pause):
 		}
 	}
 }
@@ -199,10 +197,7 @@ func (p *Peers) hasMoved(e *peerEntry) bool {
 
 // Locate returns the last known address of a server, or "".
 func (p *Peers) Locate(id raft.ServerID) string {
-	peer, ok := p.ByID(id)
-	if !ok {
-		return ""
-	}
+	peer, _ := p.ByID(id)
 	return peer.Address
 }
 

@@ -2,6 +2,7 @@ package convert
 
 import (
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast"
@@ -135,12 +136,10 @@ func DrawRecord(view *fsm.StateView, id holdfast.EventID, send func(*api.DrawRec
 	if err != nil {
 		return err
 	}
-	for len(text) > 0 {
-		n := min(len(text), recordPartBytes)
-		if err := send(&api.DrawRecordPart{Json: text[:n]}); err != nil {
+	for part := range slices.Chunk(text, recordPartBytes) {
+		if err := send(&api.DrawRecordPart{Json: part}); err != nil {
 			return err
 		}
-		text = text[n:]
 	}
 	return nil
 }
