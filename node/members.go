@@ -285,7 +285,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 
 // hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpEntries behind.
 func (g *group) hasCaughtUp(id raft.ServerID) bool {
-	return string(id) == g.id || g.isFollowing(id) && g.transport.Acks.MatchIndex(id)+caughtUpEntries >= g.raft.LastIndex()
+	return string(id) == g.id || g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpEntries >= g.raft.LastIndex()
 }
 
 // replaceAfter is how long a voter must be silent before a new node of the same name can replace it.
@@ -301,7 +301,7 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 		}
 		name := storage.NodeName(string(learner.ID))
 		old := slices.IndexFunc(servers, func(s raft.Server) bool {
-			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name && time.Since(g.transport.Acks.LastAck(s.ID)) > replaceAfter
+			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name && time.Since(g.transport.Acks.Of(s.ID).LastAck) > replaceAfter
 		})
 		if old < 0 || string(servers[old].ID) == g.id {
 			continue

@@ -89,33 +89,33 @@ func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
 	return given, err
 }
 
-// PaymentAccounts returns the payment accounts of the settlement workers that recently asked this shard for work. The
-// list is empty unless this node leads the shard.
-func (n *Node) PaymentAccounts(shard holdfast.ShardID) []holdfast.PaymentAccount {
+// withGrants calls use with the locked grants of a shard and with Clock.Monotonic. It fails if this node is not the
+// shard's leader.
+func (n *Node) withGrants(shard holdfast.ShardID, use func(o *workerGrants, now time.Duration)) error {
 	g, err := n.group(shard)
 	if err != nil {
-		return nil
+		return err
 	}
 	o, err := g.lockGrants()
 	if err != nil {
-		return nil
+		return err
 	}
 	defer o.mu.Unlock()
-	return o.leases.Accounts(g.clock.Monotonic())
+	use(o, g.clock.Monotonic())
+	return nil
+}
+
+// PaymentAccounts returns the payment accounts of the settlement workers that recently asked this shard for work. The
+// list is empty unless this node leads the shard.
+func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.PaymentAccount) {
+	_ = n.withGrants(shard, func(o *workerGrants, now time.Duration) { accounts = o.leases.Accounts(now) })
+	return accounts
 }
 
 // Grant gives a worker permission to call a payment provider: see outbox.Budgets. This node must lead the directory.
-func (n *Node) Grant(q outbox.PermitRequest) (outbox.Granted, error) {
-	g, err := n.group(holdfast.Directory)
-	if err != nil {
-		return outbox.Granted{}, err
-	}
-	o, err := g.lockGrants()
-	if err != nil {
-		return outbox.Granted{}, err
-	}
-	defer o.mu.Unlock()
-	return o.budgets.Grant(g.clock.Monotonic(), q), nil
+func (n *Node) Grant(q outbox.PermitRequest) (given outbox.Granted, err error) {
+	err = n.withGrants(holdfast.Directory, func(o *workerGrants, now time.Duration) { given = o.budgets.Grant(now, q) })
+	return given, err
 }
 
 // Cluster returns the name of the node's cluster; empty while there is none.

@@ -149,17 +149,7 @@ func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, fro
 	if frontend == "" || len(frontend) > frontendNameMax {
 		return invalid("frontend", "the name must have 1 to 256 bytes")
 	}
-	g, err := n.group(shard)
-	if err != nil {
-		return err
-	}
-	o, err := g.lockGrants()
-	if err != nil {
-		return err
-	}
-	defer o.mu.Unlock()
-	o.reports.Add(g.clock.Monotonic(), event, frontend, r)
-	return nil
+	return n.withGrants(shard, func(o *workerGrants, now time.Duration) { o.reports.Add(now, event, frontend, r) })
 }
 
 const frontendNameMax = 256

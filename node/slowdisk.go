@@ -66,8 +66,8 @@ func (g *group) fasterVoters() []raft.Server {
 		return nil
 	}
 	return slices.DeleteFunc(g.healthyVoters(), func(s raft.Server) bool {
-		sent, took := g.transport.Acks.LastAppend(s.ID)
-		return !sent.After(ours.Began) || fasterDiskFactor*took > ours.Took()
+		theirs := g.transport.Acks.Of(s.ID)
+		return !theirs.Sent.After(ours.Began) || fasterDiskFactor*theirs.Took > ours.Took()
 	})
 }
 
@@ -83,7 +83,7 @@ func (g *group) healthyVoters() []raft.Server {
 // appended its last entries quickly.
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
-	_, took := g.transport.Acks.LastAppend(id)
+	took := g.transport.Acks.Of(id).Took
 	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining && took < g.slowAppend()
 }
 
@@ -91,5 +91,5 @@ func (g *group) canLead(peer transport.Peer) bool {
 // one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: the Raft library may send
 // a restarted member nothing for ten seconds.
 func (g *group) isFollowing(id raft.ServerID) bool {
-	return time.Since(g.transport.Acks.LastAck(id)) < g.timing.ElectionTimeout+2*g.timing.Commit
+	return time.Since(g.transport.Acks.Of(id).LastAck) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

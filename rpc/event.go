@@ -24,12 +24,39 @@ type events struct {
 
 func stale(c api.Consistency) bool { return c == api.Consistency_STALE }
 
+// shardRead is a request that reads from one shard.
+type shardRead interface {
+	GetShard() uint32
+	GetConsistency() api.Consistency
+}
+
 // readMachine calls find while holding the lock on a shard's state machine. For a linearizable read, it first waits
 // until the state includes all earlier commits.
-func readMachine[T any](ctx context.Context, s *Server, shard uint32, how api.Consistency, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
+func readMachine[T any](ctx context.Context, s *Server, q shardRead, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
 	var missing error
-	read, err := s.node.Read(ctx, holdfast.ShardID(shard), stale(how), func(m *fsm.Machine) { found, missing = find(m) })
+	read, err := s.node.Read(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()), func(m *fsm.Machine) {
+		found, missing = find(m)
+	})
 	return found, convert.LogPosition(read), cmp.Or(err, missing)
+}
+
+// streamPages calls pages with a copy-on-write view of a shard, so the shard is not blocked. After ordersMax,
+// send fails.
+func streamPages[P any](s *Server, q shardRead, stream grpc.ServerStreamingServer[P],
+	pages func(view *fsm.StateView, at *api.LogPosition, send func(*P) error) error) error {
+	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
+	defer cancel()
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	if err != nil {
+		return err
+	}
+	defer view.Release()
+	return pages(view, convert.LogPosition(at), func(page *P) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return stream.Send(page)
+	})
 }
 
 func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListEventsResponse, error) {
@@ -64,7 +91,7 @@ func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListE
 }
 
 func (s *events) Get(ctx context.Context, q *api.GetEventRequest) (*api.Event, error) {
-	e, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (convert.EventView, error) {
+	e, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (convert.EventView, error) {
 		return convert.FindEvent(m, holdfast.EventID(q.GetEvent()))
 	})
 	if err != nil {
@@ -75,7 +102,7 @@ func (s *events) Get(ctx context.Context, q *api.GetEventRequest) (*api.Event, e
 }
 
 func (s *events) Picture(ctx context.Context, q *api.GetEventRequest) (*api.PictureContent, error) {
-	data, _, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) ([]byte, error) {
+	data, _, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) ([]byte, error) {
 		data := m.Picture(holdfast.EventID(q.GetEvent()))
 		if data == nil {
 			return nil, &holdfast.Error{Kind: holdfast.NotFound, Op: "get picture", Message: "the event has no picture"}
@@ -91,7 +118,7 @@ func (s *events) GetHold(ctx context.Context, q *api.GetHoldRequest) (*api.Hold,
 		return nil, err
 	}
 	cluster := s.node.Cluster()
-	h, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id, cluster) })
+	h, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id, cluster) })
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +131,7 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 	if err != nil {
 		return nil, err
 	}
-	o, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.Order, error) { return convert.FindOrder(m, id) })
+	o, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.Order, error) { return convert.FindOrder(m, id) })
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +174,7 @@ func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
 	defer cancel()
 	if len(q.GetCode()) > 0 {
-		page, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.CodePage, error) { return convert.FindCode(m, q) })
+		page, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.CodePage, error) { return convert.FindCode(m, q) })
 		if err != nil {
 			return err
 		}
@@ -173,17 +200,8 @@ func (s *events) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
-	defer cancel()
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
-	if err != nil {
-		return err
-	}
-	defer view.Release()
-	return convert.Orders(view, q, convert.LogPosition(at), func(page *api.OrderPage) error {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		return stream.Send(page)
-	})
+	return streamPages(s.Server, q, stream,
+		func(view *fsm.StateView, at *api.LogPosition, send func(*api.OrderPage) error) error {
+			return convert.Orders(view, q, at, send)
+		})
 }

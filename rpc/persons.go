@@ -80,7 +80,7 @@ func (s *persons) Find(ctx context.Context, q *api.FindPersonRequest) (*api.Foun
 	if err != nil {
 		return nil, err
 	}
-	blob, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) ([]byte, error) {
+	blob, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) ([]byte, error) {
 		blob, _ := m.Person(hold)
 		return blob, nil
 	})

@@ -19,7 +19,7 @@ type queues struct {
 }
 
 func (s *queues) Get(ctx context.Context, q *api.GetQueueRequest) (*api.QueueState, error) {
-	v, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.QueueState, error) {
+	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueState, error) {
 		return convert.QueueState(m, holdfast.EventID(q.GetEvent()))
 	})
 	if err != nil {
@@ -30,7 +30,7 @@ func (s *queues) Get(ctx context.Context, q *api.GetQueueRequest) (*api.QueueSta
 }
 
 func (s *queues) Entry(ctx context.Context, q *api.QueueEntryRequest) (*api.QueueEntry, error) {
-	v, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.QueueEntry, error) { return convert.FindQueueEntry(m, q) })
+	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueEntry, error) { return convert.FindQueueEntry(m, q) })
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (s *queues) Entry(ctx context.Context, q *api.QueueEntryRequest) (*api.Queu
 }
 
 func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.QueueVisitor, error) {
-	v, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.QueueVisitor, error) { return convert.FindVisitor(m, q) })
+	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueVisitor, error) { return convert.FindVisitor(m, q) })
 	if err != nil {
 		return nil, err
 	}
@@ -47,22 +47,12 @@ func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.Queue
 	return v, nil
 }
 
-// DrawRecord streams the public record of a queue's draw. It reads from a copy-on-write view, so the shard is not
-// blocked.
+// DrawRecord streams the public record of a queue's draw.
 func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
-	defer cancel()
-	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
-	if err != nil {
-		return err
-	}
-	defer view.Release()
-	return convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), func(part *api.DrawRecordPart) error {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		return stream.Send(part)
-	})
+	return streamPages(s.Server, q, stream,
+		func(view *fsm.StateView, _ *api.LogPosition, send func(*api.DrawRecordPart) error) error {
+			return convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), send)
+		})
 }
 
 func (s *queues) Keys(ctx context.Context, q *api.KeysRequest) (*api.KeysResponse, error) {

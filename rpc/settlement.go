@@ -66,25 +66,16 @@ func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.E
 	return convert.EffectPage(view, q, convert.LogPosition(at)), nil
 }
 
-// Payments streams all payments of an event. It reads from a copy-on-write view, so the shard is not blocked.
+// Payments streams all payments of an event.
 func (s *settlement) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
-	defer cancel()
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
-	if err != nil {
-		return err
-	}
-	defer view.Release()
-	return convert.Payments(view, holdfast.EventID(q.GetEvent()), s.node.Cluster(), convert.LogPosition(at), func(page *api.PaymentPage) error {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		return stream.Send(page)
-	})
+	return streamPages(s.Server, q, stream,
+		func(view *fsm.StateView, at *api.LogPosition, send func(*api.PaymentPage) error) error {
+			return convert.Payments(view, holdfast.EventID(q.GetEvent()), s.node.Cluster(), at, send)
+		})
 }
 
 func (s *settlement) Quote(ctx context.Context, q *api.QuoteRequest) (*api.QuoteResponse, error) {
-	answer, at, err := readMachine(ctx, s.Server, q.GetShard(), q.GetConsistency(), func(m *fsm.Machine) (*api.QuoteResponse, error) { return convert.Quote(m, q) })
+	answer, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QuoteResponse, error) { return convert.Quote(m, q) })
 	if err != nil {
 		return nil, err
 	}

@@ -11,14 +11,15 @@ import (
 // concurrent use.
 type FollowerAcks struct {
 	mu   sync.Mutex
-	last map[raft.ServerID]followerAck
+	last map[raft.ServerID]FollowerAck
 }
 
-type followerAck struct {
-	sent       time.Time     // when the last append with entries was sent
-	took       time.Duration // time until that append was acknowledged
-	lastAck    time.Time     // when the last append was acknowledged, with or without entries
-	matchIndex uint64        // the follower's last log index as of lastAck
+// FollowerAck describes the latest acknowledgements of one follower.
+type FollowerAck struct {
+	Sent       time.Time     // when the last append with entries was sent
+	Took       time.Duration // time until that append was acknowledged
+	LastAck    time.Time     // when the last append was acknowledged, with or without entries
+	MatchIndex uint64        // the follower's last log index as of LastAck
 }
 
 // record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
@@ -32,36 +33,21 @@ func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.Appen
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.last == nil {
-		a.last = map[raft.ServerID]followerAck{}
+		a.last = map[raft.ServerID]FollowerAck{}
 	}
 	one := a.last[id]
-	one.matchIndex = max(one.matchIndex, resp.LastLog)
-	if one.lastAck = time.Now(); len(args.Entries) > 0 {
-		one.sent, one.took = sent, one.lastAck.Sub(sent)
+	one.MatchIndex = max(one.MatchIndex, resp.LastLog)
+	if one.LastAck = time.Now(); len(args.Entries) > 0 {
+		one.Sent, one.Took = sent, one.LastAck.Sub(sent)
 	}
 	a.last[id] = one
 }
 
-// LastAppend returns when the last append with entries was sent to a follower, and how long its acknowledgement took. Both
-// are zero if there was none.
-func (a *FollowerAcks) LastAppend(id raft.ServerID) (sent time.Time, took time.Duration) {
+// Of returns what a follower has acknowledged; the zero value if it never did.
+func (a *FollowerAcks) Of(id raft.ServerID) FollowerAck {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.last[id].sent, a.last[id].took
-}
-
-// MatchIndex returns the index of the last log entry that a follower has acknowledged; 0 if it never did.
-func (a *FollowerAcks) MatchIndex(id raft.ServerID) uint64 {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.last[id].matchIndex
-}
-
-// LastAck returns when a follower last acknowledged an append; the zero time if it never did.
-func (a *FollowerAcks) LastAck(id raft.ServerID) time.Time {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.last[id].lastAck
+	return a.last[id]
 }
 
 // Fastest returns how long the fastest follower took to acknowledge its latest append of entries. It returns 0 if no
@@ -70,8 +56,8 @@ func (a *FollowerAcks) Fastest() (d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, one := range a.last {
-		if one.took > 0 && (d == 0 || one.took < d) {
-			d = one.took
+		if one.Took > 0 && (d == 0 || one.Took < d) {
+			d = one.Took
 		}
 	}
 	return d
