@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -46,7 +47,7 @@ func newNodes(t testing.TB, members int, config node.Config) *cluster {
 	c := &cluster{t: t, net: sim.NewNetwork(1), config: config, nodes: make([]*node.Node, members)}
 	for i := range members {
 		c.disks = append(c.disks, sim.NewDisk(uint64(i), 4<<30))
-		c.config.Peers = append(c.config.Peers, fmt.Sprintf("n%d:7000", i+1))
+		c.config.Peers = append(c.config.Peers, name(i)+":7000")
 	}
 	if c.config.BootstrapExpect == 0 {
 		c.config.BootstrapExpect = members
@@ -57,26 +58,33 @@ func newNodes(t testing.TB, members int, config node.Config) *cluster {
 	return c
 }
 
-func (c *cluster) open(i int) {
-	c.t.Helper()
+// name returns the name of node i, which is also its host on the simulated network.
+func name(i int) string { return fmt.Sprintf("n%d", i+1) }
+
+// configOf returns the configuration of node i on a host of the simulated network.
+func (c *cluster) configOf(i int, host string) node.Config {
 	cfg := c.config
-	cfg.Name = fmt.Sprintf("n%d", i+1)
-	cfg.RaftAddress = fmt.Sprintf("n%d:7000", i+1)
-	cfg.ClientAddress = fmt.Sprintf("n%d:8000", i+1)
-	cfg.Network, cfg.Disk = c.net.Host(cfg.Name), c.disks[i].Mount()
+	cfg.Name, cfg.RaftAddress, cfg.ClientAddress = name(i), host+":7000", host+":8000"
+	cfg.Network, cfg.Disk = c.net.Host(host), c.disks[i].Mount()
 	if c.zones != nil {
 		cfg.Zone = c.zones[i]
 	}
+	return cfg
+}
+
+func (c *cluster) open(i int) {
+	c.t.Helper()
+	c.openWith(i, c.configOf(i, name(i)))
+}
+
+func (c *cluster) openWith(i int, cfg node.Config) {
+	c.t.Helper()
 	n, err := node.New(cfg)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 	if c.tune != nil {
 		c.tune(n)
 	}
-	if err := n.Open(c.t.Context()); err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, n.Open(c.t.Context()))
 	c.nodes[i] = n
 }
 
@@ -89,12 +97,27 @@ func (c *cluster) openAll() {
 
 // kill simulates a power failure: the node loses its network and its disk at the same instant.
 func (c *cluster) kill(i int) {
-	c.net.Crash(fmt.Sprintf("n%d", i+1))
+	c.net.Crash(name(i))
 	// PowerOff returns a new disk with the surviving data. The old node keeps writing to the old disk, because Raft
 	// would panic on a disk error.
 	c.disks[i] = c.disks[i].PowerOff()
 	_ = c.nodes[i].Close() // only stops the goroutines; the node is already cut off
 	c.nodes[i] = nil
+}
+
+func (c *cluster) killAll() {
+	for i := range c.nodes {
+		c.kill(i)
+	}
+}
+
+// isolate cuts the links between node i and all others.
+func (c *cluster) isolate(i int) {
+	for other := range c.nodes {
+		if other != i {
+			c.net.Cut(name(i), name(other))
+		}
+	}
 }
 
 func (c *cluster) closeAll() {
@@ -142,9 +165,20 @@ func (c *cluster) awaitLeader(shard holdfast.ShardID) int {
 	return c.leader(shard)
 }
 
-// submit sends a batch to a node and waits for the reply.
+// read calls look with the state of a shard on node i. The test fails if the node does not answer.
+func (c *cluster) read(i int, shard holdfast.ShardID, stale bool, look func(*fsm.Machine)) holdfast.LogPosition {
+	c.t.Helper()
+	at, err := c.nodes[i].Read(c.t.Context(), shard, stale, look)
+	must(c.t, err)
+	return at
+}
+
+// submit sends commands to a node in one batch and waits for the reply.
 func submit(n *node.Node, shard holdfast.ShardID, cmds ...packable) node.Reply {
-	b := batch(shard, cmds...)
+	return submitBatch(n, batch(shard, cmds...))
+}
+
+func submitBatch(n *node.Node, b node.Batch) node.Reply {
 	reply := make(chan node.Reply, 1)
 	b.Done = func(r node.Reply) { reply <- r }
 	n.Submit(b)
@@ -196,6 +230,16 @@ func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result
 	return nil, holdfast.LogPosition{}
 }
 
+// expect is like do for one command. The test fails unless the command has the given outcome.
+func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd packable) command.Result {
+	c.t.Helper()
+	r, _ := c.do(shard, cmd)
+	if r[0].Outcome != want {
+		c.t.Fatalf("%T: got %+v, want the outcome %s", cmd, r[0], want.String())
+	}
+	return r[0]
+}
+
 // id returns a new command ID for a shard. The ID expires almost as late as the shard allows.
 func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	clock := holdfast.Clock(0)
@@ -210,10 +254,13 @@ func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	}
 	c.random++
 	var random [10]byte
-	for i := range 8 {
-		random[i] = byte(c.random >> (8 * i))
-	}
+	binary.LittleEndian.PutUint64(random[:], c.random)
 	return holdfast.NewCommandID(clock.Add(50*time.Second), random)
+}
+
+// header returns the header of a new command for an event.
+func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command.Header {
+	return command.Header{ID: c.id(shard), Event: event}
 }
 
 // event creates an event with numbered seats in rows of 100, waits until its shard has it, and opens its sale.
@@ -227,13 +274,17 @@ func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.E
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
 			command.Row{Label: fmt.Sprint(i / 100), First: 1, Seats: uint16(min(100, seats-i)), Tier: holdfast.AnyTier})
 	}
-	assign := &command.AssignEvent{Spec: spec}
-	assign.ID = c.id(holdfast.Directory)
-	assigned, _ := c.do(holdfast.Directory, assign)
-	if assigned[0].Outcome != holdfast.OK {
-		c.t.Fatal(assigned[0].Outcome)
-	}
-	event, shard := assigned[0].Event, assigned[0].Shard
+	event, shard := c.create(spec)
+	c.expect(holdfast.OK, shard, &command.SetSale{Header: c.header(shard, event), State: holdfast.SaleOpen})
+	return event, shard
+}
+
+// create creates an event and waits until its shard has it.
+func (c *cluster) create(spec command.EventSpec) (holdfast.EventID, holdfast.ShardID) {
+	c.t.Helper()
+	assign := &command.AssignEvent{Header: c.header(holdfast.Directory, 0), Spec: spec}
+	assigned := c.expect(holdfast.OK, holdfast.Directory, assign)
+	event, shard := assigned.Event, assigned.Shard
 	c.await("the event exists", func() bool {
 		i, found := c.leader(shard), false
 		if i >= 0 {
@@ -241,11 +292,6 @@ func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.E
 		}
 		return found
 	})
-	open := &command.SetSale{State: holdfast.SaleOpen}
-	open.ID, open.Event = c.id(shard), event
-	if r, _ := c.do(shard, open); r[0].Outcome != holdfast.OK {
-		c.t.Fatal(r[0].Outcome)
-	}
 	return event, shard
 }
 
@@ -256,12 +302,15 @@ func (c *cluster) hold(shard holdfast.ShardID, event holdfast.EventID, buyer byt
 	return h
 }
 
+// release returns a command that releases the seats of a hold.
+func (c *cluster) release(shard holdfast.ShardID, h *command.Hold) *command.Release {
+	return &command.Release{Header: c.header(shard, h.Event), Buyer: h.Buyer, Hold: holdfast.HoldID(h.ID)}
+}
+
 // checkReplicas compares the state of all running replicas at the same log position.
 func (c *cluster) checkReplicas(shard holdfast.ShardID) {
 	c.t.Helper()
-	m := &command.HashState{}
-	m.ID = c.id(shard)
-	results, at := c.do(shard, m)
+	results, at := c.do(shard, &command.HashState{Header: c.header(shard, 0)})
 	if results[0].Outcome != holdfast.OK {
 		c.t.Fatalf("the state was not hashed: %v", results[0].Outcome)
 	}

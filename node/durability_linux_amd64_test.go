@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -165,7 +166,7 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 	}
 	must(t, errors.Join(err, fault))
 	after := filepath.Join(dir, "after")
-	must(t, tr.restore(after))
+	must(t, tr.restoreDir(tr.root, after))
 	return said, after
 }
 
@@ -262,23 +263,15 @@ type image struct {
 	data  []byte           // file content, without any trailing hole
 	size  int64            // file size
 	names map[string]inode // folder entries
-	isDir bool
 }
 
-// restore writes a folder with the synced state only.
-func (tr *tracer) restore(to string) error { return tr.restoreDir(tr.root, to) }
-
+// restoreDir writes a copy of a folder with the synced state only.
 func (tr *tracer) restoreDir(from inode, to string) error {
 	if err := os.Mkdir(to, 0o700); err != nil {
 		return err
 	}
 	folder := tr.images[from]
-	names := make([]string, 0, len(folder.names))
-	for name := range folder.names {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(folder.names)) {
 		child := folder.names[name]
 		path := filepath.Join(to, name)
 		if tr.isDir[child] {

@@ -23,14 +23,11 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 		c.do(shard, first)
 		c.kill(c.awaitLeader(shard))
 		died := time.Now()
-		r, _ := c.do(shard, c.hold(shard, event, 2, 6))
-		if r[0].Outcome != holdfast.OK {
-			t.Fatalf("%+v", r[0])
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
 		if gap := time.Since(died); gap > 2*time.Second {
 			t.Errorf("the next claim was acknowledged after %v", gap)
 		}
-		if r, _ = c.do(shard, first); r[0].Outcome != holdfast.OK || !r[0].Repeated {
+		if r, _ := c.do(shard, first); r[0].Outcome != holdfast.OK || !r[0].Repeated {
 			t.Errorf("the claim that was acknowledged before the failover: %+v", r[0])
 		}
 	})
@@ -44,10 +41,7 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 		var took []time.Duration
 		for range losses {
 			old := c.awaitLeader(shard)
-			for i := range c.nodes {
-				c.net.Cut(name(i), name(old))
-				c.net.Cut(name(old), name(i))
-			}
+			c.isolate(old)
 			lost := time.Now()
 			c.await("another leads", func() bool { i := c.leader(shard); return i >= 0 && i != old })
 			took = append(took, time.Since(lost))
@@ -68,11 +62,7 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		old := c.awaitLeader(shard)
-		for i := range c.nodes {
-			if i != old {
-				c.net.Cut(name(i), name(old))
-			}
-		}
+		c.isolate(old)
 		const batches = 100
 		var answers [batches]atomic.Int32
 		var replies [batches]node.Reply
@@ -101,13 +91,11 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 			case holdfast.Unknown:
 				unknown++
 			case holdfast.NotLeader, holdfast.Unavailable:
-				if _, err := c.nodes[fresh].Read(t.Context(), shard, false, func(m *fsm.Machine) {
+				c.read(fresh, shard, false, func(m *fsm.Machine) {
 					if _, found := m.Hold(holdfast.HoldID(holds[i].ID)); found {
 						t.Errorf("batch %d was answered as not attempted, but was executed", i)
 					}
-				}); err != nil {
-					t.Fatal(err)
-				}
+				})
 			default:
 				t.Errorf("batch %d: %v", i, replies[i].Err)
 			}
@@ -117,10 +105,8 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 		}
 		c.net.HealAll()
 		// Retry every hold with its original command id, as a client would. All must succeed.
-		for i := range batches {
-			if r, _ := c.do(shard, holds[i]); r[0].Outcome != holdfast.OK {
-				t.Errorf("batch %d repeated: %+v", i, r[0])
-			}
+		for _, h := range holds {
+			c.expect(holdfast.OK, shard, h)
 		}
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -153,8 +139,7 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 			_, err := c.nodes[follower].Read(t.Context(), shard, true, count)
 			return err == nil && held == 1
 		})
-		c.net.Cut(name(follower), name(leader))
-		c.net.Cut(name(follower), name(3-leader-follower))
+		c.isolate(follower)
 		time.Sleep(10 * time.Second)
 		stale, err := c.nodes[follower].Read(t.Context(), shard, true, count)
 		if err != nil || held != 1 || stale.Stale < 9*time.Second {
@@ -168,11 +153,7 @@ func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		_, shard := c.event("one", 1000, command.Rules{})
 		old := c.awaitLeader(shard)
-		for i := range c.nodes {
-			if i != old {
-				c.net.Cut(name(i), name(old))
-			}
-		}
+		c.isolate(old)
 		if _, err := c.nodes[old].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
 			t.Error("it answered")
 		}
@@ -291,17 +272,12 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 			// While the watcher is blocked in its first message, make more changes than the feed can keep.
 			if messages == 1 {
 				for i := range 64 * 10 {
-					h := c.hold(shard, event, 1)
 					seats := make([]holdfast.SeatIndex, 62)
 					for n := range seats {
 						seats[n] = holdfast.SeatIndex(i*62 + n)
 					}
-					h.Selections[0].Seats, h.Selections[0].Count = seats, 62
-					release := &command.Release{Buyer: h.Buyer, Hold: holdfast.HoldID(h.ID)}
-					release.ID, release.Event = c.id(shard), event
-					again := c.hold(shard, event, 1)
-					again.Selections = h.Selections
-					c.do(shard, h, release, again)
+					h := c.hold(shard, event, 1, seats...)
+					c.do(shard, h, c.release(shard, h), c.hold(shard, event, 1, seats...))
 				}
 				return nil
 			}
@@ -367,14 +343,10 @@ func (c *cluster) holder() (hold func(), shard holdfast.ShardID) {
 	seat := holdfast.SeatIndex(0)
 	return func() {
 		c.t.Helper()
-		if r, _ := c.do(shard, c.hold(shard, event, 1, seat)); r[0].Outcome != holdfast.OK {
-			c.t.Fatalf("seat %d: %v", seat, r[0].Outcome)
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, seat))
 		seat++
 	}, shard
 }
-
-func name(i int) string { return []string{"n1", "n2", "n3", "n4", "n5"}[i] }
 
 // A leader with a stalled disk must be replaced. The Raft library does not do that itself: its main loop is blocked,
 // but its heartbeats continue.

@@ -3,6 +3,7 @@ package node_test
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -14,14 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// haltCause returns a well-formed log entry that halts a sales shard: it contains AssignEvent, a command that only the
-// directory can execute.
-func haltCause(c *cluster) []byte {
-	bad := &command.AssignEvent{Spec: command.EventSpec{
+// assignment returns a well-formed command that halts a sales shard, because only the directory can execute it.
+func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
+	return &command.AssignEvent{Header: c.header(shard, 0), Spec: command.EventSpec{
 		Name: "poison", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
 	}}
-	bad.ID = c.id(1)
-	return command.FinishEntry(bad.Append(command.BeginEntry(nil)), 0, 0, 1)
 }
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
@@ -32,7 +30,8 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			t.Fatal("both events are on one shard")
 		}
 		leader := c.awaitLeader(faulty)
-		c.nodes[leader].Propose(faulty, haltCause(c))
+		poison := c.assignment(faulty).Append(command.BeginEntry(nil))
+		c.nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
 		halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
 		// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
 		c.await("a majority has halted", func() bool {
@@ -59,9 +58,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 				t.Errorf("status %+v", s)
 			}
 		}
-		if r, _ := c.do(well, c.hold(well, two, 1, 5)); r[0].Outcome != holdfast.OK {
-			t.Errorf("the other shard: %+v", r[0])
-		}
+		c.expect(holdfast.OK, well, c.hold(well, two, 1, 5))
 		checkEvidence(t, c, leader, faulty)
 
 		// Restart the node. The faulty shard must try the bad entry again and halt again, while the healthy shard keeps
@@ -71,32 +68,23 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 		}
 		c.open(leader)
 		c.awaitLeader(well)
-		if r, _ := c.do(well, c.hold(well, two, 2, 6)); r[0].Outcome != holdfast.OK {
-			t.Errorf("the other shard: %+v", r[0])
-		}
+		c.expect(holdfast.OK, well, c.hold(well, two, 2, 6))
 	})
 }
 
 func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	t.Helper()
 	dir, err := c.nodes[i].Disk().Dir("halted")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	names, err := dir.Names()
 	if err != nil || len(names) != 2 {
 		t.Fatalf("evidence: %v, %v", names, err)
 	}
 	read := func(name string) []byte {
 		f, err := dir.Open(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		size, _ := f.Size()
-		b := make([]byte, size)
-		if _, err := f.Read(b); err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		b, err := io.ReadAll(f)
+		must(t, err)
 		return b
 	}
 	var about struct {
@@ -105,9 +93,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 		Cause string
 		Stack string
 	}
-	if err := json.Unmarshal(read(names[1]), &about); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(read(names[1]), &about))
 	if about.Shard != uint32(shard) || about.Index == 0 || !strings.Contains(about.Cause, "assign_event") || !strings.Contains(about.Stack, "Apply") {
 		t.Errorf("evidence %+v", about)
 	}
@@ -121,9 +107,7 @@ func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{})
-		assign := &command.AssignEvent{Spec: command.EventSpec{Name: "x", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
-			Sections: []command.Section{{Name: "floor", Capacity: 1}}}}
-		assign.ID = c.id(shard)
+		assign := c.assignment(shard)
 		hold := c.hold(shard, event, 1, 5)
 		miscounted := batch(shard, hold)
 		miscounted.Count = 2
@@ -131,18 +115,13 @@ func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 			"an assignment for a shard": batch(shard, assign), "a hold for the directory": batch(holdfast.Directory, hold),
 			"a wrong count": miscounted, "nothing": {Shard: shard}, "no command": {Shard: shard, Commands: []byte{1, 2, 3}, Count: 1},
 		} {
-			reply := make(chan node.Reply, 1)
-			b.Done = func(r node.Reply) { reply <- r }
-			c.nodes[0].Submit(b)
-			if r := <-reply; !errors.Is(r.Err, holdfast.Invalid) {
+			if r := submitBatch(c.nodes[0], b); !errors.Is(r.Err, holdfast.Invalid) {
 				t.Errorf("%s: %v", what, r.Err)
 			}
 		}
 		if r := submit(c.nodes[0], 7, hold); !errors.Is(r.Err, holdfast.NotFound) {
 			t.Errorf("a shard that does not exist: %v", r.Err)
 		}
-		if r, _ := c.do(shard, hold); r[0].Outcome != holdfast.OK {
-			t.Errorf("%+v", r[0])
-		}
+		c.expect(holdfast.OK, shard, hold)
 	})
 }

@@ -8,17 +8,12 @@ import (
 func TestLoadMeasuresLatencyFromQueueToAnswer(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.takeLoad()
-	offer := func(count int) {
-		if err := b.submit(b.batch(count)); err != nil {
-			t.Fatal(err)
-		}
-	}
 	// Each round should count as 8 ms of latency: 2 ms in the queue (half of the oldest command's 4 ms), plus 6 ms
 	// until the entry is applied.
 	for range 10 {
-		offer(1)
+		b.offer(1)
 		b.clock.now += 4 * time.Millisecond
-		offer(9)
+		b.offer(9)
 		e := b.pack(1)[0]
 		b.clock.now += 6 * time.Millisecond
 		b.apply(e)
@@ -30,7 +25,7 @@ func TestLoadMeasuresLatencyFromQueueToAnswer(t *testing.T) {
 		t.Errorf("after the values were read, %d commands took %v", commands, took)
 	}
 
-	offer(1)
+	b.offer(1)
 	e := b.pack(1)[0]
 	b.clock.now += time.Second
 	if commands, took := b.takeLoad(); commands != 0 || took != time.Second {

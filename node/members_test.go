@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/node/sim"
 )
 
 // Claims arrive while leadership is transferred several times. The old leader answers every claim that it has accepted,
@@ -63,10 +62,7 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
 		follower, away := (leader+1)%3, (leader+2)%3
-		for _, other := range []int{leader, follower} {
-			c.net.Cut(name(away), name(other))
-			c.net.Cut(name(other), name(away))
-		}
+		c.isolate(away)
 		c.kill(leader)
 		c.open(leader)
 		c.await("the restarted member leads without having met the third one", func() bool {
@@ -102,10 +98,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 			t.Errorf("of an unknown shard: %v", got)
 		}
 		// Disconnect one member. A transfer to it must fail both before and after the leader notices that it is gone.
-		for _, other := range []int{leader, follower} {
-			c.net.Cut(name(dead), name(other))
-			c.net.Cut(name(other), name(dead))
-		}
+		c.isolate(dead)
 		time.Sleep(100 * time.Millisecond)
 		if got := kind(leader, shard, name(dead)); got != holdfast.Unavailable {
 			t.Errorf("to a member that was just cut off: %v", got)
@@ -116,9 +109,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		}
 		// The shard still accepts commands.
 		event, _ := c.event("one", 10, command.Rules{})
-		if r, _ := c.do(shard, c.hold(shard, event, 1, 1)); r[0].Outcome != holdfast.OK {
-			t.Errorf("a claim afterwards: %+v", r[0])
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))
 	})
 }
 
@@ -157,16 +148,9 @@ func TestLearnerCannotLead(t *testing.T) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
 		gone := (leader + 1) % 3
-		c.kill(gone)
-		c.disks[gone] = sim.NewDisk(99, 4<<30)
-		c.open(gone)
+		c.wipe(gone)
 		c.await("the new member has joined as a learner", func() bool {
-			for _, s := range c.nodes[c.awaitLeader(shard)].Status().Shards {
-				if s.Shard == shard && len(s.Learners) == 1 {
-					return true
-				}
-			}
-			return false
+			return len(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
 		if err := c.nodes[c.awaitLeader(shard)].Transfer(t.Context(), shard, name(gone)); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("to a learner: %v", err)

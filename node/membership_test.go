@@ -16,26 +16,16 @@ import (
 	"github.com/holdfast-db/holdfast/node/sim"
 )
 
-// join starts node i at an address that the running nodes do not know. The new node lists the first three nodes as its
+// join starts node i on a host that the running nodes do not know. The new node lists the first three nodes as its
 // peers.
-func (c *cluster) join(i int, address string) {
+func (c *cluster) join(i int, host string) {
 	c.t.Helper()
 	for len(c.nodes) <= i {
 		c.nodes, c.disks = append(c.nodes, nil), append(c.disks, sim.NewDisk(uint64(len(c.disks)), 4<<30))
 	}
-	cfg := c.config
-	host, _, _ := strings.Cut(address, ":")
-	cfg.Name, cfg.RaftAddress, cfg.ClientAddress, cfg.BootstrapExpect = name(i), address, host+":8000", 0
-	cfg.Peers = []string{"n1:7000", "n2:7000", "n3:7000", address}
-	cfg.Network, cfg.Disk = c.net.Host(host), c.disks[i].Mount()
-	n, err := node.New(cfg)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	if err := n.Open(c.t.Context()); err != nil {
-		c.t.Fatal(err)
-	}
-	c.nodes[i] = n
+	cfg := c.configOf(i, host)
+	cfg.Peers, cfg.BootstrapExpect = []string{"n1:7000", "n2:7000", "n3:7000", cfg.RaftAddress}, 0
+	c.openWith(i, cfg)
 }
 
 // wipe restarts member i with a new, empty disk.
@@ -71,26 +61,16 @@ func (c *cluster) addShard(shard holdfast.ShardID) {
 func (c *cluster) change(change node.MemberChange, id string) {
 	c.t.Helper()
 	for _, shard := range c.shards() {
-		var err error
 		c.await(fmt.Sprintf("change %d of %s in shard %d", change, id, shard), func() bool {
-			if leader := c.leader(shard); leader >= 0 {
-				err = c.nodes[leader].ChangeMember(c.t.Context(), shard, change, id)
-				return err == nil
-			}
-			return false
+			leader := c.leader(shard)
+			return leader >= 0 && c.nodes[leader].ChangeMember(c.t.Context(), shard, change, id) == nil
 		})
 	}
 }
 
 // voters returns the sorted ids of a shard's voters, according to its leader.
-func (c *cluster) voters(shard holdfast.ShardID) (names []string) {
-	for _, s := range c.nodes[c.awaitLeader(shard)].Status().Shards {
-		if s.Shard == shard {
-			names = slices.Clone(s.Voters)
-		}
-	}
-	slices.Sort(names)
-	return names
+func (c *cluster) voters(shard holdfast.ShardID) []string {
+	return slices.Sorted(slices.Values(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Voters))
 }
 
 func TestTwoDisksAreReplacedInTurn(t *testing.T) {
@@ -108,9 +88,7 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 		}
 		// Kill the only member that was never wiped. The two replacements must keep the shard running.
 		c.kill(2)
-		if r, _ := c.do(shard, c.hold(shard, event, 1, 5)); r[0].Outcome != holdfast.OK {
-			t.Errorf("after the third member failed: %s", r[0].Outcome)
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 	})
 }
 
@@ -125,9 +103,7 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 		wiped, holder := (leader+1)%3, (leader+2)%3
 		// Store the key on only two of the three members, which is enough for a client to consider it saved.
 		for _, i := range []int{wiped, holder} {
-			if err := c.nodes[i].PersonKeys().Put(t.Context(), personKey(1)); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
 		}
 		c.wipe(wiped)
 		c.net.Set(name(holder), name(wiped), sim.Link{PerKiB: 300 * time.Millisecond})
@@ -160,24 +136,20 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})
 		for _, i := range []int{3, 4} {
-			c.join(i, name(i)+":7000")
+			c.join(i, name(i))
 			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
 			c.change(node.Promote, c.nodes[i].Status().ID)
 		}
 		c.await("the new nodes know each other", func() bool { return len(c.nodes[3].Status().Members) == 5 && len(c.nodes[4].Status().Members) == 5 })
 		c.kill(0)
 		c.kill(1)
-		if r, _ := c.do(shard, c.hold(shard, event, 1, 5)); r[0].Outcome != holdfast.OK {
-			t.Errorf("with three of five members: %s", r[0].Outcome)
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.open(0)
 		c.open(1)
 		c.awaitReady()
 		for _, i := range []int{3, 4} {
 			id := c.nodes[i].Status().ID
-			if err := c.nodes[i].Leave(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.nodes[i].Leave(t.Context()))
 			c.change(node.Remove, id)
 			// Give the leaders time to add the removed member again, which they must not do.
 			time.Sleep(5 * time.Second)
@@ -227,9 +199,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		}
 		sell := func(seat holdfast.SeatIndex) {
 			t.Helper()
-			if r, _ := c.do(shard, c.hold(shard, event, byte(seat), seat)); r[0].Outcome != holdfast.OK {
-				t.Errorf("seat %d: %s", seat, r[0].Outcome)
-			}
+			c.expect(holdfast.OK, shard, c.hold(shard, event, byte(seat), seat))
 		}
 		sell(1)
 		c.open(2)
@@ -255,9 +225,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		// Stop the other two members as well: the new shard must survive a restart of the whole cluster.
 		c.kill(0)
 		c.kill(1)
-		for i := range 3 {
-			c.open(i)
-		}
+		c.openAll()
 		sell(4)
 		time.Sleep(15 * time.Second) // wait for Raft to resume replication to all members
 		c.checkReplicas(shard)
@@ -273,16 +241,10 @@ func TestAddedShardSurvivesCrashes(t *testing.T) {
 			for i, n := range c.nodes {
 				add.Members = append(add.Members, command.ShardMember{ID: n.Status().ID, Address: name(i) + ":7000"})
 			}
-			if r, _ := c.do(holdfast.Directory, add); r[0].Outcome != holdfast.OK {
-				t.Fatal(r[0].Outcome)
-			}
+			c.expect(holdfast.OK, holdfast.Directory, add)
 			time.Sleep(wait)
-			for i := range 3 {
-				c.kill(i)
-			}
-			for i := range 3 {
-				c.open(i)
-			}
+			c.killAll()
+			c.openAll()
 			c.awaitLeader(2)
 			if voters := c.voters(2); len(voters) != 3 {
 				t.Errorf("after %v: the voters are %v", wait, voters)
@@ -310,7 +272,7 @@ func TestDeadMemberStaysRemoved(t *testing.T) {
 func TestMemberMovesToAnotherAddress(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		c.kill(2)
-		c.join(2, "m3:7000")
+		c.join(2, "m3")
 		c.awaitReady()
 		c.kill(0)
 		c.awaitLeader(1)
@@ -351,15 +313,10 @@ func TestDrainedNodeDoesNotLead(t *testing.T) {
 func TestClusterContinuesWithTheLastMember(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})
-		if r, _ := c.do(shard, c.hold(shard, event, 1, 5)); r[0].Outcome != holdfast.OK {
-			t.Fatal(r[0].Outcome)
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
 		recover := func(accept bool) ([]node.Recovered, error) {
-			cfg := c.config
-			cfg.Name, cfg.RaftAddress, cfg.ClientAddress = name(2), "n3:7000", "n3:8000"
-			cfg.Network, cfg.Disk = c.net.Host("n3"), c.disks[2].Mount()
-			return node.Recover(t.Context(), cfg, accept)
+			return node.Recover(t.Context(), c.configOf(2, name(2)), accept)
 		}
 		c.kill(2)
 		if _, err := recover(true); !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "belongs to the same cluster") {
@@ -406,8 +363,6 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 			c.change(node.Promote, c.nodes[i].Status().ID)
 		}
 		c.kill(2)
-		if r, _ := c.do(shard, c.hold(shard, event, 3, 5)); r[0].Outcome != holdfast.SeatHeld {
-			t.Errorf("after the members were replaced: %s", r[0].Outcome)
-		}
+		c.expect(holdfast.SeatHeld, shard, c.hold(shard, event, 3, 5))
 	})
 }

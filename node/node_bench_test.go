@@ -1,10 +1,12 @@
 package node_test
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"net"
 	"slices"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -73,29 +75,20 @@ func BenchmarkHoldsDuringSnapshots(b *testing.B) {
 	l.run(1_000_000, 1000, 32)
 	for _, writing := range []bool{false, true} {
 		b.Run(fmt.Sprintf("writing=%v", writing), func(b *testing.B) {
-			stop, done := make(chan struct{}), make(chan int)
-			go func() {
-				for taken := 0; ; taken++ {
-					select {
-					case <-stop:
-						done <- taken
-						return
-					default:
-						if writing {
-							if err := c.nodes[taken%3].TakeSnapshot(l.shard); err != nil {
-								b.Error(err)
-							}
-						} else {
-							<-stop
-							done <- 0
-							return
-						}
+			ctx, stop := context.WithCancel(b.Context())
+			var snapshots sync.WaitGroup
+			taken := 0
+			snapshots.Go(func() {
+				for ; writing && ctx.Err() == nil; taken++ {
+					if err := c.nodes[taken%3].TakeSnapshot(l.shard); err != nil {
+						b.Error(err)
 					}
 				}
-			}()
+			})
 			waits := l.run(b.N, 1, 256)
-			close(stop)
-			b.ReportMetric(float64(<-done), "snapshots")
+			stop()
+			snapshots.Wait()
+			b.ReportMetric(float64(taken), "snapshots")
 			b.ReportMetric(float64(waits[len(waits)/2].Microseconds()), "p50-µs")
 			b.ReportMetric(float64(waits[len(waits)*99/100].Microseconds()), "p99-µs")
 			b.ReportMetric(float64(waits[len(waits)-1].Microseconds()), "max-µs")
@@ -170,37 +163,25 @@ func (l *commitLoad) pack(count int) *pendingBatch {
 // load.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
+	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // loopback returns a cluster on real addresses and real disks.
 func loopback(t testing.TB, limits node.Limits) *cluster {
 	c := newNodes(t, 3, node.Config{})
-	c.config.Peers = nil
+	c.config.Peers, c.tune = nil, func(n *node.Node) { n.SetLimits(limits) }
 	for range c.nodes {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		c.config.Peers = append(c.config.Peers, l.Addr().String())
 		l.Close()
 	}
 	for i := range c.nodes {
 		cfg := c.config
-		cfg.Name, cfg.Dir = fmt.Sprintf("n%d", i+1), t.TempDir()
+		cfg.Name, cfg.Dir = name(i), t.TempDir()
 		cfg.RaftAddress, cfg.ClientAddress = cfg.Peers[i], cfg.Peers[i]
-		n, err := node.New(cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.SetLimits(limits)
-		if err := n.Open(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		c.nodes[i] = n
+		c.openWith(i, cfg)
 	}
 	c.awaitReady()
 	return c

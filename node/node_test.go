@@ -40,21 +40,15 @@ func TestCloseAfterFailedOpen(t *testing.T) {
 	}
 	cfg := node.Config{Name: "n1", RaftAddress: "127.0.0.1:1", Dir: t.TempDir()}
 	never, err := node.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	closed("never opened", never)
 
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer taken.Close()
 	cfg.RaftAddress = taken.Addr().String()
 	failed, err := node.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if err := failed.Open(t.Context()); err == nil {
 		t.Fatal("the node listens on an address that is in use")
 	}

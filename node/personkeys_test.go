@@ -35,22 +35,15 @@ func personKey(n int) holdfast.PersonKey {
 func onDisk(t *testing.T, disk disk.Disk) string {
 	t.Helper()
 	dir, err := disk.Dir("persons")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	names, err := dir.Names()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var all bytes.Buffer
 	for _, name := range names {
 		f, err := dir.Open(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := io.Copy(&all, f); err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		_, err = io.Copy(&all, f)
+		must(t, err)
 		f.Close()
 	}
 	return all.String()
@@ -69,9 +62,7 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx := t.Context()
 		for i := range 5 {
-			if err := c.nodes[0].PersonKeys().Put(ctx, personKey(i)); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.nodes[0].PersonKeys().Put(ctx, personKey(i)))
 		}
 		c.await("all nodes have all keys", c.equalKeyrings)
 		for i, n := range c.nodes {
@@ -82,9 +73,7 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 				t.Errorf("the key is not in the files of node %d: the test reads the wrong files", i+1)
 			}
 		}
-		if err := c.nodes[1].PersonKeys().Erase(ctx, []holdfast.HoldID{personKey(3).Hold}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.nodes[1].PersonKeys().Erase(ctx, []holdfast.HoldID{personKey(3).Hold}))
 		if wrapped := personKey(3).Wrapped; strings.Contains(onDisk(t, c.nodes[1].Disk()), string(wrapped[:])) {
 			t.Error("the member that confirmed the erasure still has the key on disk")
 		}
@@ -108,15 +97,11 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold
-		if err := c.nodes[0].PersonKeys().Put(ctx, personKey(1)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.nodes[0].PersonKeys().Put(ctx, personKey(1)))
 		c.await("all nodes have the key", c.equalKeyrings)
 		c.kill(2)
 		for _, n := range c.nodes[:2] {
-			if err := n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}))
 		}
 		c.open(2)
 		c.await("the restarted node has the erasure", func() bool {
@@ -141,16 +126,12 @@ func TestErasureWinsOverALateKey(t *testing.T) {
 		ctx, hold := t.Context(), personKey(1).Hold
 		c.kill(2)
 		for _, n := range c.nodes[:2] {
-			if err := n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}))
 		}
 		c.kill(0)
 		c.kill(1)
 		c.open(2) // this member runs alone, so it cannot learn of the erasure
-		if err := c.nodes[2].PersonKeys().Put(ctx, personKey(1)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.nodes[2].PersonKeys().Put(ctx, personKey(1)))
 		c.open(0)
 		c.open(1)
 		c.await("all agree", func() bool { return c.equalKeyrings() && c.nodes[0].PersonKeys().Status().Erased == 1 })
@@ -232,9 +213,7 @@ func TestPutRefusesInvalidKeys(t *testing.T) {
 		ctx, n, k := t.Context(), c.nodes[0], personKey(1)
 		for i := range 8 {
 			k.Salt[7] = byte(i)
-			if err := n.PersonKeys().Put(ctx, k); err != nil {
-				t.Fatal(err)
-			}
+			must(t, n.PersonKeys().Put(ctx, k))
 		}
 		if err := n.PersonKeys().Put(ctx, k); err != nil {
 			t.Errorf("the same key again gave %v", err)

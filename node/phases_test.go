@@ -53,12 +53,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 			time.Sleep(3 * time.Second) // let the leader's once-a-second tasks see the new time
 		}
 		until(-1, 0, 0)
-		spec := theatre(tuesday)
-		assign := &command.AssignEvent{Spec: spec}
-		assign.ID = c.id(holdfast.Directory)
-		r, _ := c.do(holdfast.Directory, assign)
-		cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
-		c.await("the event exists", func() bool { _, ok := cr.queueView(); return ok })
+		cr := c.crowdAt(theatre(tuesday))
 		var codes []holdfast.AccessCode
 		for i := range 20 {
 			codes = append(codes, command.AccessCodeOf(fmt.Sprint("member ", i)))
@@ -127,11 +122,10 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 			defer c.closeAll()
 			c.openAll()
 			c.awaitReady()
-			assign := &command.AssignEvent{Header: command.Header{ID: c.id(holdfast.Directory)}, Spec: theatre(right)}
-			assign.Spec.TimeZone = command.TimeZone{Name: "America/Vancouver", Release: release}
-			assign.Spec.Phases = []command.Phase{{Name: "Sale", Opens: command.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
-			r, _ := c.do(holdfast.Directory, assign)
-			cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
+			spec := theatre(right)
+			spec.TimeZone = command.TimeZone{Name: "America/Vancouver", Release: release}
+			spec.Phases = []command.Phase{{Name: "Sale", Opens: command.LocalTime{UnixMs: right.Add(time.Hour).UnixMilli(), Local: "2026-12-15 10:00"}}}
+			cr := c.crowdAt(spec)
 			time.Sleep(time.Until(right) - time.Second)
 			before := cr.sale()
 			time.Sleep(2 * time.Second)

@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -130,10 +131,7 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 		must(t, copyUnsynced(dir, model))
 		p, err := openPowerStores(dir)
 		must(t, err)
-		now := confirmedWrites{}
-		for kind, n := range told {
-			now[kind] = n
-		}
+		now := maps.Clone(told)
 		// In half of the runs, write one more archive record before the power cut.
 		if seed%2 == 0 {
 			last := p.one.Archive.Last() + 1

@@ -44,6 +44,14 @@ func (b *proposerFixture) batch(count int) Batch {
 	return Batch{Shard: 1, Count: count, Commands: make([]byte, 32*count), Done: func(r Reply) { b.replies = append(b.replies, r) }}
 }
 
+// offer submits a batch of commands, which the proposer must accept.
+func (b *proposerFixture) offer(count int) {
+	b.t.Helper()
+	if err := b.submit(b.batch(count)); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
 // pack builds all entries that are due, and fails the test unless it gets the expected number.
 func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
@@ -110,9 +118,7 @@ func TestClockDeltasMatchElapsedTime(t *testing.T) {
 	b.apply(barrier)
 	step := func(after time.Duration) time.Duration {
 		b.clock.now += after
-		if err := b.submit(b.batch(1)); err != nil {
-			t.Fatal(err)
-		}
+		b.offer(1)
 		e := b.pack(1)[0]
 		b.apply(e)
 		return time.Duration(e.clockDelta) * time.Microsecond
@@ -191,9 +197,7 @@ func TestFullQueueReturnsRetryDelay(t *testing.T) {
 func TestFullDedupTableRefusesBatches(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.updateTimers(true, 0, usage{used: 900, capacity: 1000})
-	if err := b.submit(b.batch(30)); err != nil {
-		t.Fatal(err)
-	}
+	b.offer(30)
 	// With 930 stored results and 30 queued commands, the deduplication table has room only for priority batches.
 	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("a hold above its share of the table: %v", err)
@@ -251,9 +255,7 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 		errors.New("write: input/output error"): holdfast.Unknown,
 	} {
 		b := newProposerFixture(t).serve()
-		if err := b.submit(b.batch(1)); err != nil {
-			t.Fatal(err)
-		}
+		b.offer(1)
 		e := b.pack(1)[0]
 		b.dropEntry(e, err)
 		b.dropEntry(e, err)
@@ -267,9 +269,7 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 
 func TestEntryOfAnEarlierLeaderEpochIsNotProposed(t *testing.T) {
 	b := newProposerFixture(t).serve()
-	if err := b.submit(b.batch(1)); err != nil {
-		t.Fatal(err)
-	}
+	b.offer(1)
 	// Build an entry, and then lose and regain leadership before proposing it.
 	e, _ := b.nextEntry()
 	b.setLeading(false)
@@ -284,9 +284,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	refusing := func() {
 		t.Helper()
-		if err := b.submit(b.batch(1)); err != nil {
-			t.Fatal(err)
-		}
+		b.offer(1)
 		b.dropEntry(b.pack(1)[0], raft.ErrLeadershipTransferInProgress)
 		b.pack(0) // a refused batch is not proposed again
 	}
@@ -305,9 +303,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 
 func TestPackingPausesDuringTransfer(t *testing.T) {
 	b := newProposerFixture(t).serve()
-	if err := b.submit(b.batch(1)); err != nil {
-		t.Fatal(err)
-	}
+	b.offer(1)
 	e := b.pack(1)[0]
 	empty := b.pause()
 	if err := b.submit(b.batch(1)); err != nil {
@@ -388,9 +384,7 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 	store := termCheckedLogStore{raft.NewInmemStore(), b.proposer}
 	for term, want := range map[uint64]uint32{7: 100_000, 9: 0} {
 		b.clock.now += 100 * time.Millisecond
-		if err := b.submit(b.batch(1)); err != nil {
-			t.Fatal(err)
-		}
+		b.offer(1)
 		e, _ := b.nextEntry()
 		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs, e.commands)
 		if err := store.StoreLogs([]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}}); err != nil {

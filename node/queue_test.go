@@ -18,7 +18,6 @@ import (
 // while, and then hold and buy two seats.
 type crowd struct {
 	*cluster
-	t      *testing.T
 	event  holdfast.EventID
 	shard  holdfast.ShardID
 	people []person
@@ -51,15 +50,17 @@ func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules,
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	rules.Enabled, rules.OpensMs, rules.DrawMs, rules.SaleMs = true, at(opens), at(draws), at(sale)
-	assign := &command.AssignEvent{Spec: command.EventSpec{
+	return c.crowdAt(command.EventSpec{
 		Name: "one", Title: "one", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: 5000}},
 		Sections: []command.Section{{Name: "floor", Capacity: places}}, Queue: rules,
-	}}
-	assign.ID = c.id(holdfast.Directory)
-	r, _ := c.do(holdfast.Directory, assign)
-	cr := &crowd{cluster: c, t: t, event: r[0].Event, shard: r[0].Shard}
-	c.await("the event exists", func() bool { _, ok := cr.queueView(); return ok })
-	return cr
+	})
+}
+
+// crowdAt creates an event and returns an empty crowd for it.
+func (c *cluster) crowdAt(spec command.EventSpec) *crowd {
+	c.t.Helper()
+	event, shard := c.create(spec)
+	return &crowd{cluster: c, event: event, shard: shard}
 }
 
 // queueView returns the leader's view of the queue.
@@ -304,9 +305,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 			return view
 		}
 		session, place1 := place(inside), place(waiting)
-		for i := range c.nodes {
-			c.kill(i)
-		}
+		c.killAll()
 		time.Sleep(time.Minute) // the outage must not shorten the visitors' sessions
 		c.openAll()
 		c.awaitReady()

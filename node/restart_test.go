@@ -27,9 +27,7 @@ func TestAllNodesRestart(t *testing.T) {
 		event, shard := c.event("one", 1000, command.Rules{})
 		hold := c.hold(shard, event, 1, 5)
 		_, before := c.do(shard, hold)
-		for i := range c.nodes {
-			c.kill(i)
-		}
+		c.killAll()
 		c.openAll()
 		c.awaitReady()
 		r, at := c.do(shard, hold)
@@ -50,9 +48,7 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
 		for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
-			if err := c.nodes[0].TakeSnapshot(s); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.nodes[0].TakeSnapshot(s))
 		}
 		for i := range 100 {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(100+i)))
@@ -61,13 +57,11 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 		c.kill(0)
 		c.open(0)
 		c.awaitReady()
-		if _, err := c.nodes[0].Read(t.Context(), shard, false, func(m *fsm.Machine) {
+		c.read(0, shard, false, func(m *fsm.Machine) {
 			if view, _ := m.Event(event); view.Total[holdfast.Held] != 200 {
 				t.Errorf("%d units are held", view.Total[holdfast.Held])
 			}
-		}); err != nil {
-			t.Error(err)
-		}
+		})
 		if s := c.nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
 			t.Errorf("status %+v", s)
 		}
@@ -87,9 +81,7 @@ func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 		for i := range 300 {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
-		if err := c.nodes[c.awaitLeader(shard)].TakeSnapshotKeeping(shard, 10); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.nodes[c.awaitLeader(shard)].TakeSnapshotKeeping(shard, 10))
 		c.open(away)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -152,9 +144,7 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 			if i%5 == 0 {
 				c.nodes[c.awaitLeader(shard)].Reopen(shard)
 			}
-			if r, _ := c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i))); r[0].Outcome != holdfast.OK {
-				t.Errorf("%+v", r[0])
-			}
+			c.expect(holdfast.OK, shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -200,9 +190,7 @@ func TestNodeStopsAfterDiskError(t *testing.T) {
 			t.Fatal("the node did not report the disk error")
 		}
 		c.kill(faulty)
-		if r, _ := c.do(shard, c.hold(shard, event, 2, 6)); r[0].Outcome != holdfast.OK {
-			t.Errorf("%+v", r[0])
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
 		c.disks[faulty].SetFaults(sim.Faults{})
 		c.open(faulty)
 		c.awaitReady()
@@ -238,13 +226,9 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 				t.Fatal("the node with the wrong clock leads again")
 			}
 		}
-		if r, _ := c.do(shard, c.hold(shard, event, 1, 1)); r[0].Outcome != holdfast.OK {
-			t.Errorf("%+v", r[0])
-		}
+		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 1))
 		var wall int64
-		if _, err := c.nodes[c.awaitLeader(shard)].Read(t.Context(), shard, false, func(m *fsm.Machine) { wall = m.WallMs() }); err != nil {
-			t.Fatal(err)
-		}
+		c.read(c.awaitLeader(shard), shard, false, func(m *fsm.Machine) { wall = m.WallMs() })
 		t.Logf("the shard's wall clock is %v ahead", time.UnixMilli(wall).Sub(time.Now()))
 	})
 }
@@ -374,12 +358,9 @@ func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 		if r := submit(c.nodes[0], shard, c.hold(shard, event, 2, 6)); !errors.Is(r.Err, holdfast.Overloaded) {
 			t.Errorf("a hold: %v", r.Err)
 		}
-		release := &command.Release{Buyer: hold.Buyer, Hold: holdfast.HoldID(hold.ID)}
-		release.ID, release.Event = c.id(shard), event
-		b, reply := batch(shard, release), make(chan node.Reply, 1)
-		b.Priority, b.Done = true, func(r node.Reply) { reply <- r }
-		c.nodes[0].Submit(b)
-		if r := <-reply; r.Err != nil {
+		b := batch(shard, c.release(shard, hold))
+		b.Priority = true
+		if r := submitBatch(c.nodes[0], b); r.Err != nil {
 			t.Errorf("a release: %v", r.Err)
 		}
 	})
@@ -388,16 +369,12 @@ func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 func TestFailedOpenReleasesEverything(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer l.Close()
 	dir := t.TempDir()
 	open := func(address string) error {
 		n, err := node.New(node.Config{Name: "n1", Dir: dir, RaftAddress: address, BootstrapExpect: 1})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if err := n.Open(t.Context()); err != nil {
 			return err
 		}
@@ -410,9 +387,7 @@ func TestFailedOpenReleasesEverything(t *testing.T) {
 	if err := open(l.Addr().String()); err != nil {
 		t.Errorf("the data folder was not released: %v", err)
 	}
-	if err := os.Remove(filepath.Join(dir, "shard-1", "votes.db")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.Remove(filepath.Join(dir, "shard-1", "votes.db")))
 	if err := open(l.Addr().String()); err == nil {
 		t.Error("the node opened without the store of a shard")
 	}

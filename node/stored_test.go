@@ -62,13 +62,9 @@ func startStoredMember(t *testing.T, file string) {
 		c.awaitReady()
 		checkStoredSale(t, c.nodes[0])
 		checkStoredKeys(t, c.nodes[0])
-		if r, _ := c.do(1, c.hold(1, 1, 9, 2)); r[0].Outcome != holdfast.SeatSold {
-			t.Errorf("a sold seat was held again: %v", r[0].Outcome)
-		}
+		c.expect(holdfast.SeatSold, 1, c.hold(1, 1, 9, 2))
 		must(t, c.nodes[0].FinalizeUpgrade())
-		if r, _ := c.do(1, c.hold(1, 1, 9, 6)); r[0].Outcome != holdfast.OK {
-			t.Errorf("the next hold failed: %v", r[0].Outcome)
-		}
+		c.expect(holdfast.OK, 1, c.hold(1, 1, 9, 6))
 		c.checkReplicas(1)
 	})
 	verifyArchives(t, dir) // the archives now hold entries from both the earlier build and this one
@@ -77,15 +73,11 @@ func startStoredMember(t *testing.T, file string) {
 // openFolder starts the first node with its data in dir, instead of on a simulated disk.
 func (c *cluster) openFolder(dir string) {
 	c.t.Helper()
-	disk, err := disk.OpenFolder(dir)
+	folder, err := disk.OpenFolder(dir)
 	must(c.t, err)
-	cfg := c.config
-	cfg.Name, cfg.RaftAddress, cfg.ClientAddress = "n1", "n1:7000", "n1:8000"
-	cfg.Network, cfg.Disk = c.net.Host(cfg.Name), disk
-	n, err := node.New(cfg)
-	must(c.t, err)
-	must(c.t, n.Open(c.t.Context()))
-	c.nodes[0] = n
+	cfg := c.configOf(0, name(0))
+	cfg.Disk = folder
+	c.openWith(0, cfg)
 }
 
 // storedOrders are the orders in the fixture: the first is in the snapshot, the second in the log after it.
@@ -150,12 +142,8 @@ func writeMember(t *testing.T) {
 	c.openFolder(dir)
 	c.awaitReady()
 	event, shard := c.event("stored", 100, command.Rules{ManyOpenHolds: true})
-	ok := func(cmd packable) {
-		if r, _ := c.do(shard, cmd); r[0].Outcome != holdfast.OK {
-			t.Fatalf("%T: %v", cmd, r[0].Outcome)
-		}
-	}
-	header := func() command.Header { return command.Header{ID: c.id(shard), Event: event} }
+	ok := func(cmd packable) { c.expect(holdfast.OK, shard, cmd) }
+	header := func() command.Header { return c.header(shard, event) }
 	paid, invoiced := c.hold(shard, event, 1, 0, 1), c.hold(shard, event, 2, 2)
 	price := holdfast.Money{AmountMinor: 10000, Currency: "eur"}
 	ok(paid)

@@ -171,7 +171,7 @@ func (tr *tracer) begins(path string) (done func(), err error) {
 	if tr.ignore != nil && tr.ignore(path, st.IsDir()) {
 		return count, nil
 	}
-	at, img := inodeOf(st), image{isDir: st.IsDir()}
+	at, img := inodeOf(st), image{}
 	if st.IsDir() {
 		img.names, err = tr.list(path)
 	} else {

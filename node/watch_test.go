@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"context"
-	"fmt"
 	"iter"
 	"net"
 	"slices"
@@ -45,13 +44,10 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 // revisionAt returns the event's current revision on node i.
 func (e *watchedEvent) revisionAt(i int) (revision holdfast.Revision) {
 	e.t.Helper()
-	_, err := e.nodes[i].Read(e.t.Context(), e.shard, true, func(m *fsm.Machine) {
+	e.read(i, e.shard, true, func(m *fsm.Machine) {
 		view, _ := m.Event(e.event)
 		revision = view.Revision
 	})
-	if err != nil {
-		e.t.Fatal(err)
-	}
 	return revision
 }
 
@@ -73,9 +69,7 @@ func (e *watchedEvent) change(times int) {
 			e.do(e.shard, e.holds[seat])
 			continue
 		}
-		release := &command.Release{Buyer: held.Buyer, Hold: holdfast.HoldID(held.ID)}
-		release.ID, release.Event = e.id(e.shard), e.event
-		e.do(e.shard, release)
+		e.do(e.shard, e.release(e.shard, held))
 		delete(e.holds, seat)
 	}
 }
@@ -97,11 +91,9 @@ func (e *watchedEvent) at(revision holdfast.Revision) []holdfast.SeatState {
 // clientOf starts a gRPC server for one node and returns a client that can reach only that node.
 func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	c.t.Helper()
-	pipe, address := bufconn.Listen(1<<20), fmt.Sprintf("n%d:8000", i+1)
+	pipe, address := bufconn.Listen(1<<20), name(i)+":8000"
 	server, err := rpc.New(rpc.Config{Node: c.nodes[i], Listener: pipe})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 	go func() { _ = server.Serve() }()
 	cl, err = client.New([]string{address}, client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
 		if to != address {
@@ -109,9 +101,7 @@ func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 		}
 		return pipe.DialContext(ctx)
 	})))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 	return cl, func() {
 		_ = cl.Close()
 		_ = server.Close()
@@ -148,12 +138,7 @@ func (m *seatMap) take(c client.Changes) {
 // snapshot to catch up.
 func (e *watchedEvent) fallBehind(follower, changes int) {
 	e.t.Helper()
-	name := func(i int) string { return fmt.Sprintf("n%d", i+1) }
-	for i := range e.nodes {
-		if i != follower {
-			e.net.Cut(name(i), name(follower))
-		}
-	}
+	e.isolate(follower)
 	e.change(changes)
 	must(e.t, e.nodes[e.awaitLeader(e.shard)].TakeSnapshotKeeping(e.shard, 10))
 	e.net.HealAll()
@@ -233,9 +218,7 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 			defer stop()
 			for {
 				changes, err, _ := next()
-				if err != nil {
-					t.Fatal(err)
-				}
+				must(t, err)
 				if changes.Full || len(changes.Seats) > 0 {
 					return changes
 				}
