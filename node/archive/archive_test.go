@@ -91,35 +91,24 @@ func (s *sale) machine(n int) *fsm.Machine {
 }
 
 // append archives the entries in the range [from, to).
-func (s *sale) append(t require, a *archive.Archive, from, to int) {
+func (s *sale) append(t disktest.T, a *archive.Archive, from, to int) {
 	for i := from; i < to; i++ {
-		if err := a.Append(s.indexes[i], 1, s.entries[i]); err != nil {
-			t.Fatal(err)
-		}
+		disktest.Must(t, a.Append(s.indexes[i], 1, s.entries[i]))
 	}
 }
 
-func (s *sale) base(t require, a *archive.Archive, n int) {
+func (s *sale) base(t disktest.T, a *archive.Archive, n int) {
 	m := s.machine(n)
 	view := m.StateView()
 	defer view.Release()
-	if err := a.WriteCheckpoint(m.Index(), view); err != nil {
-		t.Fatal(err)
-	}
+	disktest.Must(t, a.WriteCheckpoint(m.Index(), view))
 }
 
-// require is the interface common to testing.T and rapid.T.
-type require interface{ Fatal(args ...any) }
-
-func openArchive(t require, disk disk.Disk, limits archive.Limits) (*archive.Archive, disk.Dir) {
+func openArchive(t disktest.T, disk disk.Disk, limits archive.Limits) (*archive.Archive, disk.Dir) {
 	dir, err := disk.Dir("archive")
-	if err != nil {
-		t.Fatal(err)
-	}
+	disktest.Must(t, err)
 	a, err := archive.Open(dir, 1, 1, limits)
-	if err != nil {
-		t.Fatal(err)
-	}
+	disktest.Must(t, err)
 	return a, dir
 }
 
@@ -215,9 +204,7 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 				s.append(t, a, done, to)
 				done = to
 			case 2:
-				if err := a.Sync(); err != nil {
-					t.Fatal(err)
-				}
+				disktest.Must(t, a.Sync())
 				durable = done
 			case 3:
 				if done > 0 {
@@ -235,14 +222,10 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 			}
 		}
 		s.append(t, a, done, len(s.entries))
-		if err := a.Close(); err != nil {
-			t.Fatal(err)
-		}
+		disktest.Must(t, a.Close())
 		dir, _ := disk.Mount().Dir("archive")
 		r, err := archive.VerifyDir(dir, "", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		disktest.Must(t, err)
 		if m := s.machine(len(s.entries)); r.Digest != m.StateView().Digest() || len(r.Gaps) > 0 || r.TornTail > 0 {
 			t.Fatalf("the report is %+v", r)
 		}

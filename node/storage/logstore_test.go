@@ -155,19 +155,13 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 		broken := &breakable{memory.Mount(), rapid.IntRange(0, 8).Draw(t, "steps")}
 		open := func(d disk.Disk) *storage.Shard {
 			s, err := storage.Open(storage.Config{Disk: d, Name: "n1", Shards: 1, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			out, err := closeAtEnd(t, s).OpenShard(1)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			return closeAtEnd(t, out)
 		}
 		log := open(broken).Log
-		if err := log.StoreLogs(entries(1, last)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, log.StoreLogs(entries(1, last)))
 		done := log.DeleteRange(from, to) == nil
 
 		log = open(memory.Mount()).Log
@@ -218,16 +212,12 @@ func TestCacheMatchesTheLog(t *testing.T) {
 				for _, e := range batch {
 					e.Data = make([]byte, rapid.IntRange(1, 4<<20).Draw(t, "bytes"))
 				}
-				if err := cached.StoreLogs(batch); err != nil {
-					t.Fatal(err)
-				}
+				must(t, cached.StoreLogs(batch))
 				last += n
 			case 2: // delete the newest entries, as Raft does when they conflict with a new leader's
 				if last > 0 {
 					from := rapid.Uint64Range(1, last).Draw(t, "from")
-					if err := cached.DeleteRange(from, last); err != nil {
-						t.Fatal(err)
-					}
+					must(t, cached.DeleteRange(from, last))
 					last = from - 1
 				}
 			case 3:

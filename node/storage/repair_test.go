@@ -1,7 +1,6 @@
 package storage_test
 
 import (
-	"errors"
 	"log/slog"
 	"testing"
 
@@ -28,25 +27,14 @@ func TestRepairRemovesEntriesThatTheSnapshotInvalidates(t *testing.T) {
 	} {
 		s, err := storage.Open(storage.Config{Disk: sim.NewDisk(1, 1<<30).Mount(), Name: "n1", Shards: 1,
 			Log: slog.New(slog.DiscardHandler), Fatal: func(err error) { t.Error(err) }})
-		if err != nil {
-			t.Fatal(err)
-		}
-		stores, err := s.OpenShard(1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		stores := openShard(t, s, 1)
 		for _, index := range test.have {
-			if err := stores.Log.StoreLog(&raft.Log{Index: index, Term: 1, Type: raft.LogNoop}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, stores.Log.StoreLog(&raft.Log{Index: index, Term: 1, Type: raft.LogNoop}))
 		}
 		sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, 5, test.term, raft.Configuration{}, 1, nil)
-		if err == nil {
-			err = sink.Close()
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
+		must(t, sink.Close())
 		if _, err := stores.RepairLog(); err != nil {
 			t.Errorf("%s: %v", test.what, err)
 		}
@@ -55,8 +43,6 @@ func TestRepairRemovesEntriesThatTheSnapshotInvalidates(t *testing.T) {
 		if first != test.first || last != test.last {
 			t.Errorf("%s: left %d to %d, want %d to %d", test.what, first, last, test.first, test.last)
 		}
-		if err := errors.Join(stores.Close(), s.Close()); err != nil {
-			t.Error(err)
-		}
+		closeAll(t, stores, s)
 	}
 }

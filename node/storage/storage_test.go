@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/disk"
 	"github.com/holdfast-db/holdfast/node/disk/disktest"
 	"github.com/holdfast-db/holdfast/node/storage"
@@ -21,6 +20,7 @@ import (
 
 // Short names for helpers that most tests of this package use.
 var must, closeAll = disktest.Must, disktest.CloseAll
+var entry, entries = disktest.Entry, disktest.Entries
 
 // open opens the storage of a member. The test fails if a write to the disk fails.
 func open(t testing.TB, c disktest.Computer, name string) *storage.Store {
@@ -40,18 +40,6 @@ func tryOpen(t testing.TB, c disktest.Computer, name string) (*storage.Store, er
 		must(t, disk.Close())
 	}
 	return s, err
-}
-
-// entry returns a valid log entry without commands.
-func entry(index, term uint64) *raft.Log {
-	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
-}
-
-func entries(first, last uint64) (out []*raft.Log) {
-	for i := first; i <= last; i++ {
-		out = append(out, entry(i, 1))
-	}
-	return out
 }
 
 func openShard(t testing.TB, s *storage.Store, shard holdfast.ShardID) *storage.Shard {

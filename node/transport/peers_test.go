@@ -52,18 +52,10 @@ func meet(t *testing.T, network *sim.Network, names ...string) []*acquaintance {
 		})
 		must(t, err)
 		a.peers = transport.NewPeers(self, addresses, a.mux, a.clock, timing, slog.New(slog.DiscardHandler))
+		t.Cleanup(func() { closeAll(t, a.peers, a.mux) })
 		all = append(all, a)
 	}
 	return all
-}
-
-func part(t *testing.T, all []*acquaintance) {
-	for _, a := range all {
-		must(t, a.peers.Close())
-	}
-	for _, a := range all {
-		must(t, a.mux.Close())
-	}
 }
 
 func TestPeersKnowEachOther(t *testing.T) {
@@ -94,7 +86,6 @@ func TestPeersKnowEachOther(t *testing.T) {
 		}
 		network.HealAll()
 		time.Sleep(5 * time.Second)
-		part(t, all)
 	})
 }
 
@@ -131,7 +122,6 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 			t.Errorf("with one peer the skew is %v", skew)
 		}
 		network.HealAll()
-		part(t, all)
 	})
 }
 
@@ -148,6 +138,5 @@ func TestPeerWithAnotherAddressIsIgnored(t *testing.T) {
 				t.Errorf("the peer is known as %+v", p)
 			}
 		}
-		part(t, all)
 	})
 }

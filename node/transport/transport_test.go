@@ -47,13 +47,11 @@ type group struct {
 // logBook records log lines.
 type logBook struct {
 	slog.Handler
-	mu    *sync.Mutex
-	lines *[]string
+	mu    sync.Mutex
+	lines []string
 }
 
-func newLogBook() *logBook {
-	return &logBook{slog.DiscardHandler, new(sync.Mutex), new([]string)}
-}
+func newLogBook() *logBook { return &logBook{Handler: slog.DiscardHandler} }
 
 func (b *logBook) Enabled(context.Context, slog.Level) bool { return true }
 func (b *logBook) WithAttrs([]slog.Attr) slog.Handler       { return b }
@@ -61,14 +59,14 @@ func (b *logBook) WithAttrs([]slog.Attr) slog.Handler       { return b }
 func (b *logBook) Handle(_ context.Context, r slog.Record) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	*b.lines = append(*b.lines, r.Message)
+	b.lines = append(b.lines, r.Message)
 	return nil
 }
 
 func (b *logBook) has(part string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.ContainsFunc(*b.lines, func(line string) bool { return strings.Contains(line, part) })
+	return slices.ContainsFunc(b.lines, func(line string) bool { return strings.Contains(line, part) })
 }
 
 func newMember(t *testing.T, network *sim.Network, name string) *member {
@@ -76,7 +74,7 @@ func newMember(t *testing.T, network *sim.Network, name string) *member {
 }
 
 // newCluster starts three members, each with a Raft group for every given shard. The first member bootstraps the
-// groups.
+// groups. The members must be running at the end of the test, which stops them.
 func newCluster(t *testing.T, shards ...holdfast.ShardID) (*sim.Network, []*member) {
 	network := sim.NewNetwork(1)
 	var members []*member
@@ -84,6 +82,7 @@ func newCluster(t *testing.T, shards ...holdfast.ShardID) (*sim.Network, []*memb
 	for _, name := range []string{"n1", "n2", "n3"} {
 		m := newMember(t, network, name)
 		m.start(shards...)
+		t.Cleanup(m.stop)
 		members = append(members, m)
 		servers = append(servers, raft.Server{ID: m.id(), Address: raft.ServerAddress(m.address())})
 	}
@@ -149,9 +148,7 @@ func (m *member) stop() {
 
 func (m *member) stopGroup(shard holdfast.ShardID) {
 	g := m.groups[shard]
-	if err := g.Shutdown().Error(); err != nil {
-		m.t.Fatal(err)
-	}
+	must(m.t, g.Shutdown().Error())
 	must(m.t, g.stores.Close())
 	delete(m.groups, shard)
 }
@@ -176,23 +173,10 @@ func (m *member) apply(shard holdfast.ShardID) error {
 }
 
 // countingFSM counts applied entries.
-type countingFSM struct {
-	mu sync.Mutex
-	n  int
-}
+type countingFSM struct{ n atomic.Int64 }
 
-func (f *countingFSM) Apply(*raft.Log) any {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.n++
-	return nil
-}
-
-func (f *countingFSM) applied() int {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.n
-}
+func (f *countingFSM) Apply(*raft.Log) any { return f.n.Add(1) }
+func (f *countingFSM) applied() int64      { return f.n.Load() }
 
 func (f *countingFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("none") }
 func (f *countingFSM) Restore(io.ReadCloser) error         { return errors.New("none") }
@@ -216,7 +200,6 @@ func TestGroupsShareOneListener(t *testing.T) {
 			if m.log.has("pre-vote is disabled") {
 				t.Error("pre-vote is off")
 			}
-			m.stop()
 		}
 		if !slices.ContainsFunc(members, func(m *member) bool { return m.log.has("pre-vote successful") }) {
 			t.Error("a leader was elected without a pre-vote")
@@ -245,9 +228,6 @@ func TestPreVotePreventsNeedlessElection(t *testing.T) {
 		if now := leader(t, members, 1); now != l || now.groups[1].CurrentTerm() != term {
 			t.Errorf("the leader is %s in term %d, it was %s in term %d", now.name, now.groups[1].CurrentTerm(), l.name, term)
 		}
-		for _, m := range members {
-			m.stop()
-		}
 	})
 }
 
@@ -267,9 +247,6 @@ func TestSlowDiskCausesNoElection(t *testing.T) {
 		}
 		if now := l.groups[1]; now.State() != raft.Leader || now.CurrentTerm() != term {
 			t.Errorf("the leader is %v in term %d, the term was %d", now.State(), now.CurrentTerm(), term)
-		}
-		for _, m := range members {
-			m.stop()
 		}
 	})
 }
@@ -312,9 +289,6 @@ func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 		if n := behind.groups[1].fsm.applied(); n != 1 {
 			t.Errorf("%d entries after the return of the member that has the entry, want 1", n)
 		}
-		for _, m := range members {
-			m.stop()
-		}
 	})
 }
 
@@ -334,9 +308,6 @@ func TestHaltedShardDoesNotAffectOthers(t *testing.T) {
 		time.Sleep(15 * time.Second) // Raft waits up to 10 s before it retries a failed follower
 		if n := members[0].groups[1].fsm.applied(); n != 1 {
 			t.Errorf("the repaired shard has applied %d entries, want 1", n)
-		}
-		for _, m := range members {
-			m.stop()
 		}
 	})
 }
@@ -368,9 +339,6 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 		}
 		network.HealAll()
 		time.Sleep(time.Second)
-		for _, m := range members {
-			m.stop()
-		}
 	})
 }
 

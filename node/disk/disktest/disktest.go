@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/node/disk"
 	"github.com/holdfast-db/holdfast/node/sim"
 )
@@ -50,8 +53,14 @@ func memory() Computer {
 	}
 }
 
+// T is what testing.TB and rapid.T have in common.
+type T interface {
+	Helper()
+	Fatal(args ...any)
+}
+
 // Must fails the test if err is not nil.
-func Must(t testing.TB, err error) {
+func Must(t T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -64,4 +73,17 @@ func CloseAll(t testing.TB, closers ...interface{ Close() error }) {
 	for _, c := range closers {
 		Must(t, c.Close())
 	}
+}
+
+// Entry returns a valid log entry without commands.
+func Entry(index, term uint64) *raft.Log {
+	return &raft.Log{Index: index, Term: term, Data: command.FinishEntry(command.BeginEntry(nil), 0, int64(index), 0)}
+}
+
+// Entries returns an Entry of term 1 for each index from first to last.
+func Entries(first, last uint64) (out []*raft.Log) {
+	for i := first; i <= last; i++ {
+		out = append(out, Entry(i, 1))
+	}
+	return out
 }
