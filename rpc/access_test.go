@@ -40,9 +40,7 @@ func guard(t *testing.T, s *served) *guarded {
 	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir()}
 	g.authority = newAuthority(t, g.dir)
 	server, err := rpc.New(rpc.Config{Node: s.nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	go server.Serve()
 	t.Cleanup(func() { server.Close() })
 	return g
@@ -50,9 +48,7 @@ func guard(t *testing.T, s *served) *guarded {
 
 func newAuthority(t *testing.T, dir string) *authority.Authority {
 	a, err := authority.Create(dir, "tickets.example.org")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return a
 }
 
@@ -62,9 +58,7 @@ func (g *guarded) identity(a *authority.Authority, role identity.Role) *identity
 		g.t.Fatal(err)
 	}
 	i, err := identity.Load(dir, nil)
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, err)
 	g.t.Cleanup(func() { i.Close() })
 	return i
 }
@@ -75,9 +69,7 @@ func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOpt
 
 func (g *guarded) conn(options ...grpc.DialOption) *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///n1", options...)
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	must(g.t, err)
 	g.t.Cleanup(func() { conn.Close() })
 	return conn
 }
@@ -163,14 +155,12 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		as := func(role identity.Role) *client.Client {
 			creds := g.identity(g.authority, role).ClientCredentials()
 			c, err := client.New([]string{"n1"}, client.WithCredentials(creds), client.WithDialOptions(g.options(creds)...))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
 		}
 		operator, edge := as(identity.Operator), as(identity.Edge)
-		event := s.concert(operator)
+		event := s.onSale(operator, concert(10))
 		h, err := edge.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 		if err != nil {
 			t.Fatal("an edge frontend holds seats:", err)
@@ -181,18 +171,8 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 				_, err := edge.Refund(ctx, client.RefundRequest{Event: event, Order: h.ID.Order(), Reason: holdfast.RefundOrganizer})
 				return err
 			},
-			"all access codes": func() error {
-				for _, err := range edge.Codes(ctx, event) {
-					return err
-				}
-				return nil
-			},
-			"all orders": func() error {
-				for _, err := range edge.Orders(ctx, event) {
-					return err
-				}
-				return nil
-			},
+			"all access codes": func() error { return firstError(edge.Codes(ctx, event)) },
+			"all orders":       func() error { return firstError(edge.Orders(ctx, event)) },
 		} {
 			if err := try(); !errors.Is(err, holdfast.Denied) {
 				t.Errorf("%s: %v", what, err)
@@ -220,9 +200,7 @@ func TestUserTokens(t *testing.T) {
 				return token, err
 			}
 			c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...), client.WithUserToken(token))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
 		}
@@ -234,9 +212,7 @@ func TestUserTokens(t *testing.T) {
 		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})
 		other := as(frontend, holdfast.User{Organization: "other", Mail: "eve@example.org", Role: holdfast.RoleOwner})
 		event, err := anna.ApplyEvent(ctx, hall("acme"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if err := anna.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}); err != nil {
 			t.Error(err)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -22,6 +23,13 @@ import (
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // served is an in-process test cluster that runs in virtual time. Its RPC servers listen on in-memory pipes.
 type served struct {
@@ -46,22 +54,13 @@ func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)
 			name := fmt.Sprintf("n%d", i+1)
 			n, err := node.New(node.Config{Name: name, RaftAddress: peers[i], ClientAddress: name, Peers: peers, BootstrapExpect: members,
 				Shards: shards, Network: network.Host(name), Disk: sim.NewDisk(uint64(i), 4<<30).Mount(), Version: "test"})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := n.Open(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
+			must(t, n.Open(t.Context()))
 			s.serve(name, n)
 		}
-		defer s.close()
+		t.Cleanup(s.close)
 		s.await("the cluster is ready", func() bool {
-			for _, n := range s.nodes {
-				if !n.Ready() {
-					return false
-				}
-			}
-			return true
+			return !slices.ContainsFunc(s.nodes, func(n *node.Node) bool { return !n.Ready() })
 		})
 		test(t, s)
 	})
@@ -70,9 +69,7 @@ func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)
 func (s *served) serve(address string, n *node.Node) {
 	pipe := bufconn.Listen(1 << 20)
 	server, err := rpc.New(rpc.Config{Node: n, Listener: pipe})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	go func() {
 		if err := server.Serve(); err != nil {
 			s.t.Error(err)
@@ -142,39 +139,39 @@ func (c *pipeConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-func (s *served) client() *client.Client {
+// client returns a client that is closed at the end of the test.
+func (s *served) client(options ...grpc.DialOption) *client.Client {
 	s.t.Helper()
-	c, err := client.New([]string{"n1"}, client.WithDialOptions(s.dialer()))
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	c, err := client.New([]string{"n1"}, client.WithDialOptions(append(options, s.dialer())...))
+	must(s.t, err)
+	s.t.Cleanup(func() { _ = c.Close() })
 	return c
 }
 
 // conn returns a plain connection, for requests that package client does not send.
-func (s *served) conn(address string) *grpc.ClientConn {
+func (s *served) conn(address string, options ...grpc.DialOption) *grpc.ClientConn {
 	s.t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+address, s.dialer(), insecureOption())
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	conn, err := grpc.NewClient("passthrough:///"+address, append(options, s.dialer(), insecureOption())...)
+	must(s.t, err)
+	s.t.Cleanup(func() { _ = conn.Close() })
 	return conn
 }
 
-// concert creates an event with ten seats and opens its sale.
-func (s *served) concert(c *client.Client) client.EventRef {
+// onSale creates an event and opens its sale.
+func (s *served) onSale(c *client.Client, spec command.EventSpec) client.EventRef {
 	s.t.Helper()
-	applied, err := c.ApplyEvent(s.t.Context(), command.EventSpec{Name: "concert", Currency: "eur",
-		Tiers:    []command.Tier{{Name: "seat", PriceMinor: 2500}},
-		Sections: []command.Section{{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true}})
-	if err == nil {
-		err = c.OpenSale(s.t.Context(), applied.EventRef)
-	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	applied, err := c.ApplyEvent(s.t.Context(), spec)
+	must(s.t, err)
+	must(s.t, c.OpenSale(s.t.Context(), applied.EventRef))
 	return applied.EventRef
+}
+
+// concert returns an event with one row of seats.
+func concert(seats uint16) command.EventSpec {
+	return command.EventSpec{Name: "concert", Currency: "eur",
+		Tiers:    []command.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections: []command.Section{{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: seats, Tier: holdfast.AnyTier}}}},
+		Rules:    command.Rules{SkipCoolDown: true}}
 }
 
 func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {

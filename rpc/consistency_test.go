@@ -24,7 +24,6 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 			follower++
 		}
 		conn := s.conn(s.nodes[follower].Status().Name)
-		defer conn.Close()
 		asked := 0
 		for _, file := range []protoreflect.FileDescriptor{api.File_holdfast_proto, api.File_persons_proto} {
 			for i := range file.Services().Len() {

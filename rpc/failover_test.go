@@ -16,8 +16,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 	const most = 900 * time.Millisecond
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event := s.concert(c)
+		event := s.onSale(c, concert(10))
 		calls := map[string]func() error{
 			"read": func() error { _, err := c.Event(t.Context(), event); return err },
 			"stale read": func() error {

@@ -277,9 +277,7 @@ func messageTypes(t *testing.T, file protoreflect.FileDescriptor) (all []reflect
 	t.Helper()
 	for i := range file.Messages().Len() {
 		m, err := protoregistry.GlobalTypes.FindMessageByName(file.Messages().Get(i).FullName())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		all = append(all, reflect.TypeOf(m.Zero().Interface()).Elem())
 	}
 	return all

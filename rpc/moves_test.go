@@ -16,23 +16,16 @@ import (
 // once. Clients that still address the old shard must wait, and then reach the new one.
 func TestClientsFollowAnInterruptedMove(t *testing.T) {
 	inCluster(t, 3, 2, func(t *testing.T, s *served) {
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
-		event := s.concert(c)
+		event := s.onSale(c, concert(10))
 		hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)})
-		must(err)
+		must(t, err)
 		for shard, want := range map[holdfast.ShardID]error{2: holdfast.EventNotMovable, 3: holdfast.Invalid} {
 			if _, err := c.MoveEvent(ctx, event, shard); !errors.Is(err, want) {
 				t.Errorf("move of an open sale to shard %s: %v", shard, err)
 			}
 		}
-		must(c.PauseSale(ctx, event))
+		must(t, c.PauseSale(ctx, event))
 
 		var running sync.WaitGroup
 		start := func(name string, call func(context.Context, *client.Client) error) {
@@ -56,7 +49,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		_, err = c.Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, Number: 1, To: 2}}, nil)
-		must(err)
+		must(t, err)
 		s.stop(s.leader(1))
 
 		start("read", func(ctx context.Context, c *client.Client) error {
@@ -65,10 +58,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 		})
 		start("command", func(ctx context.Context, c *client.Client) error { return c.OpenSale(ctx, event) })
 		start("list", func(ctx context.Context, c *client.Client) error {
-			for _, err := range c.Orders(ctx, event) {
-				return err
-			}
-			return nil
+			return firstError(c.Orders(ctx, event))
 		})
 		start("batch", func(ctx context.Context, c *client.Client) error {
 			_, err := c.Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)

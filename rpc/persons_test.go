@@ -19,14 +19,11 @@ import (
 func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
 		k := holdfast.PersonKey{Hold: holdfast.HoldID{7}, Salt: [8]byte{1}, Wrapped: [64]byte{2}}
 		if _, err := c.PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("an unknown key returned %v", err)
 		}
-		if err := s.servers[2].Close(); err != nil { // makes the node unreachable for clients, but does not stop it
-			t.Fatal(err)
-		}
+		must(t, s.servers[2].Close()) // makes the node unreachable for clients, but does not stop it
 		if err := c.PutPersonKey(ctx, k); err != nil {
 			t.Fatalf("with two of three members: %v", err)
 		}
@@ -75,11 +72,8 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 func TestPersonKeyNeedsMajority(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
 		for _, i := range []int{1, 2} {
-			if err := s.servers[i].Close(); err != nil {
-				t.Fatal(err)
-			}
+			must(t, s.servers[i].Close())
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
@@ -95,7 +89,6 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 func TestPersonKeyRequestsAreValidated(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		conn := s.conn("n1")
-		defer conn.Close()
 		persons, ctx := api.NewPersonsClient(conn), t.Context()
 		hold, salt := make([]byte, 16), make([]byte, 8)
 		_, zero := persons.Put(ctx, &api.PutPersonKeyRequest{Hold: hold, Salt: salt, Wrapped: make([]byte, 64)})
@@ -115,25 +108,18 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
-		event := s.concert(c)
+		event := s.onSale(c, concert(10))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if blob, err := c.Person(ctx, event, h.ID); err != nil || len(blob) != 0 {
 			t.Errorf("before any data was stored, reading returned %q, %v", blob, err)
 		}
-		if err := c.PutPerson(ctx, event, h.ID, []byte("ciphertext")); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.PutPerson(ctx, event, h.ID, []byte("ciphertext")))
 		if blob, err := c.Person(ctx, event, h.ID); err != nil || string(blob) != "ciphertext" {
 			t.Errorf("reading the data returned %q, %v", blob, err)
 		}
 		for i, id := range []holdfast.EventID{event.ID, event.ID, event.ID + 1} {
-			if err := c.PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}))
 		}
 		holds, all, err := c.PersonHolds(ctx, event.ID)
 		if err != nil || !all || len(holds) != 1 || holds[0] != (holdfast.HoldID{1}) {

@@ -21,14 +21,11 @@ import (
 func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
 			Sections: []command.Section{{Name: "floor", Capacity: 10}},
 			Queue:    command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), CeilingMax: 10}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
 		entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
@@ -63,9 +60,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
 		key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{1}, NotBeforeMs: at(0), NotAfterMs: at(time.Hour)}
-		if err := c.PutKey(ctx, key); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.PutKey(ctx, key))
 		if keys, err := c.Keys(ctx); err != nil || len(keys) != 1 || keys[0] != key {
 			t.Errorf("the keys read %+v, %v", keys, err)
 		}
@@ -75,9 +70,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
-		defer c.Close()
-		defer conn.Close()
-		event, ctx, lines := s.concert(c), t.Context(), api.NewQueueClient(conn)
+		event, ctx, lines := s.onSale(c, concert(10)), t.Context(), api.NewQueueClient(conn)
 		_, without := lines.Get(ctx, &api.GetQueueRequest{Shard: 1, Event: uint32(event.ID)})
 		_, noKey := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: []byte("short")})
 		_, noHash := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: [][]byte{{1}}})
@@ -99,12 +92,9 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
 		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
 			Sections: []command.Section{{Name: "floor", Capacity: 10_000}}, Queue: command.QueueRules{Enabled: true}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		report := client.LatencyReport{Event: applied.EventRef, Frontend: "f1", Holds: 10, Hold: 5 * time.Millisecond, OrdersPerMinute: 60}
 		err = errors.Join(c.OpenQueue(ctx, report.Event), c.Draw(ctx, report.Event, holdfast.BeaconRound{}), c.OpenSale(ctx, report.Event))
 		if _, _, failed := c.JoinBatch(ctx, client.JoinBatchRequest{Event: report.Event, Count: 4000, Root: [32]byte{1}}); err != nil || failed != nil {

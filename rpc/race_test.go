@@ -22,12 +22,12 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 	const submitters, rounds, watchers = 16, 6, 6
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event := s.hall(c, submitters)
+		spec := concert(submitters)
+		spec.Rules.ManyOpenHolds = true
+		event := s.onSale(c, spec)
 		conns := map[string]*grpc.ClientConn{}
 		for address := range s.pipes {
 			conns[address] = s.conn(address)
-			defer conns[address].Close()
 		}
 		var work sync.WaitGroup
 		for i := range submitters {
@@ -44,30 +44,13 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 		}
 		work.Wait()
 		now, err := c.Seats(t.Context(), event)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		for seat, state := range now.States {
 			if state != holdfast.Free {
 				t.Errorf("seat %d is %v after its last hold was released", seat, state)
 			}
 		}
 	})
-}
-
-// hall creates an event with one row of seats, in which a buyer may have many holds.
-func (s *served) hall(c *client.Client, seats int) client.EventRef {
-	s.t.Helper()
-	applied, err := c.ApplyEvent(s.t.Context(), command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "seat"}},
-		Sections: []command.Section{{Name: "stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: uint16(seats), Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true, ManyOpenHolds: true}})
-	if err == nil {
-		err = c.OpenSale(s.t.Context(), applied.EventRef)
-	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return applied.EventRef
 }
 
 // watchBriefly watches the event several times and leaves each time after the first message.
@@ -131,22 +114,26 @@ func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Re
 	return result
 }
 
-// leader returns the connection to the shard's leader, or nil if none is known.
-func (p *submitter) leader() *grpc.ClientConn {
-	return p.conns[p.nodes[0].Routes().Shards[p.event.Shard].LeaderAddress]
+// send sends the batch to the shard's leader on a new stream. It returns nil if that fails.
+func (p *submitter) send(ctx context.Context, b *api.Batch) api.Claims_StreamClient {
+	leader := p.conns[p.nodes[0].Routes().Shards[p.event.Shard].LeaderAddress]
+	if leader == nil {
+		return nil
+	}
+	stream, err := api.NewClaimsClient(leader).Stream(ctx)
+	if err != nil || stream.Send(b) != nil {
+		return nil
+	}
+	return stream
 }
 
 // submitAndCancel sends the batch and cancels the stream. cancelAt selects the moment: at once, after the answer, or
 // after closing the sending side.
 func (p *submitter) submitAndCancel(b *api.Batch, cancelAt int) {
-	leader := p.leader()
-	if leader == nil {
-		return
-	}
 	ctx, cancel := context.WithCancel(p.t.Context())
 	defer cancel()
-	stream, err := api.NewClaimsClient(leader).Stream(ctx)
-	if err != nil || stream.Send(b) != nil {
+	stream := p.send(ctx, b)
+	if stream == nil {
 		return
 	}
 	switch cancelAt % 3 {
@@ -159,14 +146,10 @@ func (p *submitter) submitAndCancel(b *api.Batch, cancelAt int) {
 
 // submit sends the batch on a new stream and returns the answer, or nil if it did not reach the shard's leader.
 func (p *submitter) submit(b *api.Batch) *api.BatchResult {
-	leader := p.leader()
-	if leader == nil {
-		return nil
-	}
 	ctx, cancel := context.WithCancel(p.t.Context())
 	defer cancel()
-	stream, err := api.NewClaimsClient(leader).Stream(ctx)
-	if err != nil || stream.Send(b) != nil {
+	stream := p.send(ctx, b)
+	if stream == nil {
 		return nil
 	}
 	answer, err := stream.Recv()

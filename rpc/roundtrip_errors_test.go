@@ -125,9 +125,7 @@ func testApply(t *testing.T, w *wire) {
 			return single(convert.Result(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
 		got, err := w.client.ApplyEvent(t.Context(), in.Spec)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		w.checked(t, f, got, client.Applied{EventRef: client.EventRef{Name: in.Spec.Name, ID: in.Event,
 			Shard: in.Shard}, Version: in.Is, LogPosition: in.Last})
 	}
@@ -155,9 +153,7 @@ func testBatches(t *testing.T, w *wire) {
 			return single(convert.Result(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
 		})
 		got, err := w.client.Do(t.Context(), in.Event, cmds, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		w.traced.trace(f, reflect.ValueOf(&in.Results[0]), func() any { return in.Results[0].Append(nil) })
 		next := in.LogPosition
 		next.Slot++

@@ -75,12 +75,7 @@ type shop struct {
 // each request reaches the right shard and event.
 func testNode(t *testing.T, w *wire) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
-		c, err := client.New([]string{"n1"}, client.WithDialOptions(append(w.observe(), s.dialer())...))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer c.Close()
-		p := &shop{T: t, w: w, s: s, c: c}
+		p := &shop{T: t, w: w, s: s, c: s.client(w.observe()...)}
 		p.sale()
 		p.queue()
 		p.persons()
@@ -94,9 +89,7 @@ func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
 		applied, err := p.c.ApplyEvent(p.Context(), spec)
-		if err != nil {
-			p.Fatal(err)
-		}
+		must(p, err)
 		if p.event = applied.EventRef; p.event.Shard == 2 && p.event.ID > 2 {
 			return
 		}
@@ -104,18 +97,11 @@ func (p *shop) create(spec command.EventSpec) {
 	p.Fatal("no event on the second shard")
 }
 
-func (p *shop) must(err error) {
-	p.Helper()
-	if err != nil {
-		p.Fatal(err)
-	}
-}
-
 // machine reads the event's state machine directly.
 func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	p.Helper()
 	_, err := p.s.nodes[0].Read(p.Context(), p.event.Shard, false, func(m *fsm.Machine) { found = read(m) })
-	p.must(err)
+	must(p, err)
 	return found
 }
 
@@ -126,7 +112,7 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 	p.Helper()
 	for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
 		got, err := read(opts...)
-		p.must(err)
+		must(p, err)
 		at := logPosition(got)
 		if at.Shard != p.event.Shard || at.Index == 0 || at.Term == 0 || at.Clock == 0 {
 			p.Errorf("%T has the log position %+v", got, at)
@@ -144,32 +130,32 @@ func (p *shop) sale() {
 		Rules:    command.Rules{ManyOpenHolds: true, SkipCoolDown: true},
 		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
 			Promos: []command.Promo{{Code: promo, AmountMinor: 300}}}})
-	p.must(c.OpenSale(ctx, p.event))
+	must(p, c.OpenSale(ctx, p.event))
 	hold := func(count uint8) client.Hold {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: p.event, Buyer: anna,
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: count}}})
-		p.must(err)
+		must(p, err)
 		return h
 	}
 	var sold []client.Hold
 	for i, to := range []holdfast.ContactID{contact, {9}} {
 		h := hold(2)
 		quote, err := c.Quote(ctx, p.event, h.ID, promo)
-		p.must(err)
+		must(p, err)
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
 			Amount: quote.Total, Promo: promo, Contact: to})
-		p.must(err)
+		must(p, err)
 		_, err = c.Sell(ctx, client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1,
 			Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"})
-		p.must(err)
+		must(p, err)
 		sold = append(sold, h)
 	}
-	p.must(c.PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
+	must(p, c.PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
 	if blob, err := c.Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
 		p.Errorf("what is kept about a person reads %q, %v", blob, err)
 	}
 	open, released := hold(3), hold(1)
-	p.must(c.Release(ctx, client.HoldRef{Event: p.event, Buyer: anna, Hold: released.ID}))
+	must(p, c.Release(ctx, client.HoldRef{Event: p.event, Buyer: anna, Hold: released.ID}))
 	if _, err := c.GetHold(ctx, p.event, released.ID); !errors.Is(err, holdfast.HoldReleased) {
 		p.Errorf("a released hold reads %v", err)
 	}
@@ -178,8 +164,7 @@ func (p *shop) sale() {
 		func(e client.Event) holdfast.LogPosition { return e.LogPosition },
 		func(at holdfast.LogPosition) client.Event {
 			return eventOf(p.event.Shard, machine(p, func(m *fsm.Machine) convert.EventView {
-				v,
-					_ := convert.FindEvent(m, p.event.ID)
+				v, _ := convert.FindEvent(m, p.event.ID)
 				return v
 			}), at)
 		})
@@ -210,7 +195,7 @@ func (p *shop) sale() {
 			return []client.Order{orderOf(p.event, machine(p, order), at)}
 		})
 	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
-	p.must(err)
+	must(p, err)
 	defer view.Release()
 	states, revision, _ := view.Seats(p.event.ID)
 	seats := client.SeatMap{Event: p.event, Revision: revision}
@@ -221,24 +206,24 @@ func (p *shop) sale() {
 		func(m client.SeatMap) holdfast.LogPosition { return m.LogPosition },
 		func(at holdfast.LogPosition) client.SeatMap { seats.LogPosition = logPositionOf(at); return seats })
 	changes, err := collect(c.Watch(ctx, p.event, revision), 1)
-	p.must(err)
+	must(p, err)
 	if changes[0].Full || changes[0].Revision != revision || len(changes[0].Seats) != 1 {
 		p.Errorf("from the last revision on the changes are %+v", changes)
 	}
 	_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: open.ID, Attempt: 1,
 		Amount: holdfast.Money{AmountMinor: 3150, Currency: "eur"}})
-	p.must(err)
+	must(p, err)
 	p.money(open.ID, promo)
-	p.must(c.SetRestoreEpoch(ctx, p.event.Shard, 7, false))
+	must(p, c.SetRestoreEpoch(ctx, p.event.Shard, 7, false))
 	p.money(open.ID, promo)
-	p.must(c.SetRestoreEpoch(ctx, p.event.Shard, 7, true))
+	must(p, c.SetRestoreEpoch(ctx, p.event.Shard, 7, true))
 }
 
 // money checks the client's reads of payments, outbox tasks and price quotes against the node's state.
 func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	ctx, c := p.Context(), p.c
 	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
-	p.must(err)
+	must(p, err)
 	defer view.Release()
 	restoreEpoch, suspended := view.RestoreEpoch()
 	who := client.ClusterIdentity{Cluster: p.s.nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
@@ -249,7 +234,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 				Ledger: ledgerOf("eur", view.Ledger(p.event.ID)), LogPosition: logPositionOf(at)}
 			// The shard's wall time has advanced since view was taken, so read the expected time from a new view.
 			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
-			p.must(err)
+			must(p, err)
 			defer again.Release()
 			b.Wall = time.UnixMilli(again.WallMs())
 			for v := range view.Payments(p.event.ID) {
@@ -270,11 +255,9 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		})
 	all := view.Effects(1, 100)
 	got, err := collect(c.Effects(ctx, p.event.Shard), 100)
-	p.must(err)
+	must(p, err)
 	p.w.checked(p.T, &filler{}, got, effectsOf(p.event.Shard, all))
-	conn, err := grpc.NewClient("passthrough:///n1", append(p.w.observe(), p.s.dialer(), insecureOption())...)
-	p.must(err)
-	defer conn.Close()
+	conn := p.s.conn("n1", p.w.observe()...)
 	page, err := api.NewSettlementClient(conn).Effects(ctx,
 		&api.EffectsRequest{Shard: uint32(p.event.Shard), From: uint64(all[0].ID), Max: 1,
 			Consistency: api.Consistency_STALE})
@@ -283,7 +266,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		p.Errorf("a page of one effect is %v, %v", page, err)
 	}
 	_, err = api.NewPersonsClient(conn).Holds(ctx, &api.PersonHoldsRequest{Event: 1, From: 1})
-	p.must(err)
+	must(p, err)
 }
 
 // queue admits visitors and reads the queue.
@@ -298,11 +281,11 @@ func (p *shop) queue() {
 	entry := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
 	first, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{Event: p.event, Count: 2, Root: draw.Root(leaves)})
-	p.must(err)
+	must(p, err)
 	entry.Number, entry.Path = first+1, draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
 	_, err = c.StartSession(ctx, entry)
-	p.must(err)
+	must(p, err)
 
 	same(p, func(o ...client.ReadOption) (client.Queue, error) { return c.Queue(ctx, p.event, o...) },
 		func(l client.Queue) holdfast.LogPosition { return l.LogPosition },
@@ -324,8 +307,7 @@ func (p *shop) queue() {
 	}, func(v client.Visitor) holdfast.LogPosition { return v.LogPosition },
 		func(at holdfast.LogPosition) client.Visitor {
 			return visitorOf(p.event, machine(p, func(m *fsm.Machine) fsm.VisitorView {
-				v,
-					_ := m.Visitor(p.event.ID, entry.Key.Buyer())
+				v, _ := m.Visitor(p.event.ID, entry.Key.Buyer())
 				return v
 			}), at)
 		})
@@ -335,9 +317,9 @@ func (p *shop) queue() {
 			p.Errorf("the draw's record is %+v, %v", record, err)
 		}
 		_, err = c.Keys(ctx, opts...)
-		p.must(err)
+		must(p, err)
 		_, err = c.Events(ctx, opts...)
-		p.must(err)
+		must(p, err)
 	}
 }
 
@@ -345,9 +327,9 @@ func (p *shop) queue() {
 func (p *shop) persons() {
 	ctx, c := p.Context(), p.c
 	k := filled[holdfast.PersonKey](&filler{})
-	p.must(c.PutPersonKey(ctx, k))
+	must(p, c.PutPersonKey(ctx, k))
 	got, err := c.PersonKey(ctx, k.Hold, k.Salt)
-	p.must(err)
+	must(p, err)
 	p.w.checked(p.T, &filler{}, got, k)
 	holds, all, err := c.PersonHolds(ctx, k.Event)
 	if err != nil || !all || !slices.Equal(holds, []holdfast.HoldID{k.Hold}) {
@@ -356,16 +338,16 @@ func (p *shop) persons() {
 	for _, erased := range []bool{false, true} {
 		summaries, err := c.PersonsSummaries(ctx)
 		have, me := p.s.nodes[0].PersonKeys().Status(), p.s.nodes[0].Status()
-		p.must(err)
+		must(p, err)
 		p.w.checked(p.T, &filler{}, summaries, []client.PersonsSummary{{ID: me.ID, Name: me.Name, Address: "n1",
 			Keys: have.Keys, Erased: have.Erased, Digest: have.Digest}})
 		export, err := c.ExportPersonKeys(ctx, true)
-		p.must(err)
+		must(p, err)
 		if slices.Contains(export.Keys, k) == erased || slices.Contains(export.Erased, k.Hold) != erased {
 			p.Errorf("erased: %t, but the export is %v", erased, export)
 		}
 		f, err := c.ErasePersons(ctx, []holdfast.HoldID{k.Hold})
-		p.must(err)
+		must(p, err)
 		p.w.checked(p.T, &filler{}, f, client.Erasure{Members: []client.MemberErasure{{ID: me.ID, Name: me.Name,
 			Address: "n1"}}})
 	}
@@ -377,16 +359,16 @@ func (p *shop) persons() {
 // members exercises the client's membership and status calls.
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
-	p.must(c.Transfer(ctx, p.event.Shard, "n1"))
-	p.must(c.ChangeMember(ctx, client.Promote, p.s.nodes[0].Status().ID))
-	p.must(c.FinalizeUpgrade(ctx))
-	p.must(c.Drain(ctx, "n1", true))
-	p.must(c.Leave(ctx, "n1"))
+	must(p, c.Transfer(ctx, p.event.Shard, "n1"))
+	must(p, c.ChangeMember(ctx, client.Promote, p.s.nodes[0].Status().ID))
+	must(p, c.FinalizeUpgrade(ctx))
+	must(p, c.Drain(ctx, "n1", true))
+	must(p, c.Leave(ctx, "n1"))
 	at, err := c.HashState(ctx, p.event.Shard)
-	p.must(err)
+	must(p, err)
 	got, err := c.Digest(ctx, "n1", p.event.Shard, at.Index)
-	p.must(err)
-	p.must(c.BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
+	must(p, err)
+	must(p, c.BackupShard(ctx, "n1", p.event.Shard, 1, at.Index, io.Discard))
 	if want, err := p.s.nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
 		p.Errorf("the state hash is %x, want %x, %v", got, want, err)
 	}

@@ -34,8 +34,7 @@ var anna = holdfast.BuyerID{1}
 func TestHoldThroughServerAndLog(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event, ctx := s.concert(c), t.Context()
+		event, ctx := s.onSale(c, concert(10)), t.Context()
 
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3, 4)})
 		if err != nil || h.LogPosition.Index == 0 || h.LogPosition.Term == 0 {
@@ -72,14 +71,9 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 			if err != nil || len(all) != 1 || all[0].EventRef != event {
 				t.Errorf("the list reads %+v, %v", all, err)
 			}
-			n := 0
-			for o, err := range c.Orders(ctx, event, opts...) {
-				if n++; err != nil || o.ID != h.ID.Order() {
-					t.Errorf("an order in the list: %+v, %v", o, err)
-				}
-			}
-			if n != 1 {
-				t.Errorf("%d orders, want 1", n)
+			orders, err := collect(c.Orders(ctx, event, opts...), 9)
+			if err != nil || len(orders) != 1 || orders[0].ID != h.ID.Order() {
+				t.Errorf("the orders read %+v, %v", orders, err)
 			}
 		}
 	})
@@ -88,22 +82,17 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		defer c.Close()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
 		event, err := c.ApplyEvent(ctx, command.EventSpec{Name: "show", Title: "Show", Currency: "eur", Tiers: []command.Tier{{Name: "one"}}, Sections: []command.Section{{Name: "floor", Capacity: 1}},
 			Details: command.Details{Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("a picture that is not stored: %v", err)
 		}
 		if err := c.PutPicture(ctx, event.EventRef, picture[1:]); !errors.Is(err, holdfast.EventChanged) {
 			t.Errorf("another picture: %v", err)
 		}
-		if err := c.PutPicture(ctx, event.EventRef, picture); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.PutPicture(ctx, event.EventRef, picture))
 		if stored, err := c.Picture(ctx, event.EventRef); err != nil || !bytes.Equal(stored, picture) {
 			t.Errorf("%d bytes, %v", len(stored), err)
 		}
@@ -113,9 +102,7 @@ func TestLargestPictureThroughServer(t *testing.T) {
 func TestServerErrorsHaveKind(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
-		defer c.Close()
-		defer conn.Close()
-		event, ctx := s.concert(c), t.Context()
+		event, ctx := s.onSale(c, concert(10)), t.Context()
 		if _, err := c.GetHold(ctx, event, holdfast.HoldID{1}); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("an unknown hold returned %v", err)
 		}
@@ -144,16 +131,12 @@ func TestServerErrorsHaveKind(t *testing.T) {
 func TestServerRejectsInvalidBatches(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
-		defer c.Close()
-		defer conn.Close()
-		s.concert(c)
+		s.onSale(c, concert(10))
 		extend := (&command.Extend{Header: command.Header{Event: 1}}).Append(nil)
 		assign := (&command.AssignEvent{Spec: command.EventSpec{Name: "x", Currency: "eur", Tiers: []command.Tier{{Name: "t"}},
 			Sections: []command.Section{{Name: "s", Capacity: 1}}}}).Append(nil)
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		for name, b := range map[string]*api.Batch{
 			"nothing":                                {Shard: 1},
 			"noise":                                  {Shard: 1, Commands: []byte("noise")},
@@ -162,13 +145,9 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 			"a command of a shard for the directory": {Shard: 0, Commands: extend},
 			"an unknown shard":                       {Shard: 7, Commands: extend},
 		} {
-			if err := stream.Send(b); err != nil {
-				t.Fatal(err)
-			}
+			must(t, stream.Send(b))
 			answer, err := stream.Recv()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			kind := holdfast.Kind(answer.GetFailure().GetKind())
 			if kind != holdfast.Invalid && (kind != holdfast.NotFound || b.GetShard() != 7) {
 				t.Errorf("%s returned %v", name, answer)
@@ -177,9 +156,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 				t.Errorf("%s was refused without the other command", name)
 			}
 		}
-		if err := stream.CloseSend(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, stream.CloseSend())
 		if _, err := stream.Recv(); !errors.Is(err, io.EOF) {
 			t.Errorf("the stream ended with %v", err)
 		}
@@ -194,8 +171,7 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 func TestWatchDeliversChanges(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event := s.concert(c)
+		event := s.onSale(c, concert(10))
 		next, stop := iter.Pull2(c.Watch(t.Context(), event, 0))
 		defer stop()
 		first, err, _ := next()
@@ -207,9 +183,7 @@ func TestWatchDeliversChanges(t *testing.T) {
 		}
 		for {
 			changes, err, _ := next()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			if len(changes.Seats) == 0 {
 				continue // skip heartbeats, which contain no seats
 			}
@@ -224,8 +198,6 @@ func TestWatchDeliversChanges(t *testing.T) {
 func TestStatusOfNode(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
-		defer c.Close()
-		defer conn.Close()
 		ctx := t.Context()
 		st, err := c.Status(ctx, "n1")
 		if err != nil || st.GetName() != "n1" || st.GetVersion() != "test" || !st.GetReady() || len(st.GetShards()) != 3 || st.GetShards()[1].GetRole() != "leader" {
@@ -236,9 +208,7 @@ func TestStatusOfNode(t *testing.T) {
 			t.Errorf("the routes are %v, %v", routes, err)
 		}
 		at, err := c.HashState(ctx, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if hash, err := c.Digest(ctx, "n1", 1, at.Index); err != nil || hash == [32]byte{} {
 			t.Errorf("the state hash is %x, %v", hash, err)
 		}
@@ -254,9 +224,7 @@ func TestStatusOfNode(t *testing.T) {
 			t.Errorf("the health of an unknown service returned %v", err)
 		}
 		watch, err := healthpb.NewHealthClient(conn).Watch(ctx, &healthpb.HealthCheckRequest{Service: "holdfast.ready"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if answer, err := watch.Recv(); err != nil || answer.GetStatus() != healthpb.HealthCheckResponse_SERVING {
 			t.Errorf("Watch returned %v, %v", answer, err)
 		}
@@ -268,8 +236,7 @@ func TestStatusOfNode(t *testing.T) {
 func TestClientSurvivesMemberFailure(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event := s.concert(c)
+		event := s.onSale(c, concert(10))
 		ctx, cancel := context.WithCancel(t.Context())
 		held := make(chan holdfast.SeatIndex, 100)
 		watching, begun := make(chan struct{}), make(chan struct{})
@@ -299,13 +266,7 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 		<-begun
 		for seat := range holdfast.SeatIndex(8) {
 			if seat == 4 {
-				leader := 0
-				for i, n := range s.nodes {
-					if n.IsLeader(event.Shard) {
-						leader = i
-					}
-				}
-				go s.stop(leader)
+				go s.stop(s.leader(event.Shard))
 			}
 			if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat)}, Selections: wantSeats(seat)}); err != nil {
 				t.Fatalf("seat %d: %v", seat, err)
@@ -324,9 +285,7 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 
 func TestPlaintextIsRefusedOffLoopback(t *testing.T) {
 	listener, err := net.Listen("tcp", "0.0.0.0:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer listener.Close()
 	if _, err := rpc.New(rpc.Config{Node: new(node.Node), Listener: listener}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("a listener on every address returned %v", err)

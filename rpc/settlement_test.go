@@ -12,29 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// paidConcert creates an event that takes test-mode payments, and opens its sale.
-func (s *served) paidConcert(c *client.Client) client.EventRef {
-	s.t.Helper()
-	spec := command.EventSpec{Name: "paid", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}}, Sections: []command.Section{{Name: "Floor", Capacity: 100}},
-		Rules: command.Rules{ManyOpenHolds: true}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}}
-	applied, err := c.ApplyEvent(s.t.Context(), spec)
-	if err == nil {
-		err = c.OpenSale(s.t.Context(), applied.EventRef)
-	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return applied.EventRef
-}
-
 // sell sells a seat for an authorised payment, so that its capture is pending.
 func (s *served) sell(c *client.Client, event client.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
 	h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must(s.t, err)
 	if _, err := c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount}); err != nil {
 		s.t.Fatal(err)
 	}
@@ -48,17 +31,18 @@ func (s *served) sell(c *client.Client, event client.EventRef, payment string) h
 func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
-		event := s.paidConcert(c)
+		event := s.onSale(c, command.EventSpec{Name: "paid", Currency: "eur",
+			Tiers:        []command.Tier{{Name: "one", PriceMinor: 1000}},
+			Sections:     []command.Section{{Name: "Floor", Capacity: 100}},
+			Rules:        command.Rules{ManyOpenHolds: true},
+			PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}})
 		number := uint64(0)
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) client.Lease {
 			t.Helper()
 			number++
 			l, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: worker, Number: number, Account: "acct_1", Mode: holdfast.ModeTest,
 				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			return l
 		}
 
@@ -105,9 +89,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		}
 
 		// A task that is reported as done leaves the outbox, so a second report of it is refused.
-		if err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}}); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}}))
 		err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}})
 		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
@@ -146,17 +128,13 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 func TestProviderBudgetIsShared(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		a, b := s.client(), s.client()
-		defer a.Close()
-		defer b.Close()
 		ask := func(c *client.Client, want uint32) client.Grant {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
 			g, err := c.RequestPermits(ctx, client.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			return g
 		}
 		first := ask(a, 1)

@@ -13,7 +13,6 @@ import (
 func TestTransferThroughAnyMember(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		defer c.Close()
 		for round := range 4 {
 			to := round % 3
 			if err := c.Transfer(t.Context(), 1, fmt.Sprintf("n%d", to+1)); err != nil {

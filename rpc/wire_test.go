@@ -42,9 +42,7 @@ func newWire(t *testing.T) *wire {
 	w := &wire{seen: coverage{}, traced: coverage{}}
 	c, err := client.New([]string{"n1"}, client.WithDialOptions(grpc.WithUnaryInterceptor(w.unary),
 		grpc.WithStreamInterceptor(w.stream)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	w.client = c
 	t.Cleanup(func() { _ = c.Close() })
 	return w
