@@ -39,14 +39,13 @@ type cancellingCaller struct {
 
 // call tests one client method by cancelling it and then retrying it. The `do` callback invokes the method with the
 // given command id, and returns a value by which answers can be compared. Some methods take no id, so the shard sees
-// their retry as a new command. If it should refuse that command, pass the expected error as `again`; otherwise pass
-// nil.
-func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error, do func(context.Context, holdfast.CommandID) (any, error)) {
+// their retry as a new command.
+func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(context.Context, holdfast.CommandID) (any, error)) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
 	defer cancel()
-	id, sent := holdfast.CommandID{}, q.when != beforeSending
-	if !sent {
+	id := holdfast.CommandID{}
+	if q.when == beforeSending {
 		cancel()
 		_, err := do(ctx, id)
 		if !errors.Is(err, context.Canceled) || !errors.Is(err, holdfast.Unavailable) {
@@ -75,12 +74,6 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error
 		id = failure.Command
 	}
 	first, err := do(q.t.Context(), id)
-	if sent && again != nil {
-		if !errors.Is(err, again) {
-			q.t.Errorf("%s %s: the repeated call returned %v, want %v", name, q.when, err, again)
-		}
-		return
-	}
 	if err != nil {
 		q.t.Errorf("%s %s: the repeated call returned %v", name, q.when, err)
 		return
@@ -91,6 +84,12 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, again error
 	if second, err := do(q.t.Context(), id); err != nil || second != first {
 		q.t.Errorf("%s %s: with the same id it returned %v, and then %v, %v", name, q.when, first, second, err)
 	}
+}
+
+// plain is like call, for a method that takes no command id and returns only an error.
+func (q *cancellingCaller) plain(name string, event client.EventRef, do func(context.Context) error) {
+	q.t.Helper()
+	q.call(name, event.Shard, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
 }
 
 // This test also detects leaks. A shard connection limits its batches in flight, and the test makes far more calls than
@@ -111,21 +110,17 @@ func (q *cancellingCaller) sellSeats() {
 	spec := hall("paid", 10, 10)
 	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	var event client.EventRef
-	q.call("create event", holdfast.Directory, nil, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
+	q.call("create event", holdfast.Directory, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
 		applied, err := q.ApplyEvent(ctx, spec)
 		event = applied.EventRef
 		return event, err
 	})
-	plain := func(name string, again error, do func(context.Context) error) {
-		q.t.Helper()
-		q.call(name, event.Shard, again, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
-	}
-	plain("open sale", nil, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
-	plain("pause sale", nil, func(ctx context.Context) error { return q.PauseSale(ctx, event) })
-	plain("open sale again", nil, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
-	plain("block", nil, func(ctx context.Context) error { return q.Block(ctx, event, 9) })
-	plain("unblock", nil, func(ctx context.Context) error { return q.Unblock(ctx, event, 9) })
-	plain("hash state", nil, func(ctx context.Context) error {
+	q.plain("open sale", event, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
+	q.plain("pause sale", event, func(ctx context.Context) error { return q.PauseSale(ctx, event) })
+	q.plain("open sale again", event, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
+	q.plain("block", event, func(ctx context.Context) error { return q.Block(ctx, event, 9) })
+	q.plain("unblock", event, func(ctx context.Context) error { return q.Unblock(ctx, event, 9) })
+	q.plain("hash state", event, func(ctx context.Context) error {
 		_, err := q.HashState(ctx, event.Shard)
 		return err
 	})
@@ -133,7 +128,7 @@ func (q *cancellingCaller) sellSeats() {
 	var held client.Hold
 	hold := func(name string, do func(context.Context, holdfast.CommandID) (client.Hold, error)) {
 		q.t.Helper()
-		q.call(name, event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+		q.call(name, event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 			h, err := do(ctx, id)
 			if err == nil {
 				held = h
@@ -148,7 +143,7 @@ func (q *cancellingCaller) sellSeats() {
 		return q.Hold(ctx, client.HoldRequest{CommandID: id, Event: event, Buyer: anna, Selections: wantSeats(1, 2)})
 	}
 	hold("hold", want)
-	q.call("release", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) })
+	q.call("release", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) })
 	hold("hold again", want)
 	hold("swap", func(ctx context.Context, id holdfast.CommandID) (client.Hold, error) {
 		return q.Swap(ctx, client.SwapRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Selections: wantSeats(2, 3)})
@@ -158,19 +153,19 @@ func (q *cancellingCaller) sellSeats() {
 		return q.BeginPayment(ctx, client.PaymentRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Attempt: 1, Amount: held.Amount})
 	})
 	attempt := client.AttemptRef{Event: event, Hold: held.ID, Attempt: 1, Payment: "pi_1"}
-	q.call("attach payment", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("attach payment", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		attempt.CommandID = id
 		return nil, q.AttachPayment(ctx, attempt)
 	})
-	q.call("sell", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("sell", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		o, err := q.Sell(ctx, client.SellRequest{CommandID: id, Event: event, Hold: held.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: held.Amount, Payment: "pi_1",
 			Mode: holdfast.ModeTest, Account: "acct_1"})
 		return o.ID, err
 	})
-	plain("put person", nil, func(ctx context.Context) error { return q.PutPerson(ctx, event, held.ID, []byte("encrypted")) })
-	plain("erase person", nil, func(ctx context.Context) error { return q.ErasePerson(ctx, event, held.ID) })
+	q.plain("put person", event, func(ctx context.Context) error { return q.PutPerson(ctx, event, held.ID, []byte("encrypted")) })
+	q.plain("erase person", event, func(ctx context.Context) error { return q.ErasePerson(ctx, event, held.ID) })
 	q.settle(event, held)
-	plain("close sale", nil, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
+	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
 }
 
 // settle tests cancellation of the calls that settlement workers make for an order.
@@ -181,18 +176,18 @@ func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
 		q.t.Fatalf("leased %+v, %v", lease, err)
 	}
 	capture := lease.Effects[0]
-	q.call("acknowledge effect", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("acknowledge effect", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		return nil, q.ReportEffect(ctx, client.EffectReport{CommandID: id, Event: event, Effect: capture.ID, Result: holdfast.EffectDone, Payment: "pi_1", Amount: capture.Amount})
 	})
-	q.call("refund", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("refund", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		r, err := q.Refund(ctx, client.RefundRequest{CommandID: id, Event: event, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer})
 		return r.Effect, err
 	})
-	q.call("dispute", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("dispute", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		return nil, q.ReportDispute(ctx, client.DisputeRequest{CommandID: id, Event: event, Payment: "pi_1", State: holdfast.DisputeOpened, Amount: sold.Amount})
 	})
 	unmatched := client.UnmatchedPayment{AttemptRef: client.AttemptRef{Event: event, Hold: sold.ID, Attempt: 2, Payment: "pi_2"}, Amount: sold.Amount, Mode: holdfast.ModeTest, Account: "acct_1"}
-	q.call("unmatched payment", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("unmatched payment", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		unmatched.CommandID = id
 		return nil, q.ReportUnmatchedPayment(ctx, unmatched)
 	})
@@ -203,30 +198,26 @@ func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
 	spec.Queue = command.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
-	plain := func(name string, again error, do func(context.Context) error) {
-		q.t.Helper()
-		q.call(name, event.Shard, again, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
-	}
-	plain("open waiting room", nil, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
+	q.plain("open waiting room", event, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
 	entry := client.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
-	q.call("join batch", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("join batch", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		number, _, err := q.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: 2, Root: draw.Root(leaves)})
 		entry.Number = number
 		return number, err
 	})
-	plain("change waiting room", nil, func(ctx context.Context) error { return q.SetQueue(ctx, event, command.QueueCeiling, 7) })
-	plain("draw", nil, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
+	q.plain("change waiting room", event, func(ctx context.Context) error { return q.SetQueue(ctx, event, command.QueueCeiling, 7) })
+	q.plain("draw", event, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
 	q.cluster.AdvanceQueue(event, 2)
-	q.call("start session", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
 		turn, err := q.StartSession(ctx, p)
 		return turn.Until, err
 	})
 	wants := []command.Command{&command.Hold{Buyer: entry.Key.Buyer(), Selections: wantSeats(1)}}
-	q.call("do", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("do", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
 		results, err := q.Do(ctx, event, wants, nil)
 		if err != nil {
@@ -237,10 +228,10 @@ func (q *cancellingCaller) runWaitingRoom() {
 	if err := q.Release(q.t.Context(), client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)}); err != nil {
 		q.t.Error(err)
 	}
-	plain("leave waitlist", nil, func(ctx context.Context) error {
+	q.plain("leave waitlist", event, func(ctx context.Context) error {
 		return q.LeaveWaitlist(ctx, client.BuyerRef{Event: event, Buyer: entry.Key.Buyer()})
 	})
-	q.call("leave waiting room", event.Shard, nil, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+	q.call("leave waiting room", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
 		return nil, q.LeaveQueue(ctx, p)
@@ -316,9 +307,7 @@ func TestCancelledReadReturnsContextCanceled(t *testing.T) {
 	ctx, cancel = context.WithCancel(t.Context())
 	time.AfterFunc(20*time.Millisecond, cancel)
 	unreachable, err := client.New([]string{"127.0.0.1:1"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer unreachable.Close()
 	if _, err := unreachable.Event(ctx, event); !errors.Is(err, context.Canceled) {
 		t.Errorf("a read cancelled between two attempts returned %v", err)

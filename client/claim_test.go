@@ -28,8 +28,21 @@ func hall(name string, seats, places int) command.EventSpec {
 	}
 }
 
+// evening starts a cluster in which the event "evening" is on sale, with ten seats and ten places on the floor.
+func evening(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
+	cluster := clienttest.New(t, clienttest.Config{})
+	return cluster, cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+}
+
 func wantSeats(seats ...holdfast.SeatIndex) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
@@ -37,15 +50,12 @@ var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
 func hold(t *testing.T, c *client.Client, event client.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex) client.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return h
 }
 
 func TestHoldIsPaidAndSold(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	ctx := t.Context()
 
 	h := hold(t, c, client.Named("evening"), anna, 3, 4)
@@ -90,8 +100,7 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 }
 
 func TestRefusalHasReasonAndDetails(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	first := hold(t, c, event, anna, 3)
 
 	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: bert, Selections: wantSeats(3)})
@@ -114,8 +123,7 @@ func TestRefusalHasReasonAndDetails(t *testing.T) {
 }
 
 func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	hold(t, c, event, bert, 9) // open the stream to the leader before injecting faults
 
 	cluster.DropReply(1)
@@ -145,8 +153,7 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 // If the outcome of the first attempt is unknown, and the retry is refused because the command id has expired, the client
 // must still report the outcome as unknown: the first attempt may have been executed.
 func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)
 
 	// The command's id expires while its first attempt waits for an answer that never comes.
@@ -169,8 +176,7 @@ func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 // A retry with an expired command id is refused even if the first attempt was executed. The error message must
 // therefore not claim that nothing happened.
 func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)
 	cluster.Advance(2 * time.Minute)
 	_, err := c.Hold(t.Context(), client.HoldRequest{CommandID: holdfast.CommandID(h.ID), Event: event, Buyer: bert, Selections: wantSeats(9)})
@@ -180,8 +186,7 @@ func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
 }
 
 func TestExpiredIDIsReplacedOnce(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	hold(t, c, event, bert, 9)
 	cluster.Advance(2 * time.Minute)
 	if h := hold(t, c, event, anna, 3); h.Repeated {
@@ -195,8 +200,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 }
 
 func TestClientFollowsLeader(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	for seat := range holdfast.SeatIndex(7) {
 		cluster.StepDown()
 		hold(t, c, event, holdfast.BuyerID{7, byte(seat)}, seat)
@@ -216,8 +220,7 @@ func TestClientFollowsLeader(t *testing.T) {
 // by asking the other members.
 func TestClientLeavesSilentLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cluster := clienttest.New(t, clienttest.Config{})
-		event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+		cluster, event, c := evening(t)
 		hold(t, c, event, bert, 9)
 		cluster.Stall(1)
 		done := make(chan struct{})
@@ -233,9 +236,7 @@ func TestClientLeavesSilentLeader(t *testing.T) {
 
 func TestNoLeaderIsUnavailable(t *testing.T) {
 	c, err := client.New([]string{"127.0.0.1:1"}, client.WithTimeout(50*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
 	event := client.EventRef{ID: 1, Shard: 1}
 	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)}); !errors.Is(err, holdfast.Unavailable) {
@@ -247,8 +248,7 @@ func TestNoLeaderIsUnavailable(t *testing.T) {
 }
 
 func TestTemporaryErrorsAreRetried(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	for i, kind := range []holdfast.Kind{holdfast.Unavailable, holdfast.Overloaded, holdfast.Halted, holdfast.Unknown} {
 		cluster.FailNext(&holdfast.Error{Kind: kind, RetryAfter: time.Millisecond}, 2)
 		hold(t, c, event, holdfast.BuyerID{7, byte(i)}, holdfast.SeatIndex(i))
@@ -263,8 +263,7 @@ func TestTemporaryErrorsAreRetried(t *testing.T) {
 }
 
 func TestMalformedCommandIsNotSent(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	for name, selections := range map[string][]command.SeatSelection{
 		"no wants":                  nil,
 		"a selection of zero units": {{Kind: command.SelectGeneral, Section: 1}},
@@ -323,8 +322,7 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 }
 
 func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	first, second := &command.Hold{Buyer: anna, Selections: wantSeats(1)}, &command.Hold{Buyer: bert, Selections: wantSeats(1)}
 	cmds := []command.Command{first, second}
 	results, err := c.Do(t.Context(), event, cmds, nil)
@@ -344,9 +342,7 @@ func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 }
 
 func TestCloseEndsRunningCalls(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event := cluster.LoadEvent(hall("evening", 10, 10))
-	c := cluster.Client()
+	cluster, event, c := evening(t)
 	hold(t, c, event, bert, 9)
 	cluster.Stall(1)
 	ended := make(chan error)
@@ -355,9 +351,7 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 		ended <- err
 	}()
 	cluster.AwaitStalled()
-	if err := c.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Close())
 	if err := <-ended; !errors.Is(err, holdfast.Unknown) {
 		t.Errorf("a call during Close returned %v", err)
 	}
@@ -370,12 +364,9 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 }
 
 func TestReleaseDeletesHold(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	h := hold(t, c, event, anna, 1, 2)
-	if err := c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID}))
 	cluster.Machine(event.Shard, func(m *fsm.Machine) {
 		if n := m.Stats().Holds; n != 0 {
 			t.Errorf("%d holds are left", n)

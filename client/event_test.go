@@ -37,14 +37,8 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 			t.Errorf("a draft with %d seats: %v", seats, err)
 		}
 	}
-	if err := c.OpenSale(t.Context(), created.EventRef); err != nil {
-		t.Fatal(err)
-	}
-	last := client.HoldRequest{Event: created.EventRef, Buyer: holdfast.BuyerID{1},
-		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{9}}}}
-	if _, err := c.Hold(t.Context(), last); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.OpenSale(t.Context(), created.EventRef))
+	hold(t, c, created.EventRef, anna, 9)
 	var refused *client.Refusal
 	_, err = c.ApplyEvent(t.Context(), hall("evening", 9, 10))
 	if !errors.As(err, &refused) || !errors.Is(err, holdfast.EventConflict) || refused.Field != "sections" ||
@@ -61,8 +55,7 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 }
 
 func TestSaleOpensPausesAndCloses(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	ctx, try := t.Context(), func() error {
 		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
 		return err
@@ -75,9 +68,7 @@ func TestSaleOpensPausesAndCloses(t *testing.T) {
 		{func() error { return c.OpenSale(ctx, event) }, nil},
 		{func() error { return c.CloseSale(ctx, event) }, holdfast.EventClosed},
 	} {
-		if err := step.do(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, step.do())
 		if err := try(); !errors.Is(err, step.want) {
 			t.Errorf("a hold returned %v, want %v", err, step.want)
 		}
@@ -85,26 +76,20 @@ func TestSaleOpensPausesAndCloses(t *testing.T) {
 }
 
 func TestBlockAllSeatsOrNone(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	hold(t, c, event, anna, 3)
 	if err := c.Block(t.Context(), event, 2, 3); !errors.Is(err, holdfast.SeatTaken) {
 		t.Errorf("blocking a held seat returned %v", err)
 	}
-	if err := c.Block(t.Context(), event, 1, 2); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Block(t.Context(), event, 1, 2))
 	if e, err := c.Event(t.Context(), event, client.AllowStale()); err != nil || e.Total.Blocked != 2 {
 		t.Errorf("reading the event returned %+v, %v", e, err)
 	}
-	if err := c.Unblock(t.Context(), event, 1, 2); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Unblock(t.Context(), event, 1, 2))
 }
 
 func TestEventsAreFoundByNameAndNumber(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	for _, ref := range []client.EventRef{client.Named("evening"), {ID: event.ID}, event} {
 		if e, err := c.Event(t.Context(), ref); err != nil || e.EventRef != event {
 			t.Errorf("%+v is %+v, %v", ref, e.EventRef, err)
@@ -125,8 +110,7 @@ func TestEventsAreFoundByNameAndNumber(t *testing.T) {
 }
 
 func TestRoutesStatusAndDigest(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	routes, err := c.Routes(t.Context())
 	if err != nil || len(routes.GetMembers()) != 3 || len(routes.GetShards()) != 2 {
 		t.Errorf("the routes are %v, %v", routes, err)
@@ -137,9 +121,7 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 		}
 	}
 	mark, err := c.HashState(t.Context(), event.Shard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	first, err := c.Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index)
 	if err != nil || first == [32]byte{} {
 		t.Errorf("the state hash is %x, %v", first, err)
@@ -153,9 +135,7 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{Shards: 2})
 	c, other := cluster.Client(), cluster.Client()
 	first, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := other.Event(t.Context(), client.Named("gala")); err != nil {
 		t.Fatal(err)
 	}
@@ -178,9 +158,7 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	if e, err := other.Event(t.Context(), client.Named("gala")); err != nil || e.ID != again.ID {
 		t.Errorf("the new event: %+v, %v", e.EventRef, err)
 	}
-	if err := c.OpenSale(t.Context(), again.EventRef); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.OpenSale(t.Context(), again.EventRef))
 	if err := c.DeleteEvent(t.Context(), again.EventRef); !errors.Is(err, holdfast.EventConflict) {
 		t.Errorf("deleting an event on sale returned %v", err)
 	}
@@ -192,18 +170,14 @@ func TestPlanEventChangesNothing(t *testing.T) {
 	plan := func(spec command.EventSpec) client.Plan {
 		t.Helper()
 		p, err := c.PlanEvent(t.Context(), spec)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return p
 	}
 	if p := plan(hall("gala", 10, 10)); !p.IsNew() || !p.Changes() || p.Refusal != nil {
 		t.Errorf("a new event: %+v", p)
 	}
 	created, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	newer := hall("gala", 10, 10)
 	newer.TimeZone = command.TimeZone{Name: "Europe/Berlin", Release: "2026f"}
 	if _, err := c.ApplyEvent(t.Context(), newer); err != nil {
@@ -216,13 +190,8 @@ func TestPlanEventChangesNothing(t *testing.T) {
 	if p := plan(hall("gala", 9, 10)); !p.Changes() || p.Refusal != nil {
 		t.Errorf("a smaller draft: %+v", p.Refusal)
 	}
-	if err := c.OpenSale(t.Context(), created.EventRef); err != nil {
-		t.Fatal(err)
-	}
-	cluster.Client()
-	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: created.EventRef, Buyer: anna, Selections: wantSeats(1)}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.OpenSale(t.Context(), created.EventRef))
+	hold(t, c, created.EventRef, anna, 1)
 	other := newer
 	other.Currency = "gbp"
 	if p := plan(other); p.Refusal == nil || p.Refusal.Field != "currency" {
@@ -241,18 +210,14 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, second)
 	event := cluster.LoadEvent(spec)
 	// Hold a seat in row A, so that this row cannot be removed.
-	if _, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)}); err != nil {
-		t.Fatal(err)
-	}
+	hold(t, c, event, anna, 3)
 	apply := func(rows int, places uint32) error {
 		t.Helper()
 		next := spec
 		next.Sections = slices.Clone(spec.Sections)
 		next.Sections[0].Rows, next.Sections[1].Capacity = spec.Sections[0].Rows[2-rows:], places
 		plan, err := c.PlanEvent(t.Context(), next)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		_, err = c.ApplyEvent(t.Context(), next)
 		if (plan.Refusal == nil) != (err == nil) {
 			t.Errorf("the plan says %v, but applying returned %v", plan.Refusal, err)

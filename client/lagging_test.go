@@ -73,9 +73,7 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	defer server.Stop()
 	c, err := client.New([]string{"member"}, client.WithDialOptions(
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return pipe.DialContext(ctx) })))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer c.Close()
 
 	next, stop := iter.Pull2(c.Watch(t.Context(), client.EventRef{ID: 1, Shard: 1}, 0))

@@ -31,6 +31,15 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 	return entries
 }
 
+// openQueue is like evening, but the event has an open queue without a schedule.
+func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
+	cluster, spec := clienttest.New(t, clienttest.Config{}), hall("evening", 10, 10)
+	spec.Queue = command.QueueRules{Enabled: true}
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	must(t, c.OpenQueue(t.Context(), event))
+	return cluster, event, c
+}
+
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *clienttest.Cluster) command.EventSpec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
@@ -42,16 +51,12 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx, start := cluster.Client(), t.Context(), cluster.Wall()
 	applied, err := c.ApplyEvent(ctx, queuedSpec(cluster))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	event := applied.EventRef
 	if l, err := c.Queue(ctx, event); err != nil || l.State != holdfast.QueueClosed || l.Commitment != (draw.Hash{}) {
 		t.Errorf("before the queue opens: %+v, %v", l, err)
 	}
-	if err := c.OpenQueue(ctx, event); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.OpenQueue(ctx, event))
 	early := client.JoinBatchRequest{Event: event, Count: 1, Root: draw.Hash{1}}
 	var refused *client.Refusal
 	if _, _, err := c.JoinBatch(ctx, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) || refused.RetryAfter != time.Hour {
@@ -65,9 +70,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 
 	cluster.SetWall(start.Add(2 * time.Hour))
 	late := joined(t, c, event, "dan")[0]
-	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 	record, err := c.DrawRecord(ctx, event)
 	if err != nil || draw.Verify(record) != nil || record.Cohort != 3 {
 		t.Fatalf("the record of the draw: %+v, %v, %v", record, err, draw.Verify(record))
@@ -88,9 +91,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	first, front := entries[0], holdfast.QueuePosition(3)
 	for _, p := range entries {
 		at, err := draw.VerifyEntry(record, p.Number, p.Key, p.Path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		// Find the entry with the lowest position. This need not be 0, because the draw can leave positions empty.
 		if at < front {
 			first, front = p, at
@@ -107,14 +108,11 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	if _, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: late.Key.Buyer(), Selections: wantSeats(1)}); !errors.Is(err, holdfast.SessionRequired) {
 		t.Errorf("a hold without a session: %v", err)
 	}
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(1)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if v, err := c.Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != hold.ID {
+	held := hold(t, c, event, buyer, 1)
+	if v, err := c.Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
-	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount}); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: held.ID, SaleKind: command.SoldByInvoice, Amount: held.Amount}); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := c.QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
@@ -128,22 +126,14 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 }
 
 func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	c, ctx := cluster.Client(), t.Context()
-	spec := hall("evening", 10, 10)
-	spec.Queue = command.QueueRules{Enabled: true}
-	event := cluster.LoadEvent(spec)
-	if err := c.OpenQueue(ctx, event); err != nil {
-		t.Fatal(err)
-	}
+	_, event, c := openQueue(t)
+	ctx := t.Context()
 	if err := c.OpenQueue(ctx, event); err != nil {
 		t.Errorf("opening an open queue returned %v", err)
 	}
 	entries := joined(t, c, event, "ann", "bob", "cid")
 	// Draw itself closes entry to the lottery, so the test does not need to freeze the queue first.
-	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 	for _, s := range []struct {
 		change command.QueueChange
 		value  uint32
@@ -190,14 +180,8 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 }
 
 func TestWatchIncludesQueueSummary(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	c, ctx := cluster.Client(), t.Context()
-	spec := hall("evening", 10, 10)
-	spec.Queue = command.QueueRules{Enabled: true}
-	event := cluster.LoadEvent(spec)
-	if err := c.OpenQueue(ctx, event); err != nil {
-		t.Fatal(err)
-	}
+	cluster, event, c := openQueue(t)
+	ctx := t.Context()
 	var states []holdfast.QueueState
 	for changes, err := range c.Watch(ctx, event, 0) {
 		if err != nil || changes.Queue == nil {
@@ -207,9 +191,7 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 		case changes.Full:
 			joined(t, c, event, "ann", "bob")
 		case changes.Queue.State == holdfast.QueueOpen:
-			if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
-				t.Fatal(err)
-			}
+			must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 		case changes.Queue.CalledUpTo == 0:
 			cluster.AdvanceQueue(event, 1)
 		}
@@ -227,9 +209,7 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	c, ctx, now := cluster.Client(), t.Context(), cluster.Wall()
 	key := holdfast.FrontendKey{Frontend: "front-1", Public: [32]byte{7}, NotBeforeMs: now.UnixMilli(), NotAfterMs: now.Add(time.Hour).UnixMilli()}
 	for range 2 {
-		if err := c.PutKey(ctx, key); err != nil {
-			t.Fatal(err)
-		}
+		must(t, c.PutKey(ctx, key))
 	}
 	keys, err := c.Keys(ctx)
 	if err != nil || len(keys) != 1 || keys[0] != key {
@@ -238,9 +218,7 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	cluster.SetWall(now.Add(2 * time.Hour))
 	next := key
 	next.Public, next.NotAfterMs = [32]byte{8}, now.Add(3*time.Hour).UnixMilli()
-	if err := c.PutKey(ctx, next); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.PutKey(ctx, next))
 	if keys, err := c.Keys(ctx, client.AllowStale()); err != nil || len(keys) != 1 || keys[0] != next {
 		t.Errorf("after the first key has expired: %+v, %v", keys, err)
 	}

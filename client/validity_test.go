@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -15,8 +14,7 @@ import (
 // This test retries one successful and one refused hold, and expects the original outcomes: after leader changes, while
 // the shard's clock is stopped, and just before the command ids expire.
 func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	clock := func() (now holdfast.Clock) {
 		cluster.Machine(event.Shard, func(m *fsm.Machine) { now = m.Clock() })
 		return now
@@ -35,9 +33,7 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 		}
 	}
 	both("at first", false)
-	if err := c.Release(t.Context(), client.HoldRef{Event: event, Buyer: bert, Hold: taken.ID}); err != nil {
-		t.Fatal(err)
-	}
+	must(t, c.Release(t.Context(), client.HoldRef{Event: event, Buyer: bert, Hold: taken.ID}))
 	for range 4 {
 		cluster.StepDown()
 		both("with another leader", true)
@@ -58,8 +54,7 @@ func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 // Restoring a shard from a backup sets its clock back. A running client must adopt the earlier clock, or the shard
 // would keep refusing its command ids as too far in the future.
 func TestClientAdoptsEarlierClockAfterRestore(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	ahead := holdfast.Clock((24 * time.Hour).Microseconds())
 	hold(t, c, event, anna, 1)
 	c.SawClock(event.Shard, ahead)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/clienttest"
 )
 
 // watcher keeps a local copy of the seat states up to date by applying the changes from Client.Watch.
@@ -47,8 +47,7 @@ func (w *watcher) until(revision holdfast.Revision) {
 }
 
 func TestWatchMatchesSeatMap(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	cluster, event, c := evening(t)
 	w := watch(t, c, event, 0)
 	for seat := range holdfast.SeatIndex(6) {
 		hold(t, c, event, holdfast.BuyerID{byte(seat)}, seat)
@@ -57,37 +56,27 @@ func TestWatchMatchesSeatMap(t *testing.T) {
 			cluster.StepDown()
 		}
 		now, err := c.Seats(t.Context(), event)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		w.until(now.Revision)
-		for i := range now.States {
-			if w.states[i] != now.States[i] {
-				t.Fatalf("at revision %d seat %d is %v, but the watcher has %v", now.Revision, i, now.States[i], w.states[i])
-			}
+		if !slices.Equal(w.states, now.States) {
+			t.Fatalf("at revision %d the seats are %v, but the watcher has %v", now.Revision, now.States, w.states)
 		}
 	}
 }
 
 func TestWatchContinuesFromRevision(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	before, err := c.Seats(t.Context(), event)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	hold(t, c, event, anna, 3, 4)
-	next, stop := iter.Pull2(c.Watch(t.Context(), event, before.Revision+1))
-	defer stop()
-	changes, err, _ := next()
+	changes, err, _ := watch(t, c, event, before.Revision+1).next()
 	if err != nil || changes.Full || len(changes.Seats) != 2 || changes.Revision != before.Revision+2 {
 		t.Errorf("the first changes are %+v, %v", changes, err)
 	}
 }
 
 func TestWatchEndsWithContext(t *testing.T) {
-	cluster := clienttest.New(t, clienttest.Config{})
-	event, c := cluster.LoadEvent(hall("evening", 10, 10)), cluster.Client()
+	_, event, c := evening(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var last error
