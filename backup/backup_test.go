@@ -71,16 +71,18 @@ func start(t testing.TB, cfg node.Config) server {
 
 // startThree starts a cluster of the nodes n1, n2 and n3, with folders of these names in dir. They stop with the test.
 func startThree(t testing.TB, dir string) (last server) {
-	var configs []node.Config
+	var reserved []net.Listener // each port stays taken until its node starts
 	var peers []string
-	for _, name := range []string{"n1", "n2", "n3"} {
-		cfg := nodeConfig(t, filepath.Join(dir, name))
-		cfg.Name = name
-		configs, peers = append(configs, cfg), append(peers, cfg.RaftAddress)
+	for range 3 {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		reserved, peers = append(reserved, l), append(peers, l.Addr().String())
 	}
-	for _, cfg := range configs {
-		cfg.Peers = peers
-		last = start(t, cfg)
+	for i, name := range []string{"n1", "n2", "n3"} {
+		reserved[i].Close()
+		last = start(t, node.Config{Name: name, Dir: filepath.Join(dir, name), RaftAddress: peers[i], Peers: peers})
 		t.Cleanup(last.stop)
 	}
 	return last

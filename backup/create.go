@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -29,8 +30,8 @@ type Options struct {
 	PersonalRecipient age.Recipient
 	PersonalKeep      time.Duration // how long to keep personal-data keys; 0 means PersonalKeepDefault
 	Keep              int           // number of backups to keep; 0 keeps all
-	// Skipped is optional. It is called when a shard could not be copied from a member, for example because that member
-	// is down or its archive is damaged. Create then tries the next member.
+	// Skipped is optional. It is called when a member could not send its archive of a shard, for example because it is
+	// down or the archive is damaged. Create then tries the next member. It may be called from another goroutine.
 	Skipped func(member string, err error)
 }
 
@@ -131,12 +132,13 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 	}
 	for _, m := range order {
 		if f.Bytes, f.SHA256, err = encrypt(ctx, to, shardName(name, f.Shard), o.Recipient, func(w io.Writer) error {
-			return c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
+			err := c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
+			if err != nil && !errors.Is(err, io.ErrClosedPipe) && o.Skipped != nil { // a closed pipe: the location failed
+				o.Skipped(m.GetName(), err)
+			}
+			return err
 		}); err == nil || ctx.Err() != nil {
 			return f, err
-		}
-		if o.Skipped != nil {
-			o.Skipped(m.GetName(), err)
 		}
 	}
 	return f, fmt.Errorf("shard %d: %w", f.Shard, err)

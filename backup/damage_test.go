@@ -64,14 +64,15 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	}
 	s.sell(t, 1, 3)
 	s.syncArchives(t, event.Shard)
-	damage := func(member string) {
-		path := filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg")
-		file, err := os.OpenFile(path, os.O_WRONLY, 0)
-		if err == nil {
-			_, err = file.WriteAt([]byte("damaged"), 100)
-		}
-		if err := errors.Join(err, file.Close()); err != nil {
-			t.Fatal(err)
+	flip := func(members ...string) { // a second call repairs the damage
+		for _, member := range members {
+			file, err := os.OpenFile(filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"), os.O_RDWR, 0)
+			b := []byte{0}
+			_, readErr := file.ReadAt(b, 100)
+			_, writeErr := file.WriteAt([]byte{^b[0]}, 100)
+			if err := errors.Join(err, readErr, writeErr, file.Close()); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	var skipped []string
@@ -89,20 +90,21 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 		return to, m, err
 	}
 
-	damage("n1")
-	damage("n2")
-	to, m, err := create("first")
+	flip("n1", "n2", "n3")
+	to, _, err := create("none")
+	if all, _ := backup.List(t.Context(), to); err == nil || len(all) > 0 || len(skipped) != 3 {
+		t.Fatalf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
+	}
+
+	// Repair the member that was tried second. A new leader may change the order, so the others need not be tried.
+	good := skipped[1]
+	flip(good)
+	skipped = nil
+	to, m, err := create("one")
 	if err == nil {
 		err = backup.Restore(t.Context(), to, m, time.Time{}, key, nil, nodeConfig(t, filepath.Join(dir, "restored")))
 	}
-	if err != nil || slices.Contains(skipped, "n3") {
-		t.Fatalf("with one good member: %v; skipped %v", err, skipped)
-	}
-
-	damage("n3")
-	skipped = nil
-	to, _, err = create("second")
-	if all, _ := backup.List(t.Context(), to); err == nil || len(all) > 0 || len(skipped) != 3 {
-		t.Errorf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
+	if err != nil || slices.Contains(skipped, good) {
+		t.Errorf("with the good member %s: %v; skipped %v", good, err, skipped)
 	}
 }

@@ -11,7 +11,10 @@ import (
 )
 
 // Export is the set of archive files needed for a backup: a checkpoint and all entries after it. Close it after use.
-type Export struct{ files []exportedFile }
+type Export struct {
+	from  uint64 // index of the checkpoint at which the export starts; 0 for the start of the log
+	files []exportedFile
+}
 
 type exportedFile struct {
 	name string
@@ -33,13 +36,13 @@ func (a *Archive) Export(since uint64) (*Export, error) {
 func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	from := uint64(0) // index of the checkpoint at which the export starts; 0 for the start of the log
+	from := uint64(0)
 	for _, c := range s.checkpoints {
 		if since == 0 || c.index <= since || from == 0 && (len(s.segments) == 0 || s.segments[0].index > 0) {
 			from = c.index
 		}
 	}
-	e := &Export{}
+	e := &Export{from: from}
 	var err error
 	add := func(name string, size int64) {
 		if err == nil {
@@ -94,7 +97,7 @@ func (e *Export) WriteTar(w io.Writer) error {
 	return out.Close()
 }
 
-// checkSegment reads a whole segment of the given size. It must continue the previous one, if any, or a checkpoint.
+// checkSegment reads a whole segment of the given size. It must continue the previous one or a checkpoint.
 func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentReader) (*segmentReader, error) {
 	r, err := newSegmentReader(content)
 	for err == nil {
@@ -107,9 +110,10 @@ func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentRe
 		return nil, err
 	case r.end < size:
 		return nil, fmt.Errorf("%w: the entries after %d are missing", disk.ErrDamaged, r.last)
-	case previous == nil, r.head.Before == previous.last && r.head.Chain == previous.chain:
+	case previous == nil && r.head.Before <= e.from:
+	case previous != nil && r.head.Before == previous.last && r.head.Chain == previous.chain:
 	case !slices.ContainsFunc(e.files, func(f exportedFile) bool { return f.name == checkpointName(r.head.Before) }):
-		return nil, fmt.Errorf("%w: it does not continue after entry %d", disk.ErrDamaged, previous.last)
+		return nil, fmt.Errorf("%w: entries up to %d are missing", disk.ErrDamaged, r.head.Before)
 	}
 	return r, nil
 }

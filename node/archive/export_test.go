@@ -47,11 +47,13 @@ func TestExportDetectsDamage(t *testing.T) {
 		}
 	})
 
-	disktest.Must(t, a.Close())
-	d.Remove("archive/" + names[2]) // the second segment
-	a, _ = openArchive(t, d.Mount(), limits)
-	defer a.Close()
-	if err := export(); !errors.Is(err, disk.ErrDamaged) {
-		t.Errorf("%s is missing: %v", names[2], err)
+	for _, name := range []string{names[2], names[1]} { // the second segment, then also the first
+		disktest.Must(t, a.Close())
+		d.Remove("archive/" + name)
+		a, _ = openArchive(t, d.Mount(), limits)
+		if err := export(); !errors.Is(err, disk.ErrDamaged) {
+			t.Errorf("%s is missing: %v", name, err)
+		}
 	}
+	disktest.Must(t, a.Close())
 }
