@@ -38,6 +38,16 @@ var identityStrength = map[command.Identity]string{
 	command.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
 }
 
+const (
+	accountLife = 12 * time.Hour
+	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
+	// of the sale.
+	visitorLife = 30 * 24 * time.Hour
+	// tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
+	// request headers could grow too large.
+	tokenCookiesMax = 6
+)
+
 // newAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
 // unique name under that method, such as a mail address.
 func (s *Server) newAccount(kind command.Identity, subject string) account {

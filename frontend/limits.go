@@ -181,10 +181,12 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 	}
 }
 
-// guard applies the concurrency limit (overload.Gate) and the per-IP rate limit to a handler. It reads the body before
-// it enters the gate, so that slow uploads do not count against InFlightMax.
-func (s *Server) guard(c overload.Class, next handler) handler {
-	return func(r *request) error {
+// guard parses a request and runs its handler under the concurrency limit (overload.Gate) and the per-IP rate limit.
+// It writes the handler's error, if any. It reads the body before it enters the gate, so that slow uploads do not count
+// against InFlightMax.
+func (s *Server) guard(c overload.Class, next handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, from *http.Request) {
+		r := s.newRequest(w, from)
 		// Internal requests such as webhooks may be larger, so their handlers read the body themselves.
 		if c != overload.Internal && r.ContentLength != 0 {
 			s.uploads.Add(1)
@@ -192,20 +194,27 @@ func (s *Server) guard(c overload.Class, next handler) handler {
 			s.uploads.Add(-1)
 			var large *http.MaxBytesError
 			if err != nil && !errors.As(err, &large) {
-				return errBodyIncomplete
+				s.fail(r, errBodyIncomplete)
+				return
 			}
 			r.Body = &bufferedBody{Reader: bytes.NewReader(body), end: cmp.Or(err, io.EOF)}
 		}
 		if err := s.gate.Enter(c, r.address); err != nil {
-			return s.shed(r, c, err)
+			if err := s.shed(r, c, err); err != nil {
+				s.fail(r, err)
+			}
+			return
 		}
 		defer s.gate.Leave(c, r.address)
 		if c != overload.Internal {
 			if wait, ok := s.perAddress.Take(r.address); !ok {
-				return s.limitExceeded(wait, "too many requests from your address; nothing was changed")
+				s.fail(r, s.limitExceeded(wait, "too many requests from your address; nothing was changed"))
+				return
 			}
 		}
-		return next(r)
+		if err := next(r); err != nil {
+			s.fail(r, err)
+		}
 	}
 }
 

@@ -86,20 +86,17 @@ func (w *statusWriter) WriteHeader(status int) {
 // Unwrap lets http.ResponseController reach the connection.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// withMetrics runs a handler and writes its error, if any. It counts the responses and their duration.
-func (s *Server) withMetrics(route string, next handler) http.HandlerFunc {
+// withMetrics counts a handler's responses and their duration.
+func (s *Server) withMetrics(route string, next http.HandlerFunc) http.HandlerFunc {
 	seconds := s.metrics.seconds.WithLabelValues(route)
 	isHold := route == "POST /api/v1/events/{event}/holds" || route == "POST /e/{event}/hold"
 	ok := s.metrics.requests.WithLabelValues(route, "200")
-	return func(w http.ResponseWriter, from *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request) {
 		began := time.Now()
 		sw := &statusWriter{ResponseWriter: w}
-		from, endSpan := s.cfg.Tracer.Request(from, route)
+		r, endSpan := s.cfg.Tracer.Request(r, route)
 		defer s.reportPanic(route)
-		r := s.newRequest(sw, from)
-		if err := next(r); err != nil {
-			s.fail(r, err)
-		}
+		next(sw, r)
 		if endSpan != nil {
 			endSpan(cmp.Or(sw.status, http.StatusOK))
 		}

@@ -111,16 +111,6 @@ const (
 	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
 )
 
-const (
-	accountLife = 12 * time.Hour
-	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
-	// of the sale.
-	visitorLife = 30 * 24 * time.Hour
-	// tokenCookiesMax is the maximum number of queue token cookies (one per event) in a browser. Without a limit, its
-	// request headers could grow too large.
-	tokenCookiesMax = 6
-)
-
 var b64 = base64.RawURLEncoding
 
 // account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so

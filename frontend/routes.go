@@ -152,8 +152,8 @@ func (s *Server) handler() http.Handler {
 	})
 }
 
-// serve returns the HTTP handler of a route. It does what all routes have in common, in this order: it parses the
-// request, applies the limits, checks the headers, and looks up the event in the path.
+// serve returns the HTTP handler of a route. It does what all routes have in common, in this order: guard parses
+// the request and applies the limits, then the headers are checked and the event in the path is looked up.
 func (s *Server) serve(route route) http.HandlerFunc {
 	return s.withMetrics(route.pattern, s.guard(route.class, func(r *request) (err error) {
 		if err := s.checkOrigin(r); err != nil {

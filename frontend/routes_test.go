@@ -125,6 +125,6 @@ func TestPanicOfAHandlerIsLogged(t *testing.T) {
 			t.Errorf("the handler ended with %v, and the log has %q", cause, log.String())
 		}
 	}()
-	handler := s.withMetrics("/bug", func(*request) error { panic("broken") })
+	handler := s.withMetrics("/bug", func(http.ResponseWriter, *http.Request) { panic("broken") })
 	handler(httptest.NewRecorder(), httptest.NewRequest("GET", "/bug", nil))
 }
