@@ -104,7 +104,8 @@ func (m *Machine) dropPayment(slot uint32) {
 	m.state.payments.Remove(slot)
 }
 
-// attachRef stores ref as the payment's ID at the provider. It does nothing unless canAttachRef allows it.
+// attachRef stores ref as the payment's ID at the provider. It does nothing if the payment has an ID already, or if
+// ref is empty or belongs to another payment.
 func (m *Machine) attachRef(slot uint32, ref string) {
 	if ref == "" || m.state.payments.At(slot).RefBytes > 0 || m.findPaymentByRef([]byte(ref)) != 0 {
 		return

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -215,6 +216,7 @@ func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
 	for range 30 {
 		want := sha256.Sum256(snapshot(t, s.m))
 		c := s.m.StateView()
+		seats, revision, _ := c.Seats(theEvent)
 		readers.Go(func() {
 			defer c.Release()
 			for range 3 {
@@ -222,7 +224,9 @@ func TestSnapshotIsWrittenWhileTheMachineContinues(t *testing.T) {
 					t.Error("a state view changed while it was read")
 				}
 			}
-			c.Seats(theEvent)
+			if now, at, _ := c.Seats(theEvent); at != revision || !slices.Equal(now, seats) {
+				t.Error("the seats of a state view changed")
+			}
 			for range c.Orders(theEvent) {
 			}
 		})

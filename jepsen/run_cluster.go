@@ -21,7 +21,6 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/jepsen/nemesis"
-	"github.com/holdfast-db/holdfast/jepsen/sim"
 	"github.com/holdfast-db/holdfast/jepsen/workload"
 )
 
@@ -249,7 +248,7 @@ func (l *clusterRun) workloadShop() *workload.Shop {
 			if err != nil {
 				return nil, err
 			}
-			return sim.Charges(entries)
+			return workload.Charges(entries)
 		}}
 }
 

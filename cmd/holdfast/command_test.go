@@ -64,10 +64,15 @@ func (s *shell) must(args ...string) string {
 	return out
 }
 
-// prints runs a command, and checks its exit code and that its output contains text.
+// prints runs a command, and checks its exit code and that it prints text: a result to stdout, an error to stderr.
 func (s *shell) prints(want int, text string, args ...string) {
 	s.t.Helper()
-	if code, out, errs := s.run(args...); code != want || !strings.Contains(out+errs, text) {
+	code, out, errs := s.run(args...)
+	stream := errs
+	if want == exitOK || want == exitUnhealthy {
+		stream = out
+	}
+	if code != want || !strings.Contains(stream, text) {
 		s.t.Errorf("%v: exit code %d, %s%s\nwant %d, %s", args, code, out, errs, want, text)
 	}
 }

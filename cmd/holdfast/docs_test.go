@@ -34,7 +34,9 @@ func docPages(t *testing.T) map[string]string {
 	pages := map[string]string{}
 	for _, pattern := range []string{"../../README.md", "../../docs/*.md", "../../docs/*/*.md"} {
 		paths, err := filepath.Glob(pattern)
-		must(t, err)
+		if len(paths) == 0 {
+			t.Fatalf("nothing matches %s: %v", pattern, err)
+		}
 		for _, path := range paths {
 			pages[path] = readFile(t, path)
 		}

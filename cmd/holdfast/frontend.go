@@ -326,10 +326,11 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 // openMailOutbox returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
 // if that sender really delivers mail.
 func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) {
-	way := cmp.Or(f.mailMode, mail.ByNone)
+	way := mail.ByNone
 	if f.mailConfig != "" {
-		way = cmp.Or(f.mailMode, mail.BySMTP)
+		way = mail.BySMTP
 	}
+	way = cmp.Or(f.mailMode, way)
 	if (way == mail.BySMTP) != (f.mailConfig != "") {
 		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.BySMTP)
 	}

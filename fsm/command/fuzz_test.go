@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"testing"
 
@@ -77,7 +78,7 @@ func FuzzDecoder(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		count, err := d.CheckBatch(b)
 		if err != nil {
-			if f := fieldOf(err); f == "" {
+			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
 				t.Fatal(err)
 			}
 			return
@@ -113,7 +114,7 @@ func FuzzDecodeResult(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		rest, err := command.DecodeResult(b, &used)
 		if err != nil {
-			if f := fieldOf(err); f == "" {
+			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
 				t.Fatal(err)
 			}
 			return
@@ -163,7 +164,7 @@ func FuzzDecodeSpec(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s, err := command.DecodeSpec(b)
 		if err != nil {
-			if f := fieldOf(err); f == "" {
+			if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
 				t.Fatal(err)
 			}
 			return

@@ -3,6 +3,7 @@ package command_test
 import (
 	"bytes"
 	"encoding/hex"
+	"errors"
 	"reflect"
 	"slices"
 	"testing"
@@ -113,7 +114,7 @@ func TestResultsHaveOneForm(t *testing.T) {
 		var r command.Result
 		if _, err := command.DecodeResult(b, &r); err == nil {
 			t.Errorf("%s: %s was decoded as %+v", name, packed, r)
-		} else if f := fieldOf(err); f == "" {
+		} else if f := fieldOf(err); f == "" || !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("%s: the error names no field: %v", name, err)
 		}
 	}

@@ -118,8 +118,10 @@ func (w *simulation) close() {
 
 // trace records one step of the simulation in the trace and its hash: what happened, to whom, and two numeric details.
 func (w *simulation) trace(what, who string, a, b uint64) {
-	line := append(binary.LittleEndian.AppendUint64(nil, uint64(w.now)), what+who...)
-	w.hash.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(line, a), b))
+	line := binary.LittleEndian.AppendUint64(make([]byte, 0, 96), uint64(w.now))
+	line = append(append(line, what...), who...)
+	line = binary.LittleEndian.AppendUint64(line, a)
+	w.hash.Write(binary.LittleEndian.AppendUint64(line, b))
 	if w.keepTrace {
 		w.traceLines = append(w.traceLines, fmt.Sprintf("%10.6f  %-28s %-14s %d %d", w.now.Seconds(), what, who, a, b))
 	}

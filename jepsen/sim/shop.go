@@ -120,22 +120,9 @@ func (s *shop) forWorkloads() *workload.Shop {
 			}
 			return err
 		},
-		Payments:  func() ([]history.Charge, error) { return Charges(s.provider.Payments()) },
+		Payments:  func() ([]history.Charge, error) { return workload.Charges(s.provider.Payments()) },
 		Reconcile: s.reconcile,
 	}
-}
-
-// Charges converts the sandbox's records to those of a history.
-func Charges(entries []sandbox.Entry) (all []history.Charge, err error) {
-	for _, e := range entries {
-		key, err := payment.ParseKey(e.Key)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, history.Charge{Payment: e.Payment, Event: key.Event, Hold: key.Hold, Attempt: int(key.Attempt), Status: e.Status,
-			Captured: e.CapturedMinor, Refunded: e.RefundedMinor})
-	}
-	return all, nil
 }
 
 // reconcile asks a running frontend to compare the provider's payments with an event's orders, and returns the

@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/jepsen/history"
+	"github.com/holdfast-db/holdfast/payment"
+	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
 // Shop gives workloads access to the frontends and the payment provider of a run.
@@ -388,4 +390,17 @@ func (j *visitLoad) hasPendingEffects(ctx context.Context) bool {
 		}
 	}
 	return false
+}
+
+// Charges converts the sandbox's records to those of a history.
+func Charges(entries []sandbox.Entry) (all []history.Charge, err error) {
+	for _, e := range entries {
+		key, err := payment.ParseKey(e.Key)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, history.Charge{Payment: e.Payment, Event: key.Event, Hold: key.Hold, Attempt: int(key.Attempt), Status: e.Status,
+			Captured: e.CapturedMinor, Refunded: e.RefundedMinor})
+	}
+	return all, nil
 }

@@ -310,16 +310,16 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 		secret, _ := b.Keys()
 		var wait sync.WaitGroup
 		wait.Go(func() {
-			began := time.Now()
-			form := url.Values{"payment_method": {"pm_sandbox_hang"}}
-			header := http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
-			answer, body := b.send(http.MethodPost, actionURL(p, "confirm"), form, header)
-			if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
-				t.Errorf("answered after %v: %s", time.Since(began), body)
+			time.Sleep(time.Second)
+			if now, err := b.client.Fetch(t.Context(), p.Ref); err != nil || now.Status != payment.StatusAuthorised {
+				t.Errorf("before the answer: %v, %v", now.Status, err)
 			}
 		})
-		synctest.Wait()
-		b.is(p, payment.StatusAuthorised)
+		began, header := time.Now(), http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
+		answer, body := b.send(http.MethodPost, actionURL(p, "confirm"), url.Values{"payment_method": {"pm_sandbox_hang"}}, header)
+		if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
+			t.Errorf("answered after %v: %s", time.Since(began), body)
+		}
 		wait.Wait()
 	})
 }

@@ -5,6 +5,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -245,7 +246,7 @@ func (b *claimsLoad) report() claimsReport {
 		o.Lost += r.holds - r.won
 		o.Errors += r.errors
 		o.DoubleSells += r.doubles
-		o.firstError = errors.Join(o.firstError, r.firstError)
+		o.firstError = cmp.Or(o.firstError, r.firstError)
 		took = append(took, r.took...)
 	}
 	o.OpsPerS, o.ClaimsPerS = float64(ops)/seconds, float64(o.Sold)/seconds

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -174,7 +175,7 @@ func (c *caller) run(ctx context.Context) {
 		}
 		if err != nil {
 			c.errors++
-			c.firstError = errors.Join(c.firstError, err)
+			c.firstError = cmp.Or(c.firstError, err)
 			return
 		}
 	}

@@ -94,6 +94,9 @@ func StartWithTLS(dir string, nodes int) (*Cluster, error) {
 	if err = errors.Join(err, failed); err == nil {
 		c.operator, err = identity.Load(operator, nil)
 	}
+	if err != nil && c != nil {
+		return nil, errors.Join(err, c.Stop())
+	}
 	return c, err
 }
 
