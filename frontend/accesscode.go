@@ -2,8 +2,8 @@ package frontend
 
 import (
 	"cmp"
-	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -42,11 +42,7 @@ func storedCode(r *request) string {
 	if audience(r.event) != command.ForCodes {
 		return ""
 	}
-	c, err := r.Cookie(codeCookie(r.event.Ref.ID))
-	if err != nil {
-		return ""
-	}
-	return c.Value
+	return r.cookie(codeCookie(r.event.Ref.ID))
 }
 
 // accessCode returns the visitor's credential for a restricted sale phase. It is derived from code if that is not
@@ -57,10 +53,8 @@ func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 		return command.AccessCodeOf(code)
 	}
 	if audience(r.event) == command.ForAddresses {
-		if c, err := r.Cookie(cookieMail); err == nil {
-			if address, ok := s.decryptAddress(r.visitor.account, c.Value); ok {
-				return command.AddressCodeOf(address)
-			}
+		if address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail)); ok {
+			return command.AddressCodeOf(address)
 		}
 	}
 	return holdfast.AccessCode{}
@@ -71,7 +65,7 @@ func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 
 // checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; if it is
 // empty, the code in the cookie is used.
-func (s *Server) checkAudience(ctx context.Context, r *request, code string) error {
+func (s *Server) checkAudience(r *request, code string) error {
 	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
 	phase := r.event.Phase()
 	if phase == nil || phase.Audience == command.ForEveryone {
@@ -87,15 +81,13 @@ func (s *Server) checkAudience(ctx context.Context, r *request, code string) err
 	case proof == holdfast.AccessCode{}:
 		return refused(holdfast.CodeRequired)
 	case phase.Audience == command.ForAddresses:
-		for _, invited := range phase.Addresses {
-			if invited == proof {
-				return nil
-			}
+		if slices.Contains(phase.Addresses, proof) {
+			return nil
 		}
 		return refused(holdfast.CodeInvalid)
 	}
 	return s.useCode(r, code, wrongCode, func() error {
-		found, err := s.cfg.Client.CheckCode(ctx, r.event.Ref, proof)
+		found, err := s.cfg.Client.CheckCode(r.Context(), r.event.Ref, proof)
 		switch {
 		case errors.Is(err, holdfast.NotFound):
 			return refused(holdfast.CodeInvalid)

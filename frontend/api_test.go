@@ -21,7 +21,6 @@ func TestOpenAPIDescribesAllRoutes(t *testing.T) {
 		}
 	}
 	s := &Server{metrics: &metrics{}}
-	s.signIn.s = s
 	for _, r := range s.routes() {
 		if !strings.Contains(r.pattern, " /api/") {
 			continue

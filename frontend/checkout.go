@@ -187,8 +187,7 @@ func (s *Server) webhook(r *request) error {
 		return apierror.Invalid("body", "it cannot be read")
 	}
 	if err := s.cfg.Payments.Webhook(r.Context(), body, r.Header.Get("Stripe-Signature")); err != nil {
-		var known *holdfast.Error
-		if !errors.As(err, &known) {
+		if _, known := errors.AsType[*holdfast.Error](err); !known {
 			s.log.Warn("a webhook of the payment provider was refused", "err", err)
 		}
 		return err

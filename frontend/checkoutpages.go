@@ -20,7 +20,7 @@ import (
 // begins the payment, the buyer pays on a page of the sandbox provider, and then returns to see the result.
 
 func (s *Server) checkoutPage(p *pageRequest) error {
-	h, held := p.openHold(p.Context())
+	h, held := p.openHold()
 	if !held {
 		if order := p.lastOrder(); order != "" {
 			return p.seeOther(order)
@@ -61,12 +61,8 @@ func (p *pageRequest) lastOrder() string {
 	if !ok {
 		return ""
 	}
-	key, err := p.s.queueKey(p.request)
+	order, err := p.s.ownOrder(p.request, id.Order())
 	if err != nil {
-		return ""
-	}
-	order, err := p.s.cfg.Client.GetOrder(p.Context(), p.event.Ref, id.Order())
-	if err != nil || order.Buyer != key.Buyer() {
 		return ""
 	}
 	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.Serial)
@@ -122,7 +118,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 // checkoutForm handles a submitted checkout form. It starts the payment, unless the buyer applied a promotion code or
 // changed the order; then it shows the form again with the new total.
 func (s *Server) checkoutForm(p *pageRequest) error {
-	h, held := p.openHold(p.Context())
+	h, held := p.openHold()
 	if !held {
 		return p.redirect("/checkout")
 	}

@@ -172,33 +172,33 @@ type ShopConfig struct {
 // limit.
 type Limits struct {
 	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
-	ConnsMax int
+	ConnsMax int `yaml:"connections"`
 	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
-	InFlightMax int
+	InFlightMax int `yaml:"in_flight"`
 	// StreamsMax bounds open server-sent event streams (default 4,096).
-	StreamsMax int
+	StreamsMax int `yaml:"streams"`
 	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
-	JoinsPerSecond int
+	JoinsPerSecond int `yaml:"joins_per_second"`
 	// PollsPerSecond is the target rate of status polls from all visitors in all queues, including polls that a CDN
 	// answers (default 5,000).
-	PollsPerSecond int
+	PollsPerSecond int `yaml:"polls_per_second"`
 	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults
 	// are high because many people can share an address, for example in a mobile network.
 	//
 	// All per-address limits are totals for the site: each frontend enforces the limit divided by Frontends. An IPv6
 	// /64 counts as one address; a /56 gets twice the limit, and a /48 four times.
-	AddressPerSecond float64
-	AddressBurst     int
+	AddressPerSecond float64 `yaml:"address_per_second"`
+	AddressBurst     int     `yaml:"address_burst"`
 	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
-	AddressJoinsPerMinute float64
+	AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
 	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
-	SessionPerSecond float64
-	SessionBurst     int
+	SessionPerSecond float64 `yaml:"session_per_second"`
+	SessionBurst     int     `yaml:"session_burst"`
 	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
 	// fraud. Each successful payment allows three more failures.
-	AddressFailedPaymentsPerHour float64
+	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
 	// Frontends is how many frontends share the load (default 1).
-	Frontends int
+	Frontends int `yaml:"frontends"`
 }
 
 func (l Limits) withDefaults() Limits {
@@ -271,19 +271,8 @@ type settings struct {
 	} `yaml:"theme"`
 	Language string `yaml:"language"`
 	Limits   struct {
-		Conns                 int     `yaml:"connections"`
-		InFlight              int     `yaml:"in_flight"`
-		Streams               int     `yaml:"streams"`
-		JoinsPerSecond        int     `yaml:"joins_per_second"`
-		PollsPerSecond        int     `yaml:"polls_per_second"`
-		AddressPerSecond      float64 `yaml:"address_per_second"`
-		AddressBurst          int     `yaml:"address_burst"`
-		AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
-		AddressFailedPayments float64 `yaml:"address_failed_payments_per_hour"`
-		AddressPays           float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
-		SessionPerSecond      float64 `yaml:"session_per_second"`
-		SessionBurst          int     `yaml:"session_burst"`
-		Frontends             int     `yaml:"frontends"`
+		Limits      `yaml:",inline"`
+		AddressPays float64 `yaml:"address_pays_per_hour"` // the earlier name of address_failed_payments_per_hour
 	} `yaml:"limits"`
 }
 
@@ -304,21 +293,14 @@ func (c *Config) ReadSettings(path string) error {
 	}
 	c.DrandRelays = s.DrandRelays
 	c.Theme = page.Theme{Name: s.Theme.Name, LogoURL: s.Theme.LogoURL, Fonts: s.Theme.Fonts, Footer: s.Theme.Footer}
-	for _, p := range []struct {
-		from map[string]string
-		to   *page.Palette
-	}{{s.Theme.Light, &c.Theme.Light}, {s.Theme.Dark, &c.Theme.Dark}} {
-		if err := setColours(p.to, p.from); err != nil {
-			return fail(err)
-		}
+	if err := cmp.Or(setColours(&c.Theme.Light, s.Theme.Light), setColours(&c.Theme.Dark, s.Theme.Dark)); err != nil {
+		return fail(err)
 	}
 	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
 		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
 	}
-	l := s.Limits
-	c.Limits = Limits{ConnsMax: l.Conns, InFlightMax: l.InFlight, StreamsMax: l.Streams, JoinsPerSecond: l.JoinsPerSecond, AddressPerSecond: l.AddressPerSecond,
-		AddressBurst: l.AddressBurst, AddressJoinsPerMinute: l.AddressJoinsPerMinute, AddressFailedPaymentsPerHour: cmp.Or(l.AddressFailedPayments, l.AddressPays),
-		SessionPerSecond: l.SessionPerSecond, SessionBurst: l.SessionBurst, Frontends: l.Frontends, PollsPerSecond: l.PollsPerSecond}
+	c.Limits = s.Limits.Limits
+	c.Limits.AddressFailedPaymentsPerHour = cmp.Or(c.Limits.AddressFailedPaymentsPerHour, s.Limits.AddressPays)
 	return nil
 }
 

@@ -93,10 +93,8 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 	case r.FormValue("event") != "":
 		event = r.FormValue("event")
 	default:
-		if c, err := r.Cookie(cookieHold); err == nil {
-			if _, number, ok := strings.Cut(c.Value, "."); ok {
-				event = "evt_" + number
-			}
+		if _, number, ok := strings.Cut(r.cookie(cookieHold), "."); ok {
+			event = "evt_" + number
 		}
 	}
 	if event == "" {

@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"context"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hmac"
@@ -63,7 +62,7 @@ func (s *Server) newAccount(kind command.Identity, subject string) account {
 func (s *Server) encodeAccount(a account, until time.Time) string {
 	b := append([]byte{byte(a.kind)}, a.hash[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(until.Unix()))
-	return b64.EncodeToString(s.cookieKeys().Append(b, []byte("account"), b))
+	return s.signCookie("account", b)
 }
 
 func (s *Server) setAccount(w http.ResponseWriter, a account) {
@@ -125,10 +124,7 @@ func tokenText(r *request) string {
 	if r.visitor.token != "" {
 		return r.visitor.token
 	}
-	if c, err := r.Cookie(tokenCookie(r.event.Ref.ID)); err == nil {
-		return c.Value
-	}
-	return ""
+	return r.cookie(tokenCookie(r.event.Ref.ID))
 }
 
 // openToken verifies and decodes a queue token of an event.
@@ -216,15 +212,11 @@ func (s *Server) buyerKey(r *request) (holdfast.QueueKey, error) {
 	if r.visitor.token == "" {
 		return s.queueKey(r)
 	}
-	q := queueEntry{event: r.event, text: r.visitor.token}
-	var err error
-	if q.token, err = s.openToken(q.text, r.event); err != nil {
+	q, err := s.queueEntry(r)
+	if err != nil {
 		return holdfast.QueueKey{}, err
 	}
-	if !q.token.Fresh(s.now()) {
-		return holdfast.QueueKey{}, errTokenExpired
-	}
-	return q.token.Key, s.verifyToken(r.Context(), &q)
+	return q.token.Key, s.verifyToken(r, &q)
 }
 
 // csrf returns the CSRF token for a browser's forms. Only pages of this site can read it.
@@ -241,36 +233,49 @@ func (s *Server) checkCSRF(r *request) error {
 	return nil
 }
 
-// queueEntry is a visitor's place in an event's waiting room, as seen by the current request.
+// queueEntry is a visitor's place in the waiting room of the request's event.
 type queueEntry struct {
-	event  *eventcache.Event
 	token  queue.Token
 	text   string // the token as it was in the request
 	joined bool   // true if the current request created the entry
-
-	idempotencyKey string // the request's Idempotency-Key; empty means none
 }
 
-func (q *queueEntry) ref() client.QueueEntryRef {
-	ref := q.token.Ref(q.event.Ref)
-	ref.IdempotencyKey = q.idempotencyKey
+func (q *queueEntry) ref(r *request) client.QueueEntryRef {
+	ref := q.token.Ref(r.event.Ref)
+	ref.IdempotencyKey = r.idempotencyKey
 	return ref
+}
+
+// queueEntry reads the entry from the request's token.
+func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
+	q.text = tokenText(r)
+	if q.text == "" {
+		return q, errTokenMissing
+	}
+	q.token, err = s.openToken(q.text, r.event)
+	switch {
+	case err == nil && !s.ownsToken(r, &q.token):
+		err = errTokenMissing
+	case err == nil && !q.token.Fresh(s.now()):
+		err = errTokenExpired
+	}
+	return q, err
 }
 
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
 // the leader.
-func (s *Server) readEntry(ctx context.Context, q *queueEntry) (client.QueueEntry, error) {
-	entry, err := s.cfg.Client.QueueEntry(ctx, q.ref(), client.AllowStale())
+func (s *Server) readEntry(r *request, q *queueEntry) (client.QueueEntry, error) {
+	entry, err := s.cfg.Client.QueueEntry(r.Context(), q.ref(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
-		return s.cfg.Client.QueueEntry(ctx, q.ref())
+		return s.cfg.Client.QueueEntry(r.Context(), q.ref(r))
 	}
 	return entry, err
 }
 
 // confirmEntry asks the shard whether the visitor still has a place in the queue. It works even if q.token has expired.
 // It also resets the queue status cached in the token, so that the next poll recomputes it.
-func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
-	entry, err := s.readEntry(ctx, q)
+func (s *Server) confirmEntry(r *request, q *queueEntry) error {
+	entry, err := s.readEntry(r, q)
 	if err == nil && entry.State == holdfast.EntryLeft {
 		return queue.ErrTokenInvalid
 	}
@@ -283,12 +288,12 @@ func (s *Server) confirmEntry(ctx context.Context, q *queueEntry) error {
 // verifyToken checks a queue token's public-key signature; the caller has already checked its MAC. If the frontend that
 // signed the token has not published its key, verifyToken asks the shard to confirm the queue entry instead, so that
 // the visitor does not lose their place.
-func (s *Server) verifyToken(ctx context.Context, q *queueEntry) error {
-	err := s.keys.Verify(ctx, &q.token, q.text)
+func (s *Server) verifyToken(r *request, q *queueEntry) error {
+	err := s.keys.Verify(r.Context(), &q.token, q.text)
 	if !errors.Is(err, queue.ErrSignerUnknown) {
 		return err
 	}
-	if err = s.confirmEntry(ctx, q); errors.Is(err, holdfast.NotFound) {
+	if err = s.confirmEntry(r, q); errors.Is(err, holdfast.NotFound) {
 		return queue.ErrTokenInvalid
 	}
 	return err
@@ -306,19 +311,17 @@ const (
 // encryptAddress encrypts a mail address for storage in a link or cookie. Decrypting it requires the same account.
 func (s *Server) encryptAddress(a account, address string) string {
 	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
-	nonce := make([]byte, aead.NonceSize())
-	_, _ = rand.Read(nonce) // crypto/rand does not fail
-	return b64.EncodeToString(aead.Seal(nonce, nonce, []byte(address), a.hash[:]))
+	return b64.EncodeToString(aead.Seal(nil, nil, []byte(address), a.hash[:]))
 }
 
 func (s *Server) decryptAddress(a account, text string) (string, bool) {
 	raw, err := b64.DecodeString(text)
 	for _, key := range s.cfg.Secret.keys(forAddresses, 0) {
 		aead := addressCipher(key)
-		if err != nil || len(raw) < aead.NonceSize() || len(raw) > aead.NonceSize()+mailAddressMax+aead.Overhead() {
+		if err != nil || len(raw) > mailAddressMax+aead.Overhead() {
 			return "", false
 		}
-		if address, err := aead.Open(nil, raw[:aead.NonceSize()], raw[aead.NonceSize():], a.hash[:]); err == nil {
+		if address, err := aead.Open(nil, nil, raw, a.hash[:]); err == nil {
 			return string(address), true
 		}
 	}
@@ -330,7 +333,7 @@ func addressCipher(key []byte) cipher.AEAD {
 	if err != nil {
 		panic("frontend: AES refuses a key of 32 bytes: " + err.Error())
 	}
-	aead, err := cipher.NewGCM(block)
+	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
 		panic("frontend: GCM refuses AES: " + err.Error())
 	}

@@ -33,7 +33,6 @@ var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you le
 // identifyJoiner identifies the joining visitor, and sets the visitor cookie if it is missing. The boolean result is
 // true if the visitor already has their own queue token for this event, even an expired one.
 func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
-	q.event = r.event
 	v := &r.visitor
 	if in.Secret != "" {
 		if v.secret, v.hasSecret = parseSecret(in.Secret); !v.hasSecret {
@@ -42,19 +41,19 @@ func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry,
 		v.ownSecret = true
 	}
 	if in.Assertion != "" {
-		if v.account, err = s.checkAssertion(in.Assertion, q.event.Ref.Name); err != nil {
+		if v.account, err = s.checkAssertion(in.Assertion, r.event.Ref.Name); err != nil {
 			return q, false, err
 		}
 		s.setAccount(r.w, v.account)
 	}
 	if q.text = tokenText(r); q.text != "" {
-		q.token, err = s.openToken(q.text, q.event)
+		q.token, err = s.openToken(q.text, r.event)
 		if v.token != "" {
 			return q, err == nil, err
 		}
 		known = err == nil
 	}
-	if q.event.Spec().Queue.Who == command.Anonymous {
+	if r.event.Spec().Queue.Who == command.Anonymous {
 		s.ensureSecret(r)
 	}
 	key, err := s.queueKey(r)
@@ -65,36 +64,36 @@ func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry,
 
 // join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
 // token has expired. known says whether the request came with the visitor's own token.
-func (s *Server) join(ctx context.Context, r *request, q *queueEntry, known bool, in *joinQueueRequest) error {
-	q.event.Arrivals.Prolong(s.now())
-	view := q.event.Summary(s.now())
+func (s *Server) join(r *request, q *queueEntry, known bool, in *joinQueueRequest) error {
+	r.event.Arrivals.Prolong(s.now())
+	view := r.event.Summary(s.now())
 	if known && (q.token.Fresh(s.now()) || view.Over()) {
 		return nil
 	}
 	if known {
 		// The token has expired, so ask the shard whether its entry is still valid.
-		if err := s.confirmEntry(ctx, q); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
+		if err := s.confirmEntry(r, q); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
 	}
-	earlier, err := s.findEarlierEntry(ctx, q)
+	earlier, err := s.findEarlierEntry(r, q)
 	switch {
 	case err != nil:
 		return err
 	case earlier.State == holdfast.EntryLeft:
 		return errEntryLeft
 	case earlier.State == holdfast.EntryAdmitted, earlier.State == holdfast.EntryOffered, earlier.State == holdfast.EntryFinished:
-		q.token = queue.Token{Event: q.event.Ref.ID, Number: earlier.Number, Position: earlier.Position, State: queue.TokenAdmitted, Key: q.token.Key}
+		q.token = queue.Token{Event: r.event.Ref.ID, Number: earlier.Number, Position: earlier.Position, State: queue.TokenAdmitted, Key: q.token.Key}
 		return nil
 	}
-	if err := s.mayJoin(ctx, r, q, in); err != nil {
+	if err := s.mayJoin(r, q, in); err != nil {
 		return err
 	}
-	entry, err := s.addEntry(ctx, r, q)
+	entry, err := s.addEntry(r, q)
 	if err != nil {
 		return err
 	}
-	q.token = queue.Token{Event: q.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
+	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
 		// Keep that position. The entry just added serves only to make the new token verifiable.
@@ -106,10 +105,10 @@ func (s *Server) join(ctx context.Context, r *request, q *queueEntry, known bool
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
 // that it recognises a retry from any frontend.
-func (s *Server) addEntry(ctx context.Context, r *request, q *queueEntry) (queue.Entry, error) {
-	entry, err := q.event.Joins.Join(ctx, q.token.Key, r.idempotencyKey != "")
+func (s *Server) addEntry(r *request, q *queueEntry) (queue.Entry, error) {
+	entry, err := r.event.Joins.Join(r.Context(), q.token.Key, r.idempotencyKey != "")
 	if errors.Is(err, holdfast.UpgradePending) {
-		return q.event.Joins.Join(ctx, q.token.Key, false)
+		return r.event.Joins.Join(r.Context(), q.token.Key, false)
 	}
 	return entry, err
 }
@@ -117,12 +116,12 @@ func (s *Server) addEntry(ctx context.Context, r *request, q *queueEntry) (queue
 // findEarlierEntry looks up whether a signed-in visitor without a queue token has been in the queue before. The shard
 // records a visitor only once their turn has come. For anyone else, the result is the zero Visitor, whose state is
 // holdfast.EntryWaiting.
-func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Visitor, error) {
-	if q.event.Spec().Queue.Who == command.Anonymous {
+func (s *Server) findEarlierEntry(r *request, q *queueEntry) (client.Visitor, error) {
+	if r.event.Spec().Queue.Who == command.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
-	known, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
+	known, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
 		return client.Visitor{}, nil
 	}
@@ -132,15 +131,15 @@ func (s *Server) findEarlierEntry(ctx context.Context, q *queueEntry) (client.Vi
 const tooManyFromAddress = "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
 // mayJoin checks the join rate limits and the proof-of-work challenge.
-func (s *Server) mayJoin(ctx context.Context, r *request, q *queueEntry, in *joinQueueRequest) error {
+func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error {
 	if s.draining.Load() {
 		return errDraining
 	}
-	if err := s.checkAudience(ctx, r, in.Code); err != nil {
+	if err := s.checkAudience(r, in.Code); err != nil {
 		return err
 	}
 	address, rules := r.address, s.challengeRules(r)
-	if rules.WorkBits > q.event.Spec().Queue.WorkBits {
+	if rules.WorkBits > r.event.Spec().Queue.WorkBits {
 		// The difficulty may have risen since the visitor fetched the challenge, so accept one bit less.
 		rules.WorkBits--
 	}
@@ -151,15 +150,15 @@ func (s *Server) mayJoin(ctx context.Context, r *request, q *queueEntry, in *joi
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetry), Message: queue.TooManyJoins}
 	}
 	check := func(ctx context.Context) error {
-		return q.event.Challenger.Check(ctx, &rules, q.token.Key, &in.ChallengeAnswer, address.String(), s.now())
+		return r.event.Challenger.Check(ctx, &rules, q.token.Key, &in.ChallengeAnswer, address.String(), s.now())
 	}
 	if ask := check; rules.Challenge == command.ChallengeCaptcha {
 		check = func(ctx context.Context) error { return s.external.captcha.Do(ctx, ask) }
 	}
-	if err := check(ctx); err != nil {
+	if err := check(r.Context()); err != nil {
 		return err
 	}
-	if q.event.Spec().Queue.Challenge != command.ChallengeNone && in.Delay != "" {
+	if r.event.Spec().Queue.Challenge != command.ChallengeNone && in.Delay != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
 			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}
@@ -173,7 +172,7 @@ func (s *Server) getChallenge(r *request) error {
 		return err
 	}
 	rules := s.challengeRules(r)
-	return r.json(http.StatusOK, q.event.Challenger.New(&rules, q.token.Key, s.now()))
+	return r.json(http.StatusOK, r.event.Challenger.New(&rules, q.token.Key, s.now()))
 }
 
 // joinQueue adds the visitor to the queue, or returns their existing entry.
@@ -186,16 +185,16 @@ func (s *Server) joinQueue(r *request) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), joinTimeout)
+	r, cancel := r.withTimeout(joinTimeout)
 	defer cancel()
-	if err := s.join(ctx, r, &q, known, &in); err != nil {
+	if err := s.join(r, &q, known, &in); err != nil {
 		return err
 	}
 	s.setCodeCookie(r, in.Code)
-	view := q.event.Summary(s.now())
+	view := r.event.Summary(s.now())
 	status := q.token.Status(view.Queue)
 	if view.Over() {
-		if status, _, err = s.advance(ctx, &q); err != nil {
+		if status, _, err = s.advance(r, &q); err != nil {
 			return err
 		}
 	}

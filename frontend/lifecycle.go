@@ -50,7 +50,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.signIn, s.finder = signIn{s: s, discoveryLock: make(chan struct{}, 1)}, orderFinder{s: s, requests: make(chan findRequest, findQueueMax)}
+	s.discoveryLock, s.findRequests = make(chan struct{}, 1), make(chan findRequest, findQueueMax)
 	s.staff = s.newStaff()
 	s.dashboard = s.newDashboard()
 	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
@@ -104,7 +104,7 @@ func (s *Server) Open(ctx context.Context) error {
 		orders = s.cfg.Payments.Provider().OrdersPerSecond
 	}
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
-	s.wg.Go(s.finder.run)
+	s.wg.Go(s.findOrders)
 	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {
 		s.wg.Go(s.sendMails)
@@ -184,7 +184,7 @@ func (s *Server) newStaff() *staff.Service {
 		cfg.Provider = func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
 			ctx, cancel := context.WithTimeout(s.ctx, signInTimeout)
 			defer cancel()
-			p, err := s.signIn.provider(ctx)
+			p, err := s.discoverOIDC(ctx)
 			if err != nil {
 				return nil, nil, err
 			}

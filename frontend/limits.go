@@ -192,8 +192,7 @@ func (s *Server) guard(c overload.Class, next handler) http.HandlerFunc {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
 			s.uploads.Add(-1)
-			var large *http.MaxBytesError
-			if err != nil && !errors.As(err, &large) {
+			if _, large := errors.AsType[*http.MaxBytesError](err); err != nil && !large {
 				s.fail(r, errBodyIncomplete)
 				return
 			}

@@ -22,21 +22,17 @@ import (
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
 func (s *Server) mailRecoveryLink(r *request, q *queueEntry, token string) {
-	if kind := q.event.Spec().Queue.Who; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
+	if kind := r.event.Spec().Queue.Who; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
 		return
 	}
-	c, err := r.Cookie(cookieMail)
-	if err != nil {
-		return
-	}
-	address, ok := s.decryptAddress(r.visitor.account, c.Value)
+	address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))
 	if !ok {
-		return // the cookie is left over from a different account
+		return // the cookie is missing, or left over from a different account
 	}
 	if _, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return // this address has reached its mail rate limit
 	}
-	link := s.cfg.PublicURL + "/e/" + url.PathEscape(q.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
 	l := s.locale(r)
 	text := l.Text("You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.") + "\n\n" + link + "\n"
 	select {
@@ -126,65 +122,66 @@ const (
 	foundLinkLife = time.Hour
 )
 
-// enabled reports whether this shop can mail links to orders.
-func (f *orderFinder) enabled() bool { return f.s.cfg.Mail != nil && f.s.cfg.Persons != nil }
+// findsOrders reports whether this shop can mail links to orders.
+func (s *Server) findsOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
 
-// request queues a background search for the orders of a mail address. The links are then mailed to that address.
-func (f *orderFinder) request(address string, l *locale.Locale) error {
-	if !f.enabled() {
+// requestOrderLinks queues a search for the orders of a mail address. The links are then mailed to that address. The
+// search reads the orders of all events, so it runs in the background, for one address at a time.
+func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
+	if !s.findsOrders() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
-	if wait, ok := f.s.perMail.Take(f.s.cfg.Secret.contactHash(address)); !ok {
+	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
 	}
 	select {
-	case f.requests <- findRequest{address, l}:
+	case s.findRequests <- findRequest{address, l}:
 		return nil
 	default:
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Minute, Message: "many people are looking for their orders right now; try again in a minute"}
 	}
 }
 
-// run processes the queued order searches until the server closes.
-func (f *orderFinder) run() {
+// findOrders processes the queued order searches until the server closes.
+func (s *Server) findOrders() {
 	for {
 		select {
-		case <-f.s.ctx.Done():
+		case <-s.ctx.Done():
 			return
-		case q := <-f.requests:
-			if err := f.find(q); err != nil {
-				f.s.log.Warn("the orders of a mail address could not be found", "err", err)
+		case q := <-s.findRequests:
+			if err := s.mailOrderLinks(q); err != nil {
+				s.log.Warn("the orders of a mail address could not be found", "err", err)
 			}
 		}
 	}
 }
 
-func (f *orderFinder) find(q findRequest) error {
-	ctx, cancel := context.WithTimeout(f.s.ctx, findTimeout)
+func (s *Server) mailOrderLinks(q findRequest) error {
+	ctx, cancel := context.WithTimeout(s.ctx, findTimeout)
 	defer cancel()
-	events, err := f.s.events.List(ctx)
+	events, err := s.events.List(ctx)
 	if err != nil {
 		return err
 	}
 	var links []string
 	for _, e := range events {
-		contact := f.s.checkout.Contact(e.ID, q.address)
+		contact := s.checkout.Contact(e.ID, q.address)
 		if contact == (holdfast.ContactID{}) {
 			continue // a zero contact would match all orders without an address
 		}
-		for order, err := range f.s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
+		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
 			if err != nil {
 				return err
 			}
 			if len(links) < foundLinksMax {
-				token := f.s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.Serial, f.s.now().Add(foundLinkLife))
-				links = append(links, fmt.Sprintf("%s\n%s", e.Title, f.s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
+				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.Serial, s.now().Add(foundLinkLife))
+				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
 			}
 		}
 	}
 	if len(links) == 0 {
 		return nil
 	}
-	return f.s.cfg.Mail.Send(ctx, q.address, q.locale.Text("Your orders"),
+	return s.cfg.Mail.Send(ctx, q.address, q.locale.Text("Your orders"),
 		q.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
 }

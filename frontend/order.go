@@ -177,6 +177,11 @@ func (s *Server) readOrder(r *request, id holdfast.OrderID) (client.Order, error
 	if r.visitor.token != "" {
 		return client.Order{}, errOrderByToken
 	}
+	return s.ownOrder(r, id)
+}
+
+// ownOrder reads an order of the visitor.
+func (s *Server) ownOrder(r *request, id holdfast.OrderID) (client.Order, error) {
 	key, err := s.queueKey(r)
 	if err != nil {
 		return client.Order{}, err

@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"context"
 	"html/template"
 	"net/url"
 	"slices"
@@ -173,13 +172,13 @@ func (p *pageRequest) hold(h client.Hold) *page.Hold {
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
 // cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
-func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
+func (p *pageRequest) openHold() (client.Hold, bool) {
 	key, err := p.s.queueKey(p.request)
 	if err != nil || p.isNew {
 		return client.Hold{}, false
 	}
 	open := func(id holdfast.HoldID) (client.Hold, bool) {
-		h, err := p.s.checkout.OwnHold(ctx, p.event.Ref, key.Buyer(), id)
+		h, err := p.s.checkout.OwnHold(p.Context(), p.event.Ref, key.Buyer(), id)
 		return h, err == nil && h.State != holdfast.HoldSold
 	}
 	if id, ok := p.lastHold(); ok {
@@ -187,7 +186,7 @@ func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
 			return h, true
 		}
 	}
-	known, err := p.s.cfg.Client.Visitor(ctx, p.event.Ref, key.Buyer(), client.AllowStale())
+	known, err := p.s.cfg.Client.Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
 	if err != nil || len(known.Holds) == 0 {
 		return client.Hold{}, false
 	}
@@ -200,11 +199,7 @@ func (p *pageRequest) openHold(ctx context.Context) (client.Hold, bool) {
 
 // lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
 func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
-	c, err := p.Cookie(cookieHold)
-	if err != nil {
-		return holdfast.HoldID{}, false
-	}
-	id, event, err := parseHoldOrOrderName(p.request, "hold_", c.Value)
+	id, event, err := parseHoldOrOrderName(p.request, "hold_", p.cookie(cookieHold))
 	return id, err == nil && event == p.event.Ref.ID.String()
 }
 

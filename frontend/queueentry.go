@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"context"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
@@ -118,22 +117,6 @@ func screen(s queue.Status, v *eventcache.View) page.Screen {
 	return page.ScreenWaiting
 }
 
-// queueEntry reads the entry from the request's token.
-func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
-	q = queueEntry{event: r.event, text: tokenText(r), idempotencyKey: r.idempotencyKey}
-	if q.text == "" {
-		return q, errTokenMissing
-	}
-	q.token, err = s.openToken(q.text, q.event)
-	switch {
-	case err == nil && !s.ownsToken(r, &q.token):
-		err = errTokenMissing
-	case err == nil && !q.token.Fresh(s.now()):
-		err = errTokenExpired
-	}
-	return q, err
-}
-
 // getQueueEntry answers a poll. It does not contact the cluster while the visitor is still waiting. When their turn has
 // come, it starts their session.
 func (s *Server) getQueueEntry(r *request) error {
@@ -141,7 +124,7 @@ func (s *Server) getQueueEntry(r *request) error {
 	if err != nil {
 		return err
 	}
-	status, changed, err := s.advance(r.Context(), &q)
+	status, changed, err := s.advance(r, &q)
 	if err != nil {
 		return err
 	}
@@ -154,7 +137,7 @@ func (s *Server) getQueueEntry(r *request) error {
 
 // issueToken gives the visitor a new token with the entry's current state.
 func (s *Server) issueToken(r *request, q *queueEntry) string {
-	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, q.event.Ref.ID), s.keys.Signer(), s.now())
+	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, r.event.Ref.ID), s.keys.Signer(), s.now())
 	if r.visitor.token == "" {
 		s.setToken(r, text)
 	}
@@ -163,15 +146,15 @@ func (s *Server) issueToken(r *request, q *queueEntry) string {
 
 // advance determines the entry's current status. If it is the visitor's turn, it starts their session. changed reports
 // whether q.token has changed, so that the visitor needs a new one.
-func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Status, changed bool, err error) {
-	view, before := q.event.Summary(s.now()), q.token
+func (s *Server) advance(r *request, q *queueEntry) (status queue.Status, changed bool, err error) {
+	view, before := r.event.Summary(s.now()), q.token
 	status = q.token.Status(view.Queue)
 	if before.State != queue.TokenAdmitted && view.Over() {
-		status, err = s.finalStatus(ctx, q, status)
+		status, err = s.finalStatus(r, q, status)
 		return status, false, err
 	}
 	if status.State == holdfast.EntryAdmitted {
-		if status, err = s.sessionStatus(ctx, q, status); err != nil || view.Over() {
+		if status, err = s.sessionStatus(r, q, status); err != nil || view.Over() {
 			return status, false, err
 		}
 		if status.State == holdfast.EntryCalled {
@@ -182,13 +165,13 @@ func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Statu
 	switch status.State {
 	case holdfast.EntryCalled:
 		// Starting a session requires the token's signature, not just its MAC. The shard then checks the Merkle proof.
-		if err := s.verifyToken(ctx, q); err != nil {
+		if err := s.verifyToken(r, q); err != nil {
 			return status, false, err
 		}
-		status, err = s.startSession(ctx, q, status)
+		status, err = s.startSession(r, q, status)
 	case holdfast.EntryWaiting, holdfast.EntryRequeued:
 		if before.State == queue.TokenWaitlisted {
-			status, err = s.findOffer(ctx, q, status)
+			status, err = s.findOffer(r, q, status)
 		}
 		if before.State != queue.TokenAdmitted {
 			return status, false, err
@@ -204,8 +187,8 @@ func (s *Server) advance(ctx context.Context, q *queueEntry) (status queue.Statu
 }
 
 // finalStatus reads an entry's final state from the shard after the queue has closed. The event cache does not have it.
-func (s *Server) finalStatus(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
-	entry, err := s.readEntry(ctx, q)
+func (s *Server) finalStatus(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
+	entry, err := s.readEntry(r, q)
 	if errors.Is(err, holdfast.NotFound) {
 		return status, queue.ErrTokenInvalid
 	} else if err != nil {
@@ -216,8 +199,8 @@ func (s *Server) finalStatus(ctx context.Context, q *queueEntry, status queue.St
 }
 
 // startSession asks the shard to admit a visitor whose turn has come.
-func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
-	turn, err := s.cfg.Client.StartSession(ctx, q.ref())
+func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
+	turn, err := s.cfg.Client.StartSession(r.Context(), q.ref(r))
 	var refused *client.Refusal
 	switch {
 	case err == nil:
@@ -240,7 +223,7 @@ func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.S
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollCalled)
 	case holdfast.QueueEntryUsed: // the visitor has bought or left
-		v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
+		v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
 		if err == nil {
 			status.State = v.State
 		}
@@ -255,18 +238,18 @@ func (s *Server) startSession(ctx context.Context, q *queueEntry, status queue.S
 
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
 // the number of sessions is limited.
-func (s *Server) sessionStatus(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
-	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer(), client.AllowStale())
+func (s *Server) sessionStatus(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
+	v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) || err == nil && (v.State == holdfast.EntryWaiting || v.State == holdfast.EntryCalled) {
 		// The token says that the visitor was admitted. The member that answered may be lagging, so ask the leader.
-		v, err = s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
+		v, err = s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
 	}
 	if err != nil {
 		return status, err
 	}
 	status.State, status.Position = v.State, v.Position
 	if v.Session != 0 {
-		status.Remaining = q.event.HoldClock(s.now()).Until(min(v.Session, v.Latest))
+		status.Remaining = r.event.HoldClock(s.now()).Until(min(v.Session, v.Latest))
 	}
 	if len(v.Holds) > 0 {
 		status.Hold = v.Holds[0]
@@ -275,8 +258,8 @@ func (s *Server) sessionStatus(ctx context.Context, q *queueEntry, status queue.
 }
 
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
-func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Status) (queue.Status, error) {
-	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer(), client.AllowStale())
+func (s *Server) findOffer(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
+	v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
@@ -287,8 +270,8 @@ func (s *Server) findOffer(ctx context.Context, q *queueEntry, status queue.Stat
 }
 
 func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Status) queueEntryResponse {
-	v := q.event.Summary(s.now())
-	d, state := q.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), screen(status, &v)
+	v := r.event.Summary(s.now())
+	d, state := r.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), screen(status, &v)
 	if !status.Drawn {
 		// status was computed before the draw and has no position, but d may be newer. Clear its seed, so that Outlook
 		// also treats the draw as not yet made.
@@ -312,7 +295,7 @@ func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Stat
 		out.SessionRemainingMs = status.Remaining.Milliseconds()
 	}
 	if !status.Hold.IsZero() {
-		out.Hold = holdName(q.event.Ref.ID, status.Hold)
+		out.Hold = holdName(r.event.Ref.ID, status.Hold)
 	}
 	out.NextPollMs = nextPoll(&v, q, status, state, o.NextPoll).Milliseconds()
 	return out
@@ -359,24 +342,24 @@ func (s *Server) getQueue(r *request) error {
 
 // isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard keeps no
 // individual record of such an entry.
-func (q *queueEntry) isStillWaiting() bool {
-	return q.token.State == queue.TokenWaiting && q.token.Status(q.event.Queue()).State == holdfast.EntryWaiting
+func (q *queueEntry) isStillWaiting(event *eventcache.Event) bool {
+	return q.token.State == queue.TokenWaiting && q.token.Status(event.Queue()).State == holdfast.EntryWaiting
 }
 
 // leave removes the visitor from the queue. If the visitor is still waiting, no command is sent to the shard. Their
 // turn will simply go unused, and admission control expects some unused turns.
-func (s *Server) leave(ctx context.Context, q *queueEntry) error {
+func (s *Server) leave(r *request, q *queueEntry) error {
 	// Check this first, because verifyToken may reset the token's state.
-	recorded := !q.isStillWaiting()
-	err := s.verifyToken(ctx, q)
+	recorded := !q.isStillWaiting(r.event)
+	err := s.verifyToken(r, q)
 	if err == nil && recorded {
-		err = s.cfg.Client.LeaveQueue(ctx, q.ref())
+		err = s.cfg.Client.LeaveQueue(r.Context(), q.ref(r))
 	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil
 	}
 	if err == nil {
-		q.event.Joins.Remove(q.token.Key)
+		r.event.Joins.Remove(q.token.Key)
 	}
 	return err
 }
@@ -384,7 +367,7 @@ func (s *Server) leave(ctx context.Context, q *queueEntry) error {
 func (s *Server) leaveQueue(r *request) error {
 	q, err := s.queueEntry(r)
 	if err == nil {
-		err = s.leave(r.Context(), &q)
+		err = s.leave(r, &q)
 	}
 	if err != nil {
 		return err

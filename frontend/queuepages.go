@@ -3,8 +3,8 @@ package frontend
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/hex"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -24,13 +24,8 @@ import (
 
 // entry returns the visitor's queue entry, if they have a token for this event. The token may have expired.
 func (p *pageRequest) entry() (queueEntry, bool) {
-	q := queueEntry{event: p.event, text: tokenText(p.request)}
-	if q.text == "" {
-		return q, false
-	}
-	var err error
-	q.token, err = p.s.openToken(q.text, p.event)
-	return q, err == nil && p.s.ownsToken(p.request, &q.token)
+	q, err := p.s.queueEntry(p.request)
+	return q, err == nil || errors.Is(err, errTokenExpired)
 }
 
 // currentEntry is like entry, but renews an expired token if the shard confirms the entry. Visitors therefore keep their
@@ -40,7 +35,7 @@ func (p *pageRequest) currentEntry() (queueEntry, bool) {
 	if !ok || q.token.Fresh(p.s.now()) {
 		return q, ok
 	}
-	if err := p.s.confirmEntry(p.Context(), &q); err != nil {
+	if err := p.s.confirmEntry(p.request, &q); err != nil {
 		return q, false
 	}
 	q.text = p.s.issueToken(p.request, &q)
@@ -49,17 +44,17 @@ func (p *pageRequest) currentEntry() (queueEntry, bool) {
 
 // status returns the state of the visitor's queue entry. Unlike Server.advance, it never starts a shopping session,
 // because the page may have been requested by an automatic link checker rather than by the visitor.
-func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, error) {
+func (p *pageRequest) status(q *queueEntry) (queue.Status, error) {
 	status := q.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
 		// The session may have ended, and the visitor may have another turn.
 		var err error
-		if status, err = p.s.sessionStatus(ctx, q, status); err != nil || status.State != holdfast.EntryCalled {
+		if status, err = p.s.sessionStatus(p.request, q, status); err != nil || status.State != holdfast.EntryCalled {
 			return status, err
 		}
 	}
 	if status.State == holdfast.EntryCalled {
-		entry, err := p.s.readEntry(ctx, q)
+		entry, err := p.s.readEntry(p.request, q)
 		if err != nil {
 			return status, err
 		}
@@ -72,7 +67,7 @@ func (p *pageRequest) status(ctx context.Context, q *queueEntry) (queue.Status, 
 		return status, nil
 	}
 	if q.token.State == queue.TokenWaitlisted {
-		return p.s.findOffer(ctx, q, status)
+		return p.s.findOffer(p.request, q, status)
 	}
 	return status, nil
 }
@@ -83,7 +78,7 @@ func (s *Server) queuePage(p *pageRequest) error {
 	}
 	v := p.waitingRoom()
 	if q, ok := p.currentEntry(); ok {
-		status, err := p.status(p.Context(), &q)
+		status, err := p.status(&q)
 		if err != nil {
 			return err
 		}
@@ -93,7 +88,7 @@ func (s *Server) queuePage(p *pageRequest) error {
 		if _, err := s.queueKey(p.request); err != nil {
 			v.Join, v.SignIn = p.join(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
-		} else if q.isStillWaiting() {
+		} else if q.isStillWaiting(p.event) {
 			v.Entry.Key = hex.EncodeToString(q.token.Key[:])
 		}
 	}
@@ -159,12 +154,12 @@ var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 // token from the URL. If the browser already has a different entry, it is replaced only if agreed is true.
 func (p *pageRequest) recoverEntry(text string, agreed bool) error {
 	token, err := p.s.openToken(text, p.event)
-	q := queueEntry{event: p.event, token: token}
+	q := queueEntry{token: token}
 	if err == nil && !p.s.ownsToken(p.request, &token) {
 		err = errEntryNotYours
 	}
 	if err == nil && !token.Fresh(p.s.now()) {
-		err = p.s.confirmEntry(p.Context(), &q)
+		err = p.s.confirmEntry(p.request, &q)
 	}
 	if err != nil {
 		return p.redirectError(err, "/queue")
@@ -239,19 +234,19 @@ func (s *Server) joinForm(r *request) error {
 	}
 	if p.event.Spec().Queue.Who == command.ByLink && p.visitor.account.kind != command.ByLink {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
-		return s.signIn.mailLink(r)
+		return s.mailSignInLink(r)
 	}
 	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Work: p.PostFormValue("work"), Delay: p.PostFormValue("delay")}}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
 		in.Captcha = cmp.Or(in.Captcha, r.PostFormValue(field))
 	}
-	ctx, cancel := context.WithTimeout(p.Context(), joinTimeout)
+	r, cancel := r.withTimeout(joinTimeout)
 	defer cancel()
-	q, err := s.joinByForm(ctx, r, &in)
+	q, err := s.joinByForm(r, &in)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	status, changed, err := s.advance(ctx, &q)
+	status, changed, err := s.advance(r, &q)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
@@ -265,12 +260,12 @@ func (s *Server) joinForm(r *request) error {
 }
 
 // joinByForm joins the queue and gives the browser its token.
-func (s *Server) joinByForm(ctx context.Context, r *request, in *joinQueueRequest) (queueEntry, error) {
+func (s *Server) joinByForm(r *request, in *joinQueueRequest) (queueEntry, error) {
 	q, known, err := s.identifyJoiner(r, in)
 	if err != nil {
 		return q, err
 	}
-	if err := s.join(ctx, r, &q, known, in); err != nil {
+	if err := s.join(r, &q, known, in); err != nil {
 		return q, err
 	}
 	s.setCodeCookie(r, in.Code)
@@ -285,7 +280,7 @@ func (s *Server) joinByForm(ctx context.Context, r *request, in *joinQueueReques
 
 func (s *Server) leaveForm(p *pageRequest) error {
 	if q, ok := p.currentEntry(); ok {
-		if err := s.leave(p.Context(), &q); err != nil {
+		if err := s.leave(p.request, &q); err != nil {
 			return p.redirectError(err, "/queue")
 		}
 		s.dropToken(p.request)
@@ -319,7 +314,7 @@ func (s *Server) delayPage(p *pageRequest) error {
 		v.Refresh = int((left + time.Second - 1) / time.Second)
 		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Error(w, v) })
 	}
-	if _, err := s.joinByForm(p.Context(), p.request, &in); err != nil {
+	if _, err := s.joinByForm(p.request, &in); err != nil {
 		return p.redirectError(err, "/queue")
 	}
 	return p.redirect("/queue")

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -13,6 +14,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,6 +58,13 @@ func (s *Server) newRequest(w http.ResponseWriter, from *http.Request) *request 
 	return r
 }
 
+// withTimeout returns a copy of r whose context ends after d.
+func (r request) withTimeout(d time.Duration) (*request, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(r.Context(), d)
+	r.Request = r.WithContext(ctx)
+	return &r, cancel
+}
+
 // address returns the visitor's IP address. Normally this is the connection's remote address. If that is a trusted
 // proxy, it is the right-most X-Forwarded-For entry that is not a trusted proxy. The header is ignored on all other
 // connections, because visitors could forge it to evade rate limits.
@@ -93,12 +102,7 @@ func parseHop(hop string) (netip.Addr, error) {
 }
 
 func (s *Server) trusted(addr netip.Addr) bool {
-	for _, p := range s.cfg.TrustedProxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.cfg.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 // The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
@@ -111,6 +115,14 @@ const (
 	cookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
 )
 
+// cookie returns the value of a cookie, or "" if the request has none of that name.
+func (r *request) cookie(name string) string {
+	if c, err := r.Cookie(name); err == nil {
+		return c.Value
+	}
+	return ""
+}
+
 var b64 = base64.RawURLEncoding
 
 // account identifies a signed-in visitor. It holds only a keyed hash of the visitor's mail address or account name, so
@@ -122,14 +134,26 @@ type account struct {
 
 func (s *Server) cookieKeys() mac.Keys { return s.cfg.Secret.keys(forCookies, 0) }
 
+// signCookie encodes body as the value of a cookie that browsers cannot change, or use for another purpose.
+func (s *Server) signCookie(purpose string, body []byte) string {
+	return b64.EncodeToString(s.cfg.Secret.addMAC(purpose, body))
+}
+
+// openCookie returns the body that was passed to signCookie, or nil if the value is forged.
+func (s *Server) openCookie(purpose, value string) []byte {
+	raw, err := b64.DecodeString(value)
+	if body, ok := s.cookieKeys().Cut(raw, purpose); ok && err == nil {
+		return body
+	}
+	return nil
+}
+
 func (s *Server) decodeAccount(text string) (account, bool) {
-	raw, err := b64.DecodeString(text)
-	b, ok := s.cookieKeys().Cut(raw, "account")
-	if err != nil || !ok || len(b) != 1+32+8 {
+	b := s.openCookie("account", text)
+	if len(b) != 1+32+8 {
 		return account{}, false
 	}
-	a := account{kind: command.Identity(b[0])}
-	copy(a.hash[:], b[1:])
+	a := account{kind: command.Identity(b[0]), hash: [32]byte(b[1:])}
 	return a, s.now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
 }
 
@@ -200,8 +224,8 @@ func (s *Server) locale(r *request) *locale.Locale {
 	if l := locale.Find(r.URL.Query().Get(languageField)); l != nil {
 		return l
 	}
-	if c, err := r.Cookie(cookieLanguage); err == nil && locale.Find(c.Value) != nil {
-		return locale.Find(c.Value)
+	if l := locale.Find(r.cookie(cookieLanguage)); l != nil {
+		return l
 	}
 	other := locale.English
 	if isPage(r.Request) {
@@ -225,8 +249,7 @@ func (r *request) readJSON(v any) error {
 	case errors.Is(err, io.EOF):
 		return nil
 	case err != nil:
-		var large *http.MaxBytesError
-		if errors.As(err, &large) {
+		if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return &apierror.Error{Status: http.StatusRequestEntityTooLarge, Code: "invalid", Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit), Field: "body"}
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)

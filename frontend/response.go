@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -97,10 +98,7 @@ func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 	case errors.As(err, &own):
 		return own.Status, errorBody{Code: own.Code, Message: own.Message, Field: own.Field, RetryAfterMs: own.RetryAfter.Milliseconds()}
 	case errors.As(err, &refused):
-		status = http.StatusConflict
-		if s, ok := outcomeStatus[refused.Outcome]; ok {
-			status = s
-		}
+		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
 		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
 			UnavailableSeats: refused.Unavailable, Alternatives: refused.Alternatives}
 		if !refused.Hold.IsZero() && event != 0 {
@@ -336,7 +334,7 @@ const (
 
 func (s *Server) setNotice(w http.ResponseWriter, kind page.NoticeKind, text string) {
 	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
-	s.setCookie(w, cookieNotice, b64.EncodeToString(s.cookieKeys().Append(b, []byte("notice"), b)), noticeLife)
+	s.setCookie(w, cookieNotice, s.signCookie("notice", b), noticeLife)
 }
 
 func (s *Server) takeNotice(r *request) *page.Notice {
@@ -345,12 +343,8 @@ func (s *Server) takeNotice(r *request) *page.Notice {
 		return nil
 	}
 	s.dropCookie(r.w, cookieNotice)
-	raw, err := b64.DecodeString(c.Value)
-	if err != nil {
-		return nil
-	}
-	b, ok := s.cookieKeys().Cut(raw, "notice")
-	if !ok || len(b) == 0 {
+	b := s.openCookie("notice", c.Value)
+	if len(b) == 0 {
 		return nil
 	}
 	return &page.Notice{Kind: page.NoticeKind(b[0]), Text: string(b[1:])}
@@ -396,10 +390,8 @@ func (s *Server) returnAddress(to string) (string, error) {
 		return to, nil
 	}
 	origin := u.Scheme + "://" + u.Host
-	for _, allowed := range s.cfg.ReturnTo {
-		if origin == allowed && u.User == nil {
-			return to, nil
-		}
+	if slices.Contains(s.cfg.ReturnTo, origin) && u.User == nil {
+		return to, nil
 	}
 	return "", apierror.Invalid("to", "%s is not one of the configured return addresses", origin)
 }

@@ -105,12 +105,12 @@ func (s *Server) pageRoutes() []route {
 		{"POST /o/{order}/return", overload.Buyer, s.withOrder(s.returnOrderForm)},
 		{"GET /find", overload.Viewer, s.page(s.findPage)},
 		{"POST /find", overload.Viewer, s.form(s.findForm)},
-		{"GET /signin/oidc", overload.Arrival, s.signIn.begin},
-		{"GET /signin/oidc/callback", overload.Arrival, s.signIn.callback},
-		{"GET /signin/assertion", overload.Arrival, s.signIn.byAssertion},
-		{"POST /signin/assertion", overload.Arrival, s.signIn.byAssertion},
-		{"GET /signin/link", overload.Arrival, s.signIn.byLink},
-		{"POST /signin/link", overload.Arrival, s.signIn.mailLink},
+		{"GET /signin/oidc", overload.Arrival, s.beginOIDC},
+		{"GET /signin/oidc/callback", overload.Arrival, s.oidcCallback},
+		{"GET /signin/assertion", overload.Arrival, s.signInByAssertion},
+		{"POST /signin/assertion", overload.Arrival, s.signInByAssertion},
+		{"GET /signin/link", overload.Arrival, s.signInByLink},
+		{"POST /signin/link", overload.Arrival, s.mailSignInLink},
 	}
 }
 

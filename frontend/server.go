@@ -65,11 +65,13 @@ type Server struct {
 	keys     *queue.SigningKeys // keys for signing queue tokens; set by Open
 	checkout checkout.Service
 
-	tickets *ticket.Signer
-	signIn  signIn
-	staff   *staff.Service // nil if staff sign-in is disabled
-	finder  orderFinder
-	mails   chan email
+	tickets      *ticket.Signer
+	staff        *staff.Service // nil if staff sign-in is disabled
+	mails        chan email
+	findRequests chan findRequest
+
+	oidc          atomic.Pointer[oidcProvider] // nil until first used
+	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
 
 	dashboard *dashboard.Dashboard // nil on edge frontends, which serve only buyers
 
@@ -171,14 +173,6 @@ func (o *externalServices) all() []*overload.Service {
 	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
 }
 
-// signIn verifies who a visitor is, through an OpenID Connect provider, a signed statement from an external shop, or an
-// emailed link.
-type signIn struct {
-	s             *Server
-	discoveryLock chan struct{} // serializes fetching the provider's OIDC discovery document
-	oidc          atomic.Pointer[oidcProvider]
-}
-
 type oidcProvider struct {
 	oauth    oauth2.Config
 	verifier *oidc.IDTokenVerifier
@@ -199,14 +193,6 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 type email struct{ to, subject, text string }
-
-// orderFinder emails links to all orders that were placed with a given email address. The search reads the orders of
-// all events, so it runs in the background, for one address at a time. The HTTP response does not reveal whether any
-// orders exist.
-type orderFinder struct {
-	s        *Server
-	requests chan findRequest
-}
 
 // findRequest asks for the order links of a mail address. The mail uses the language of the requesting page.
 type findRequest struct {

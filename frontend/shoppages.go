@@ -121,7 +121,7 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 		v.Join = p.join()
 	}
 	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
-	if h, ok := p.openHold(p.Context()); ok {
+	if h, ok := p.openHold(); ok {
 		v.Hold = p.hold(h)
 	}
 	v.Frame = p.frame
@@ -175,7 +175,7 @@ func (s *Server) pictureFile(r *request) error {
 // codeForm checks the access code that a visitor entered on the event page.
 func (s *Server) codeForm(p *pageRequest) error {
 	code := p.PostFormValue("code")
-	if err := s.checkAudience(p.Context(), p.request, code); err != nil {
+	if err := s.checkAudience(p.request, code); err != nil {
 		return p.redirectError(err, "")
 	}
 	s.setCodeCookie(p.request, code)
@@ -195,13 +195,13 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	if spec.Queue.Enabled {
 		v.ReadOnly = true
 		if q, ok := p.currentEntry(); ok {
-			status, err := p.status(p.Context(), &q)
+			status, err := p.status(&q)
 			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
 				v.ReadOnly, v.SessionRemainingMs = false, status.Remaining.Milliseconds()
 			}
 		}
 	}
-	if h, ok := p.openHold(p.Context()); ok {
+	if h, ok := p.openHold(); ok {
 		v.Hold = p.hold(h)
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
@@ -258,7 +258,7 @@ func (s *Server) holdForm(p *pageRequest) error {
 		return p.redirectError(err, "/seats")
 	}
 	hold := s.holdSeats
-	if open, ok := p.openHold(p.Context()); ok {
+	if open, ok := p.openHold(); ok {
 		hold, ref.Hold = s.swapSeats, open.ID
 	}
 	h, err := hold(p.request, ref, p.holdFormRequest())
@@ -280,7 +280,7 @@ func (s *Server) releaseForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/checkout")
 	}
-	h, held := p.openHold(p.Context())
+	h, held := p.openHold()
 	if !held {
 		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You have no reserved seats. Your reservation may have run out."))
 		return p.redirect("/seats")
@@ -332,7 +332,7 @@ func (s *Server) orderPage(r *request, order client.Order) error {
 
 func (s *Server) findPage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error {
-		return s.pages.Find(w, page.FindView{Frame: p.frame, NoMail: !s.finder.enabled()})
+		return s.pages.Find(w, page.FindView{Frame: p.frame, NoMail: !s.findsOrders()})
 	})
 }
 
@@ -342,7 +342,7 @@ func (s *Server) findForm(p *pageRequest) error {
 	address, err := parseAddress(v.Mail)
 	if err != nil {
 		v.Errors = map[string]string{"mail": p.locale.Text("This is not a mail address.")}
-	} else if err = s.finder.request(address, p.locale); err != nil {
+	} else if err = s.requestOrderLinks(address, p.locale); err != nil {
 		return err
 	} else {
 		v.Sent = true

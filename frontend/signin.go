@@ -27,37 +27,37 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// provider runs OIDC discovery on first use, so that a frontend can start while the provider is down.
-func (i *signIn) provider(ctx context.Context) (*oidcProvider, error) {
-	c := i.s.cfg.OIDC
+// discoverOIDC runs OIDC discovery on first use, so that a frontend can start while the provider is down.
+func (s *Server) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
+	c := s.cfg.OIDC
 	if c == nil {
 		return nil, apierror.NotFound("way to sign in")
 	}
-	if known := i.oidc.Load(); known != nil {
+	if known := s.oidc.Load(); known != nil {
 		return known, nil
 	}
 	select {
-	case i.discoveryLock <- struct{}{}:
-		defer func() { <-i.discoveryLock }()
+	case s.discoveryLock <- struct{}{}:
+		defer func() { <-s.discoveryLock }()
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, ctx.Err())
 	}
-	if known := i.oidc.Load(); known != nil {
+	if known := s.oidc.Load(); known != nil {
 		return known, nil
 	}
 	scopes := []string{oidc.ScopeOpenID}
-	if i.s.cfg.Mail != nil {
+	if s.cfg.Mail != nil {
 		scopes = append(scopes, "email") // request the mail address, to send visitors a link to their queue entry
 	}
 	failures := &failureCounter{}
 	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.
-	p, err := oidc.NewProvider(oidc.ClientContext(i.s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}), c.Issuer)
+	p, err := oidc.NewProvider(oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}), c.Issuer)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	read := &oidcProvider{failures: failures, verifier: p.Verifier(&oidc.Config{ClientID: c.ClientID}), oauth: oauth2.Config{ClientID: c.ClientID, ClientSecret: c.ClientSecret,
-		Endpoint: p.Endpoint(), RedirectURL: i.s.cfg.PublicURL + "/signin/oidc/callback", Scopes: scopes}}
-	i.oidc.Store(read)
+		Endpoint: p.Endpoint(), RedirectURL: s.cfg.PublicURL + "/signin/oidc/callback", Scopes: scopes}}
+	s.oidc.Store(read)
 	return read, nil
 }
 
@@ -75,88 +75,78 @@ const (
 	signInTimeout = 5 * time.Second
 )
 
-// begin redirects the browser to the OIDC provider. It stores the state, nonce and PKCE verifier in a MAC-protected
+// beginOIDC redirects the browser to the OIDC provider. It stores the state, nonce and PKCE verifier in a MAC-protected
 // cookie, because a different frontend may receive the callback.
-func (i *signIn) begin(r *request) error {
+func (s *Server) beginOIDC(r *request) error {
 	var p *oidcProvider
-	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
-		p, err = i.provider(ctx)
+	err := s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
+		p, err = s.discoverOIDC(ctx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	to, err := i.s.returnAddress(r.FormValue("to"))
+	to, err := s.returnAddress(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
 	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
-	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(i.s.now().Add(signInLife).Unix()), to}, "\n")
-	cookie := b64.EncodeToString(i.s.cookieKeys().Append([]byte(body), []byte("sign in"), []byte(body)))
-	i.s.setCookie(r.w, cookieSignIn, cookie, signInLife)
+	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(s.now().Add(signInLife).Unix()), to}, "\n")
+	s.setCookie(r.w, cookieSignIn, s.signCookie("sign in", []byte(body)), signInLife)
 	oauth := p.oauth
-	if i.s.isStaffSignIn(to) {
+	if s.isStaffSignIn(to) {
 		oauth.Scopes = []string{oidc.ScopeOpenID, "email"}
 	}
 	return r.seeOther(oauth.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier)))
 }
 
-// callback handles the redirect back from the OIDC provider.
-func (i *signIn) callback(r *request) error {
+// oidcCallback handles the redirect back from the OIDC provider.
+func (s *Server) oidcCallback(r *request) error {
 	var a account
 	var address, to string
-	err := i.s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
-		a, address, to, err = i.finish(ctx, r)
+	err := s.external.signIn.Do(r.Context(), func(ctx context.Context) (err error) {
+		a, address, to, err = s.finishOIDC(ctx, r)
 		return err
 	})
 	// Keep the cookie only if the provider is down, so that the visitor can retry by reloading the page.
 	if !errors.Is(err, errSignInUnavailable) {
-		i.s.dropCookie(r.w, cookieSignIn)
+		s.dropCookie(r.w, cookieSignIn)
 	}
 	if err != nil {
 		return err
 	}
-	if i.s.isStaffSignIn(to) {
-		i.s.dashboard.SignIn(r.w, r.Request, address)
+	if s.isStaffSignIn(to) {
+		s.dashboard.SignIn(r.w, r.Request, address)
 		return nil
 	}
 	if address != "" {
-		i.s.setCookie(r.w, cookieMail, i.s.encryptAddress(a, address), accountLife)
+		s.setCookie(r.w, cookieMail, s.encryptAddress(a, address), accountLife)
 	}
-	i.s.setAccount(r.w, a)
+	s.setAccount(r.w, a)
 	return r.seeOther(to)
 }
 
-// finish completes a sign-in. It returns the account, its mail address if the provider has verified one, and the URL to
-// redirect the visitor to.
-func (i *signIn) finish(ctx context.Context, r *request) (a account, address, to string, err error) {
-	c, err := r.Cookie(cookieSignIn)
-	if err != nil {
-		return a, "", "", errSignIn
-	}
-	raw, err := b64.DecodeString(c.Value)
-	body, ok := i.s.cookieKeys().Cut(raw, "sign in")
-	if err != nil || !ok {
-		return a, "", "", errSignIn
-	}
-	parts := strings.SplitN(string(body), "\n", 5)
+// finishOIDC completes a sign-in. It returns the account, its mail address if the provider has verified one, and the
+// URL to redirect the visitor to.
+func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address, to string, err error) {
+	parts := strings.SplitN(string(s.openCookie("sign in", r.cookie(cookieSignIn))), "\n", 5)
 	var until int64
 	if len(parts) == 5 {
 		_, _ = fmt.Sscan(parts[3], &until)
 	}
-	if len(parts) != 5 || i.s.now().Unix() > until || subtle.ConstantTimeCompare([]byte(r.FormValue("state")), []byte(parts[0])) != 1 {
+	if len(parts) != 5 || s.now().Unix() > until || subtle.ConstantTimeCompare([]byte(r.FormValue("state")), []byte(parts[0])) != 1 {
 		return a, "", "", errSignIn
 	}
 	if code := r.FormValue("error"); code != "" {
-		return a, "", "", i.refusal(&oauth2.RetrieveError{ErrorCode: code})
+		return a, "", "", s.oidcRefusal(&oauth2.RetrieveError{ErrorCode: code})
 	}
-	p, err := i.provider(ctx)
+	p, err := s.discoverOIDC(ctx)
 	if err != nil {
 		return a, "", "", err
 	}
 	granted, err := p.oauth.Exchange(ctx, r.FormValue("code"), oauth2.VerifierOption(parts[2]))
 	if err != nil {
-		return a, "", "", i.refusal(err)
+		return a, "", "", s.oidcRefusal(err)
 	}
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
@@ -175,19 +165,19 @@ func (i *signIn) finish(ctx context.Context, r *request) (a account, address, to
 	if err := id.Claims(&claims); err == nil && claims.Verified && len(claims.Mail) <= mailAddressMax {
 		address = claims.Mail
 	}
-	return i.s.newAccount(command.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
+	return s.newAccount(command.ByAccount, id.Issuer+"\x00"+id.Subject), address, parts[4], nil
 }
 
-// refusal translates a provider error for the visitor. It distinguishes a failed sign-in that can be retried, a
-// provider outage, and a configuration error.
-func (i *signIn) refusal(err error) error {
+// oidcRefusal translates a provider error for the visitor. It distinguishes a failed sign-in that can be retried, a
+// discoverOIDC outage, and a configuration error.
+func (s *Server) oidcRefusal(err error) error {
 	var answer *oauth2.RetrieveError
 	switch {
 	case !errors.As(err, &answer), answer.Response != nil && (answer.Response.StatusCode >= 500 || answer.Response.StatusCode == http.StatusTooManyRequests),
 		answer.ErrorCode == "server_error", answer.ErrorCode == "temporarily_unavailable":
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	case slices.Contains([]string{"invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_request"}, answer.ErrorCode):
-		i.s.log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect address", "code", answer.ErrorCode)
+		s.log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect address", "code", answer.ErrorCode)
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", errSignIn, err)
@@ -209,10 +199,8 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 		if err != nil || claims.Subject == "" || claims.ExpiresAt.After(s.now().Add(assertionLifeMax)) {
 			continue
 		}
-		for _, audience := range claims.Audience {
-			if audience == "holdfast" || event != "" && audience == event {
-				return s.newAccount(command.ByAssertion, shop.Issuer+"\x00"+claims.Subject), nil
-			}
+		if slices.Contains(claims.Audience, "holdfast") || event != "" && slices.Contains(claims.Audience, event) {
+			return s.newAccount(command.ByAssertion, shop.Issuer+"\x00"+claims.Subject), nil
 		}
 	}
 	return account{}, errAssertion
@@ -224,30 +212,31 @@ const assertionLifeMax = 10 * time.Minute
 var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "assertion_invalid", Field: "assertion",
 	Message: "the shop's assertion about your identity is not signed by a known shop, is for another event, or is too old; go back to the shop and try again"}
 
-// byAssertion signs in a visitor who follows a link with an assertion: a JWT in which an external shop vouches for the
-// visitor's identity. Unless the browser comes directly from that shop's site, the visitor must first confirm the
-// account. Otherwise an attacker could send their own link to a victim, who would then buy tickets for the attacker.
-func (i *signIn) byAssertion(r *request) error {
+// signInByAssertion signs in a visitor who follows a link with an assertion: a JWT in which an external shop vouches
+// for the visitor's identity. Unless the browser comes directly from that shop's site, the visitor must first confirm
+// the account. Otherwise an attacker could send their own link to a victim, who would then buy tickets for the
+// attacker.
+func (s *Server) signInByAssertion(r *request) error {
 	assertion := r.FormValue("assertion")
-	a, err := i.s.checkAssertion(assertion, r.FormValue("event"))
+	a, err := s.checkAssertion(assertion, r.FormValue("event"))
 	if err != nil {
 		return err
 	}
-	to, err := i.s.returnAddress(r.FormValue("to"))
+	to, err := s.returnAddress(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
-	if r.visitor.account != a && !i.s.comesFromShop(r) {
+	if r.visitor.account != a && !s.comesFromShop(r) {
 		if r.Method == http.MethodGet {
-			l := i.s.locale(r)
-			return i.s.confirmPage(r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
+			l := s.locale(r)
+			return s.confirmPage(r, page.ConfirmView{Title: l.Text("Continue with this account?"), Button: l.Text("Continue"),
 				Message: l.Text("This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.")})
 		}
-		if err := i.s.checkCSRF(r); err != nil {
+		if err := s.checkCSRF(r); err != nil {
 			return err
 		}
 	}
-	i.s.setAccount(r.w, a)
+	s.setAccount(r.w, a)
 	return r.seeOther(to)
 }
 
@@ -288,40 +277,38 @@ func (s *Server) signInLink(address, to string, secret []byte) string {
 	return s.cfg.PublicURL + "/signin/link?" + url.Values{"t": {b64.EncodeToString(b)}, "m": {s.encryptAddress(a, address)}, "to": {to}}.Encode()
 }
 
-// linkSecret returns the secret to which the browser's sign-in links are bound, or nil if the browser has requested none.
+// linkSecret returns the secret to which the browser's sign-in links are bound, or nil if the browser has requested
+// none.
 func linkSecret(r *request) []byte {
-	c, err := r.Cookie(cookieLink)
-	if err != nil {
-		return nil
-	}
-	secret, ok := parseSecret(c.Value)
+	secret, ok := parseSecret(r.cookie(cookieLink))
 	if !ok {
 		return nil
 	}
 	return secret[:]
 }
 
-// mailLink mails a sign-in link. The response is the same for every address, so it does not reveal who is a customer.
-func (i *signIn) mailLink(r *request) error {
-	if err := i.s.checkCSRF(r); err != nil {
+// mailSignInLink mails a sign-in link. The response is the same for every address, so it does not reveal who is a
+// customer.
+func (s *Server) mailSignInLink(r *request) error {
+	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
 	if r.PostFormValue("t") != "" {
-		// A form with a token is not a request for a link: it comes from the confirmation page that byLink shows.
-		return i.byLink(r)
+		// A form with a token is not a request for a link: it comes from the confirmation page that signInByLink shows.
+		return s.signInByLink(r)
 	}
 	address, err := parseAddress(r.PostFormValue("mail"))
 	if err != nil {
 		return err
 	}
-	to, err := i.s.returnAddress(r.FormValue("to"))
+	to, err := s.returnAddress(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
-	if i.s.cfg.Mail == nil {
+	if s.cfg.Mail == nil {
 		return apierror.NotFound("way to sign in: this shop sends no mail")
 	}
-	if err := i.s.limitMails(r.address, address); err != nil {
+	if err := s.limitMails(r.address, address); err != nil {
 		return err
 	}
 	secret := linkSecret(r) // reuse the secret so that earlier links stay valid until one is used
@@ -329,24 +316,24 @@ func (i *signIn) mailLink(r *request) error {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // crypto/rand does not fail
 	}
-	l := i.s.locale(r)
-	text := l.Text("Open this link in the browser in which you asked for it:") + "\n\n" + i.s.signInLink(address, to, secret) + "\n\n" +
+	l := s.locale(r)
+	text := l.Text("Open this link in the browser in which you asked for it:") + "\n\n" + s.signInLink(address, to, secret) + "\n\n" +
 		l.Text("It works once, within 30 minutes. If you did not ask for it, ignore it.") + "\n"
-	if err := i.s.external.mailer.Do(r.Context(), func(ctx context.Context) error { return i.s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
-		i.s.log.Warn("a mail could not be sent", "err", err)
+	if err := s.external.mailer.Do(r.Context(), func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, address, l.Text("Your link"), text) }); err != nil {
+		s.log.Warn("a mail could not be sent", "err", err)
 		return errMailUnavailable
 	}
-	i.s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
-	i.s.setNotice(r.w, page.NoticeInfo, i.s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."))
+	s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)
+	s.setNotice(r.w, page.NoticeInfo, s.locale(r).Text("We have sent you a link. Open it in this browser within 30 minutes."))
 	return r.seeOther(to)
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
 	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here")
 
-// readLink reads the account from a mailed sign-in link. bound reports whether this browser requested the link. ok is
-// false if the link is not valid in this browser.
-func (i *signIn) readLink(r *request) (a account, bound, ok bool) {
+// readSignInLink reads the account from a mailed sign-in link. bound reports whether this browser requested the link.
+// ok is false if the link is not valid in this browser.
+func (s *Server) readSignInLink(r *request) (a account, bound, ok bool) {
 	raw, err := b64.DecodeString(r.FormValue("t"))
 	const body = 8 + 32
 	if err != nil || len(raw) != body+mac.Size {
@@ -354,38 +341,38 @@ func (i *signIn) readLink(r *request) (a account, bound, ok bool) {
 	}
 	a.kind = command.ByLink
 	copy(a.hash[:], raw[8:])
-	secret, keys := linkSecret(r), i.s.cfg.Secret.keys(forMailLinks, 0)
+	secret, keys := linkSecret(r), s.cfg.Secret.keys(forMailLinks, 0)
 	bound = secret != nil && keys.Valid(raw[body:], raw[:body], secret)
-	return a, bound, (bound || keys.Valid(raw[body:], raw[:body])) && i.s.now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
+	return a, bound, (bound || keys.Valid(raw[body:], raw[:body])) && s.now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
 }
 
-// byLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser, so for
-// those it first shows a confirmation page.
-func (i *signIn) byLink(r *request) error {
-	to, err := i.s.returnAddress(r.FormValue("to"))
+// signInByLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser,
+// so for those it first shows a confirmation page.
+func (s *Server) signInByLink(r *request) error {
+	to, err := s.returnAddress(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
-	a, bound, ok := i.readLink(r)
+	a, bound, ok := s.readSignInLink(r)
 	if !ok {
 		// Show the error unless the visitor is already signed in to the link's account, as after a second click.
 		if r.visitor.account != a || a.kind == command.Anonymous {
-			i.s.setErrorNotice(r, errLink)
+			s.setErrorNotice(r, errLink)
 		}
 		return r.seeOther(to) // the target page has a form to request a new link
 	}
-	address, known := i.s.decryptAddress(a, r.FormValue("m"))
+	address, known := s.decryptAddress(a, r.FormValue("m"))
 	if !bound && r.Method == http.MethodGet {
-		l := i.s.locale(r)
-		return i.s.confirmPage(r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
+		l := s.locale(r)
+		return s.confirmPage(r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
 			Message: l.Text("This link signs you in as {address}. If it is not your address, the tickets that you buy will not be yours.", "address", address)})
 	}
 	if known {
-		i.s.setCookie(r.w, cookieMail, r.FormValue("m"), accountLife)
+		s.setCookie(r.w, cookieMail, r.FormValue("m"), accountLife)
 	}
-	i.s.dropCookie(r.w, cookieLink)
-	i.s.creditOnce(i.s.unusedLinks, r.address, [16]byte(a.hash[:]))
-	i.s.setAccount(r.w, a)
+	s.dropCookie(r.w, cookieLink)
+	s.creditOnce(s.unusedLinks, r.address, [16]byte(a.hash[:]))
+	s.setAccount(r.w, a)
 	return r.seeOther(to)
 }
 

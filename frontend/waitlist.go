@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"context"
 	"crypto/rand"
 	"errors"
 	"io"
@@ -66,22 +65,22 @@ func (s *Server) addToWaitlist(r *request, q *queueEntry,
 	in joinWaitlistRequest) (out waitlistResponse, err error) {
 	ctx, queued := r.Context(), q.text != ""
 	if queued {
-		if err := s.verifyToken(ctx, q); err != nil {
+		if err := s.verifyToken(r, q); err != nil {
 			return out, err
 		}
 	}
 	best := bestRequest{Count: in.Count, Tier: in.Tier, Section: in.Section}
 	if best.Section == nil {
-		best.Section = standingSection(q.event.Spec(), in.Tier)
+		best.Section = standingSection(r.event.Spec(), in.Tier)
 	}
 	want, err := best.selection()
 	if err != nil {
 		return out, err
 	}
-	if tiers := q.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
+	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return out, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(), WithoutEntry: !queued, Count: int(want.Count),
+	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(r), WithoutEntry: !queued, Count: int(want.Count),
 		Tier: want.Tier, Section: want.Section}
 	if !queued || in.Mail != "" {
 		if err := s.addAddress(r, &join, in.Mail); err != nil {
@@ -106,7 +105,7 @@ func (s *Server) addToWaitlist(r *request, q *queueEntry,
 		}
 		out.Token = s.issueToken(r, q)
 	}
-	v, err := s.cfg.Client.Visitor(ctx, q.event.Ref, q.token.Key.Buyer())
+	v, err := s.cfg.Client.Visitor(ctx, r.event.Ref, q.token.Key.Buyer())
 	// Not an error: this can be a retry of a join whose waitlist entry has since been removed.
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
@@ -159,7 +158,7 @@ func (s *Server) addAddress(r *request, join *client.JoinWaitlistRequest, addres
 func (s *Server) leaveWaitlist(r *request) error {
 	q, err := s.waitlistVisitor(r)
 	if err == nil {
-		err = s.removeFromWaitlist(r.Context(), &q)
+		err = s.removeFromWaitlist(r, &q)
 	}
 	if err != nil {
 		return err
@@ -168,13 +167,13 @@ func (s *Server) leaveWaitlist(r *request) error {
 }
 
 // removeFromWaitlist takes the visitor off the waitlist.
-func (s *Server) removeFromWaitlist(ctx context.Context, q *queueEntry) error {
+func (s *Server) removeFromWaitlist(r *request, q *queueEntry) error {
 	if q.text != "" {
-		if err := s.verifyToken(ctx, q); err != nil {
+		if err := s.verifyToken(r, q); err != nil {
 			return err
 		}
 	}
-	err := s.cfg.Client.LeaveWaitlist(ctx, client.BuyerRef{IdempotencyKey: q.idempotencyKey, Event: q.event.Ref,
+	err := s.cfg.Client.LeaveWaitlist(r.Context(), client.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
 		Buyer: q.token.Key.Buyer()})
 	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
 	if errors.Is(err, holdfast.QueueNotOpen) {
@@ -189,7 +188,7 @@ func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 		return q, nil
 	}
 	key, err := p.s.queueKey(p.request)
-	return queueEntry{event: p.event, token: queue.Token{Key: key}}, err
+	return queueEntry{token: queue.Token{Key: key}}, err
 }
 
 func (s *Server) waitlistPage(p *pageRequest) error {
@@ -205,7 +204,7 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 		if known, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = known.Waitlisted, int(known.WaitlistRank), known.Waitlisted
 			if len(known.Holds) > 0 && (known.State == holdfast.EntryOffered || known.Holds[0].IsMailedOffer()) {
-				if h, ok := p.openHold(p.Context()); ok {
+				if h, ok := p.openHold(); ok {
 					v.Offer = p.hold(h)
 				}
 			}
@@ -220,7 +219,7 @@ func (s *Server) waitlistForm(p *pageRequest) error {
 		return p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
 	}
 	if p.PostFormValue("action") == "leave" {
-		err = s.removeFromWaitlist(p.Context(), &q)
+		err = s.removeFromWaitlist(p.request, &q)
 	} else {
 		best := bestForm(p.request)
 		_, err = s.addToWaitlist(p.request, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
