@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"io"
 	"iter"
 	"time"
 
@@ -34,20 +32,15 @@ func (c *Client) Audit(ctx context.Context, event EventRef) iter.Seq2[AuditRecor
 	return func(yield func(AuditRecord, error) bool) {
 		event := event
 		ask := func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) ([]*api.AuditRecord, error) {
-			stream, err := api.NewEventsClient(conn).Audit(ctx, &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)})
-			if err != nil {
-				return nil, err
-			}
+			request := &api.AuditRequest{Shard: uint32(event.Shard), Event: uint32(event.ID)}
 			var all []*api.AuditRecord
-			for {
-				page, err := stream.Recv()
-				if errors.Is(err, io.EOF) {
-					return all, nil
-				} else if err != nil {
+			for page, err := range messages(api.NewEventsClient(conn).Audit(ctx, request)) {
+				if err != nil {
 					return nil, err
 				}
 				all = append(all, page.GetRecords()...)
 			}
+			return all, nil
 		}
 		var pages []*api.AuditRecord
 		var err error

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"io"
 
 	"google.golang.org/grpc"
@@ -28,22 +27,16 @@ func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	parts, err := api.NewClusterClient(conn).Backup(ctx, &api.BackupRequest{Shard: uint32(shard), Since: since, Index: index})
-	if err != nil {
-		return withOp(op, toError(err))
-	}
-	for {
-		part, err := parts.Recv()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
+	request := &api.BackupRequest{Shard: uint32(shard), Since: since, Index: index}
+	for part, err := range messages(api.NewClusterClient(conn).Backup(ctx, request)) {
 		if err != nil {
-			return withOp(op, toError(err))
+			return withOp(op, err)
 		}
 		if _, err := w.Write(part.GetData()); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 // PersonKeys lists a cluster's encryption keys for personal data, and the holds whose keys were destroyed.
@@ -84,11 +77,9 @@ func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKey
 func exportPersonKeys(ctx context.Context, conn *grpc.ClientConn, keys bool, all *PersonKeys, erased map[holdfast.HoldID]bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	parts, err := api.NewPersonsClient(conn).Export(ctx, &api.ExportPersonsRequest{Keys: keys})
-	for err == nil {
-		var part *api.ExportedPersons
-		if part, err = parts.Recv(); err != nil {
-			break
+	for part, err := range messages(api.NewPersonsClient(conn).Export(ctx, &api.ExportPersonsRequest{Keys: keys})) {
+		if err != nil {
+			return err
 		}
 		for _, b := range part.GetErased() {
 			var hold holdfast.HoldID
@@ -105,8 +96,5 @@ func exportPersonKeys(ctx context.Context, conn *grpc.ClientConn, keys bool, all
 			all.Keys = append(all.Keys, k)
 		}
 	}
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return err
+	return nil
 }

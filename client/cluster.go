@@ -24,18 +24,7 @@ func askRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*
 // Status returns the state of the member at the given address. It does not retry, so it fails if that member is
 // unreachable.
 func (c *Client) Status(ctx context.Context, address string) (*api.StatusResponse, error) {
-	const op = "status"
-	conn, err := c.conn(address)
-	if err != nil {
-		return nil, withOp(op, err)
-	}
-	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
-	defer cancel()
-	status, err := api.NewClusterClient(conn).Status(ctx, &api.StatusRequest{})
-	if err != nil {
-		return nil, withOp(op, toError(err))
-	}
-	return status, nil
+	return callMember(ctx, c, "status", address, api.ClusterClient.Status, &api.StatusRequest{})
 }
 
 // HashState makes every replica of a shard compute the hash of its state at the same log entry, and returns the entry's
@@ -50,15 +39,10 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 // holdfast.NotFound if the member no longer has the hash.
 func (c *Client) Digest(ctx context.Context, address string, shard holdfast.ShardID, index uint64) (hash [32]byte, err error) {
 	const op = "digest"
-	conn, err := c.conn(address)
+	request := &api.DigestRequest{Shard: uint32(shard), Index: index}
+	answer, err := callMember(ctx, c, op, address, api.ClusterClient.Digest, request)
 	if err != nil {
-		return hash, withOp(op, err)
-	}
-	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
-	defer cancel()
-	answer, err := api.NewClusterClient(conn).Digest(ctx, &api.DigestRequest{Shard: uint32(shard), Index: index})
-	if err != nil {
-		return hash, withOp(op, toError(err))
+		return hash, err
 	}
 	if copy(hash[:], answer.GetHash()) != len(hash) {
 		return hash, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the member returned a hash of the wrong size"}
@@ -138,10 +122,8 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 // Drain makes the member at the given address hand over the leadership of all its shards, so that it can be stopped
 // without interrupting service. Call it with end=true to allow the member to lead again.
 func (c *Client) Drain(ctx context.Context, address string, end bool) error {
-	return c.callMember(ctx, "drain", address, func(ctx context.Context, member api.ClusterClient) error {
-		_, err := member.Drain(ctx, &api.DrainRequest{End: end})
-		return err
-	})
+	_, err := callMember(ctx, c, "drain", address, api.ClusterClient.Drain, &api.DrainRequest{End: end})
+	return err
 }
 
 // FinalizeUpgrade completes a rolling upgrade by raising the cluster version to the newest one that the members
@@ -165,10 +147,9 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	// Send the request to every member, so that all switch to the new version at once. If only one were told, the
 	// others would follow about a second later.
 	for _, m := range members {
-		if err := c.callMember(ctx, op, m.GetClientAddress(), func(ctx context.Context, member api.ClusterClient) error {
-			_, err := member.FinalizeUpgrade(ctx, &api.FinalizeUpgradeRequest{})
-			return err
-		}); err != nil {
+		request := &api.FinalizeUpgradeRequest{}
+		_, err := callMember(ctx, c, op, m.GetClientAddress(), api.ClusterClient.FinalizeUpgrade, request)
+		if err != nil {
 			return err
 		}
 	}
@@ -178,22 +159,22 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 // Leave tells the member at the given address that it is being removed from the cluster, so that it is not added back
 // automatically.
 func (c *Client) Leave(ctx context.Context, address string) error {
-	return c.callMember(ctx, "leave", address, func(ctx context.Context, member api.ClusterClient) error {
-		_, err := member.Leave(ctx, &api.LeaveRequest{})
-		return err
-	})
+	_, err := callMember(ctx, c, "leave", address, api.ClusterClient.Leave, &api.LeaveRequest{})
+	return err
 }
 
 // callMember sends one request to a member, without a retry.
-func (c *Client) callMember(ctx context.Context, op, address string, send func(context.Context, api.ClusterClient) error) error {
+func callMember[Q, A any](ctx context.Context, c *Client, op, address string,
+	method func(api.ClusterClient, context.Context, *Q, ...grpc.CallOption) (*A, error), request *Q) (*A, error) {
 	conn, err := c.conn(address)
 	if err != nil {
-		return withOp(op, err)
+		return nil, withOp(op, err)
 	}
 	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
 	defer cancel()
-	if err := send(ctx, api.NewClusterClient(conn)); err != nil {
-		return withOp(op, err)
+	answer, err := method(api.NewClusterClient(conn), ctx, request)
+	if err != nil {
+		return nil, withOp(op, err)
 	}
-	return nil
+	return answer, nil
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -24,12 +25,10 @@ type Code struct {
 // only some may have been stored; it is safe to repeat the call. An event can have at most holdfast.CodesPerEventMax
 // codes.
 func (c *Client) PutCodes(ctx context.Context, event EventRef, terms command.CodeTerms, codes ...holdfast.AccessCode) error {
-	for len(codes) > 0 {
-		n := min(len(codes), command.CodesPerCommandMax)
-		if _, err := c.submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: codes[:n]}); err != nil {
+	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
+		if _, err := c.submit(ctx, "put codes", event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
 		}
-		codes = codes[n:]
 	}
 	return nil
 }

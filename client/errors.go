@@ -85,8 +85,7 @@ var contextErrors = map[codes.Code]error{
 // details or, if there are none, derives the kind from the status code. Do not use toError when a stream breaks with
 // commands in flight: they may have been executed, so the kind must be holdfast.Unknown regardless of the status code.
 func toError(err error) *holdfast.Error {
-	var known *holdfast.Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*holdfast.Error](err); ok {
 		return known
 	}
 	if errors.Is(err, io.EOF) {

@@ -329,10 +329,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 	p, err := readEvent(ctx, c, "get picture", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.PictureContent, error) {
 		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
 	})
-	if err != nil {
-		return nil, err
-	}
-	return p.GetData(), nil
+	return p.GetData(), err
 }
 
 // PutPicture uploads an event's picture. The event's spec must already contain the picture's hash; otherwise the upload

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
@@ -74,10 +75,7 @@ func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldI
 	found, err := readEvent(ctx, c, "find person", &event, nil, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.FoundPerson, error) {
 		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: how})
 	})
-	if err != nil {
-		return nil, err
-	}
-	return found.GetBlob(), nil
+	return found.GetBlob(), err
 }
 
 // Erasure is the result of ErasePersons. It shows which members have destroyed the encryption keys.
@@ -93,12 +91,7 @@ type MemberErasure struct {
 
 // Complete reports whether every member has destroyed the keys.
 func (f Erasure) Complete() bool {
-	for _, m := range f.Members {
-		if m.Err != nil {
-			return false
-		}
-	}
-	return len(f.Members) > 0
+	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
 }
 
 // ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
@@ -316,18 +309,8 @@ const erasePollInterval = 500 * time.Millisecond
 func (c *Client) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	for {
 		f, err := c.ErasePersons(ctx, holds)
-		if err != nil || f.Complete() {
+		if err != nil || f.Complete() || !c.wait(ctx, erasePollInterval) {
 			return f, err
-		}
-		timer := time.NewTimer(erasePollInterval)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return f, nil
-		case <-c.ctx.Done():
-			timer.Stop()
-			return f, nil
-		case <-timer.C:
 		}
 	}
 }

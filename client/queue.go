@@ -1,12 +1,10 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"io"
 	"time"
 
 	"google.golang.org/grpc"
@@ -352,21 +350,17 @@ const drawRecordBytesMax = holdfast.JoinBatchesMax*128 + 64<<10
 // fair.
 func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOption) (*draw.Record, error) {
 	text, err := readEvent(ctx, c, "get draw record", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) ([]byte, error) {
-		parts, err := api.NewQueueClient(conn).DrawRecord(ctx, &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
-		var text bytes.Buffer
-		for err == nil {
-			var part *api.DrawRecordPart
-			if part, err = parts.Recv(); err == nil {
-				text.Write(part.GetJson())
+		request := &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
+		var text []byte
+		for part, err := range messages(api.NewQueueClient(conn).DrawRecord(ctx, request)) {
+			if err != nil {
+				return nil, err
 			}
-			if text.Len() > drawRecordBytesMax {
+			if text = append(text, part.GetJson()...); len(text) > drawRecordBytesMax {
 				return nil, &holdfast.Error{Kind: holdfast.Internal, Message: "the draw record is larger than the maximum"}
 			}
 		}
-		if errors.Is(err, io.EOF) {
-			return text.Bytes(), nil
-		}
-		return nil, err
+		return text, nil
 	})
 	if err != nil {
 		return nil, err

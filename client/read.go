@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"iter"
 	"time"
 
 	"google.golang.org/grpc"
@@ -191,6 +192,22 @@ func receive[T any](r *readState, address string, limit time.Duration, cancel co
 	})
 	defer silence.Stop()
 	return next()
+}
+
+// messages takes the results of a call that opens a stream, and yields the stream's messages until it ends. An error,
+// including that of the call, is yielded last.
+func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[*T, error] {
+	return func(yield func(*T, error) bool) {
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for {
+			if m, err := stream.Recv(); errors.Is(err, io.EOF) || !yield(m, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 // pageStream reads a list that one member streams in pages. It is safe to call close on the zero value.

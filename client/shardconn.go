@@ -334,10 +334,8 @@ func (sc *shardConn) followLeader(leader string) {
 
 // pause waits until d has passed, the leader has changed, or the client is closed.
 func (sc *shardConn) pause(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-sc.leaderMoved:
 	case <-sc.client.ctx.Done():
 	}

@@ -7,8 +7,6 @@ import (
 	"math"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -86,7 +84,8 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	changes, err := w.open(ctx, conn)
+	request := &api.WatchRequest{Shard: uint32(w.shard), Event: uint32(w.event.ID), From: uint64(w.next)}
+	changes, err := api.NewEventsClient(conn).Watch(ctx, request)
 	for err == nil {
 		var m *api.Changes
 		if m, err = receive(&w.readState, address, watchStaleMax, cancel, changes.Recv); err != nil {
@@ -109,10 +108,6 @@ func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 		}
 	}
 	return false, err
-}
-
-func (w *watchState) open(ctx context.Context, conn *grpc.ClientConn) (grpc.ServerStreamingClient[api.Changes], error) {
-	return api.NewEventsClient(conn).Watch(ctx, &api.WatchRequest{Shard: uint32(w.shard), Event: uint32(w.event.ID), From: uint64(w.next)})
 }
 
 func changesOf(m *api.Changes, logPosition holdfast.LogPosition) Changes {
