@@ -2,7 +2,6 @@ package holdfast
 
 import (
 	"errors"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -43,17 +42,12 @@ func Kinds() []Kind {
 	return []Kind{Invalid, NotFound, Denied, NotLeader, Unavailable, Overloaded, Unknown, Halted, Compacted, Internal}
 }
 
-var kindNames = map[Kind]string{
+var kindNames = []string{
 	Invalid: "invalid", NotFound: "not_found", Denied: "denied", NotLeader: "not_leader", Unavailable: "unavailable",
 	Overloaded: "overloaded", Unknown: "outcome_unknown", Halted: "halted", Compacted: "compacted", Internal: "internal",
 }
 
-func (k Kind) String() string {
-	if name, ok := kindNames[k]; ok {
-		return name
-	}
-	return "kind_" + strconv.Itoa(int(k))
-}
+func (k Kind) String() string { return name(kindNames, "kind_", uint8(k)) }
 
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, holdfast.Unknown).
 func (k Kind) Error() string { return k.String() }

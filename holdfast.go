@@ -207,12 +207,7 @@ const SeatStates = 5
 
 var seatStateNames = [SeatStates]string{"free", "held", "paying", "sold", "blocked"}
 
-func (s SeatState) String() string {
-	if int(s) < len(seatStateNames) {
-		return seatStateNames[s]
-	}
-	return "seat_state_" + strconv.Itoa(int(s))
-}
+func (s SeatState) String() string { return name(seatStateNames[:], "seat_state_", uint8(s)) }
 
 // HoldState is the state of a hold. docs/invariants.md has the diagram.
 type HoldState uint8
@@ -228,15 +223,9 @@ const (
 	HoldCancelling HoldState = 5
 )
 
-var holdStateNames = map[HoldState]string{HoldHeld: "held", HoldPaying: "paying", HoldClosing: "closing", HoldSold: "sold",
-	HoldCancelling: "cancelling"}
+var holdStateNames = []string{"", "held", "paying", "closing", "sold", "cancelling"}
 
-func (s HoldState) String() string {
-	if name, ok := holdStateNames[s]; ok {
-		return name
-	}
-	return "hold_state_" + strconv.Itoa(int(s))
-}
+func (s HoldState) String() string { return name(holdStateNames, "hold_state_", uint8(s)) }
 
 // SaleState says whether an event is on sale.
 type SaleState uint8
@@ -249,14 +238,9 @@ const (
 	SaleClosed SaleState = 3 // the sale has ended and cannot be reopened
 )
 
-var saleStateNames = [...]string{"draft", "open", "paused", "closed"}
+var saleStateNames = []string{"draft", "open", "paused", "closed"}
 
-func (s SaleState) String() string {
-	if int(s) < len(saleStateNames) {
-		return saleStateNames[s]
-	}
-	return "sale_state_" + strconv.Itoa(int(s))
-}
+func (s SaleState) String() string { return name(saleStateNames, "sale_state_", uint8(s)) }
 
 // LogPosition is the point in a shard's log at which a command was executed or a read was answered. Slot is the
 // command's position within its log entry, so (Index, Slot) orders all commands of a shard.
@@ -269,4 +253,12 @@ type LogPosition struct {
 	// Stale says how old the data may be: it is the time since the answering node last heard from the leader. It is 0
 	// for commands and linearizable reads, and negative if the node has never heard from a leader.
 	Stale time.Duration
+}
+
+// name returns the name of the value n of an enumeration, or prefix and the number if it has none.
+func name(names []string, prefix string, n uint8) string {
+	if int(n) < len(names) && names[n] != "" {
+		return names[n]
+	}
+	return prefix + strconv.Itoa(int(n))
 }

@@ -260,11 +260,3 @@ type Progress struct {
 // Done reports whether holdfast has no more refunds or emails to send. Some refunds may still be waiting for a bank or
 // the organizer.
 func (p Progress) Done() bool { return p.Waiting+p.RefundsPending+p.MailsPending == 0 }
-
-// name returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.
-func name(names []string, prefix string, n uint8) string {
-	if n > 0 && int(n) < len(names) {
-		return names[n]
-	}
-	return prefix + strconv.Itoa(int(n))
-}

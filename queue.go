@@ -3,7 +3,6 @@ package holdfast
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"strconv"
 	"time"
 )
 
@@ -50,14 +49,9 @@ const (
 	QueueOver   QueueState = 4 // closed for good: visitors can neither join nor be admitted
 )
 
-var queueStateNames = [...]string{"closed", "open", "frozen", "drawn", "over"}
+var queueStateNames = []string{"closed", "open", "frozen", "drawn", "over"}
 
-func (s QueueState) String() string {
-	if int(s) < len(queueStateNames) {
-		return queueStateNames[s]
-	}
-	return "queue_state_" + strconv.Itoa(int(s))
-}
+func (s QueueState) String() string { return name(queueStateNames, "queue_state_", uint8(s)) }
 
 // QueueEntryState is the state of one visitor in the queue. It is kept until one day after the sale has closed.
 type QueueEntryState uint8
@@ -82,10 +76,7 @@ const QueueEntryStates = 10
 var queueEntryStateNames = [QueueEntryStates]string{"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged"}
 
 func (s QueueEntryState) String() string {
-	if int(s) < len(queueEntryStateNames) {
-		return queueEntryStateNames[s]
-	}
-	return "queue_entry_state_" + strconv.Itoa(int(s))
+	return name(queueEntryStateNames[:], "queue_entry_state_", uint8(s))
 }
 
 // LimitedBy names the limit that currently restricts how fast visitors are admitted from the queue. It helps explain
@@ -111,12 +102,7 @@ const LimitedByCount = 10
 
 var limitedByNames = [LimitedByCount]string{"none", "target", "slew", "ceiling", "rate", "provider", "stock", "queue", "paused", "saturated"}
 
-func (b LimitedBy) String() string {
-	if int(b) < len(limitedByNames) {
-		return limitedByNames[b]
-	}
-	return "limited_by_" + strconv.Itoa(int(b))
-}
+func (b LimitedBy) String() string { return name(limitedByNames[:], "limited_by_", uint8(b)) }
 
 // BeaconKind selects the beacon for a queue's draw. A beacon is a public service that publishes random values. The draw
 // uses a value published after the cut-off, so that not even the operator can predict the order.

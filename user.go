@@ -27,7 +27,7 @@ const (
 	RoleAuditor   UserRole = 6 // may read everything, including payments and the audit log
 )
 
-var userRoleNames = []string{"none", "owner", "box-office", "check-in", "viewer", "support", "auditor"}
+var userRoleNames = []string{"", "owner", "box-office", "check-in", "viewer", "support", "auditor"}
 
 func (r UserRole) String() string { return name(userRoleNames, "user_role_", uint8(r)) }
 
