@@ -46,7 +46,6 @@ type Config struct {
 // Cluster is a running cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg       Config
-	starter   *starter
 	ca        *authority.Authority
 	own       *identity.Identity // the certificate of the harness, which connects as an operator
 	client    *client.Client
@@ -85,7 +84,7 @@ func Start(cfg Config) (_ *Cluster, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, starter: newStarter(), mayExit: map[int]bool{}, closing: make(chan struct{})}
+	c := &Cluster{cfg: cfg, mayExit: map[int]bool{}, closing: make(chan struct{})}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
@@ -206,7 +205,6 @@ func (c *Cluster) Close() (err error) {
 	if c.disks != nil {
 		err = errors.Join(err, c.disks.Close())
 	}
-	c.starter.Close()
 	if c.own != nil {
 		c.own.Close()
 	}
@@ -271,7 +269,7 @@ func (c *Cluster) Start(i int) error {
 	if err != nil {
 		return err
 	}
-	p, err := c.starter.start(c.logFile(i), []string{testhooks.Folder + "=" + c.hooksFolder(i), identityEnv + certificate}, args...)
+	p, err := startProcess(c.logFile(i), []string{testhooks.Folder + "=" + c.hooksFolder(i), identityEnv + certificate}, args...)
 	if err != nil {
 		return err
 	}

@@ -172,7 +172,7 @@ func CheckTracing() error {
 // Trace uses strace to make member i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
 // describes the fault in the syntax of "strace -e inject".
 func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
-	p, err := c.starter.start(filepath.Join(c.cfg.Dir, Name(i)+".strace"), nil, "strace", "-f", "-qq", "-o", "/dev/null",
+	p, err := startProcess(filepath.Join(c.cfg.Dir, Name(i)+".strace"), nil, "strace", "-f", "-qq", "-o", "/dev/null",
 		"-e", "trace=fsync,fdatasync,msync,sync_file_range", "-e", "inject=fsync,fdatasync:"+inject, "-p", fmt.Sprint(c.Pid(i)))
 	if err != nil {
 		return nil, err

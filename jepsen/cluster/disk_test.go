@@ -12,10 +12,8 @@ import (
 // Regression test: Stop must return even if strace ignores SIGTERM. A run once hung because strace waited for a killed
 // member (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
-	s := newStarter()
-	defer s.Close()
 	ready := filepath.Join(t.TempDir(), "ready")
-	p, err := s.start(filepath.Join(t.TempDir(), "log"), nil, "sh", "-c", `trap "" TERM; : > "$0"; while :; do sleep 1; done`, ready)
+	p, err := startProcess(filepath.Join(t.TempDir(), "log"), nil, "sh", "-c", `trap "" TERM; : > "$0"; while :; do sleep 1; done`, ready)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,27 +5,9 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-
 	"syscall"
 	"time"
 )
-
-// starter starts child processes that are killed when this process ends. Linux sends that kill signal (Pdeathsig) as
-// soon as the thread that started the child exits, so all children are started from one long-lived thread.
-type starter struct{ work chan func() }
-
-func newStarter() *starter {
-	s := &starter{work: make(chan func())}
-	go func() {
-		runtime.LockOSThread()
-		for f := range s.work {
-			f()
-		}
-	}()
-	return s
-}
-
-func (s *starter) Close() { close(s.work) }
 
 type process struct {
 	cmd      *exec.Cmd
@@ -34,8 +16,8 @@ type process struct {
 	expected bool          // set when the harness stops the process on purpose, so that the exit is not reported
 }
 
-// start starts a program and appends its output to a file.
-func (s *starter) start(logFile string, env []string, args ...string) (*process, error) {
+// startProcess starts a program and appends its output to a file. The program is killed when this process ends.
+func startProcess(logFile string, env []string, args ...string) (*process, error) {
 	log, err := os.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, err
@@ -45,16 +27,18 @@ func (s *starter) start(logFile string, env []string, args ...string) (*process,
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
-	started := make(chan error)
-	s.work <- func() { started <- cmd.Start() }
+	p, started := &process{cmd: cmd, ended: make(chan struct{})}, make(chan error)
+	go func() {
+		// Linux sends Pdeathsig when the thread that started the child exits, so keep the thread until the child ends.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		defer close(p.ended)
+		started <- cmd.Start()
+		p.err = cmd.Wait() // returns at once if Start failed
+	}()
 	if err := <-started; err != nil {
 		return nil, err
 	}
-	p := &process{cmd: cmd, ended: make(chan struct{})}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.ended)
-	}()
 	return p, nil
 }
 

@@ -113,7 +113,7 @@ func (s *Shop) StartProvider() (err error) {
 	for _, a := range s.addresses {
 		args = append(args, "--webhook", a+"/webhooks/stripe")
 	}
-	s.providerProcess, err = s.cluster.starter.start(filepath.Join(s.cluster.cfg.Dir, "bank.log"), []string{"HOLDFAST_STRIPE_KEY=" + s.keys.secret,
+	s.providerProcess, err = startProcess(filepath.Join(s.cluster.cfg.Dir, "bank.log"), []string{"HOLDFAST_STRIPE_KEY=" + s.keys.secret,
 		"HOLDFAST_STRIPE_PUBLISHABLE_KEY=" + s.keys.publishable, "HOLDFAST_STRIPE_WEBHOOK_SECRET=" + s.keys.webhook}, args...)
 	return err
 }
@@ -137,7 +137,7 @@ func (s *Shop) StartFrontend(i int) (err error) {
 	if err != nil {
 		return err
 	}
-	s.frontends[i], err = s.cluster.starter.start(filepath.Join(s.cluster.cfg.Dir, name+".log"), []string{identityEnv + certificate}, append([]string{s.cluster.cfg.Binary, "frontend", "run",
+	s.frontends[i], err = startProcess(filepath.Join(s.cluster.cfg.Dir, name+".log"), []string{identityEnv + certificate}, append([]string{s.cluster.cfg.Binary, "frontend", "run",
 		"--name", name, "--listen", strings.TrimPrefix(s.addresses[i], "http://"), "--endpoints", s.endpoints(), "--payments", "sandbox", "--sandbox", s.provider,
 		"--publishable-key", s.keys.publishable, "--trusted-proxies", "127.0.0.1/32", "--log-level", "warn"}, s.files...)...)
 	return err

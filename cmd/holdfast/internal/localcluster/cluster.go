@@ -31,9 +31,6 @@ type Cluster struct {
 	Members  []*Member
 	Others   []*Member          // processes that are not nodes, such as frontends
 	operator *identity.Identity // set by StartWithTLS
-	// spawn passes functions to the single OS thread that starts all child processes. Stop closes it.
-	spawn   chan func()
-	threads sync.WaitGroup
 }
 
 // Member is one process of a local cluster: a node or a frontend.
@@ -117,20 +114,12 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 	for i := range peers {
 		peers[i] = Loopback(ports[i])
 	}
-	c := &Cluster{spawn: make(chan func())}
+	c := &Cluster{}
 	for i := range nodes {
 		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: Loopback(ports[nodes+i]), admin: Loopback(ports[2*nodes+i]), Peers: peers}
 		f.Dir = filepath.Join(dir, f.name)
 		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, Admin: f.admin, args: args(f)})
 	}
-	c.threads.Go(func() {
-		// Linux kills a child when the thread that started it exits. So start all children from one thread that lives
-		// until Stop.
-		runtime.LockOSThread()
-		for f := range c.spawn {
-			f()
-		}
-	})
 	for _, m := range c.Members {
 		if err := c.Start(m); err != nil {
 			return nil, errors.Join(err, c.Stop())
@@ -202,16 +191,15 @@ func (c *Cluster) Start(m *Member) error {
 	cmd.Env = append(os.Environ(), ChildEnv+"=1")
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = childAttributes()
-	started := make(chan error)
-	c.spawn <- func() { started <- cmd.Start() }
-	if err := <-started; err != nil {
-		return fmt.Errorf("%s: %w", m.Name, err)
-	}
-	ended := make(chan struct{})
-	m.mu.Lock()
-	m.process, m.ended, m.killed = cmd, ended, false
-	m.mu.Unlock()
+	started, ended := make(chan error), make(chan struct{})
 	go func() {
+		// Linux kills a child when the thread that started it exits, so keep the thread until the child ends.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		if started <- err; err != nil {
+			return
+		}
 		// The error is ignored, because the process's own log shows why it exited.
 		_ = cmd.Wait()
 		m.mu.Lock()
@@ -219,6 +207,12 @@ func (c *Cluster) Start(m *Member) error {
 		m.usedCPU += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		close(ended)
 	}()
+	if err := <-started; err != nil {
+		return fmt.Errorf("%s: %w", m.Name, err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.process, m.ended, m.killed = cmd, ended, false
 	return nil
 }
 
@@ -305,8 +299,6 @@ func (c *Cluster) Stop() error {
 	if c.operator != nil {
 		errs = append(errs, c.operator.Close())
 	}
-	close(c.spawn)
-	c.threads.Wait()
 	return errors.Join(errs...)
 }
 
