@@ -255,7 +255,7 @@ type LogPosition struct {
 	Stale time.Duration
 }
 
-// name returns the name of the value n of an enumeration, or prefix and the number if it has none.
+// name returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.
 func name(names []string, prefix string, n uint8) string {
 	if int(n) < len(names) && names[n] != "" {
 		return names[n]
