@@ -64,26 +64,26 @@ var allowedImports = map[string][]string{
 	"frontend":              {"frontend/checkout", "frontend/page", "frontend/dashboard", "frontend/ticket", "frontend/yamlfile", "frontend/eventinfo", "frontend/staff"}, // neither node nor fsm: a frontend is stateless
 	"frontend/checkout":     {"internal/loopback", "frontend/eventcache", "frontend/overload", "frontend/person", "frontend/settlement", "frontend/ordersummary", "tracing"},
 	"frontend/eventcache":   {"timezone", "frontend/queue", "frontend/httpcache"},
-	"frontend/queue":        {"client", "frontend/apierror", "frontend/mac", "frontend/locale"},
+	"frontend/queue":        {"internal/timing", "client", "frontend/apierror", "frontend/mac", "frontend/locale"},
 	"frontend/eventinfo":    {"timezone", "frontend/locale"},
 	"frontend/overload":     {""},
 	"frontend/apierror":     {""},
 	"frontend/locale":       {""},
 	"frontend/mac":          {},
-	"frontend/visitor":      {},
+	"frontend/visitor":      {"internal/timing"},
 	"jepsen/history":        {""},
 	"jepsen/check":          {"jepsen/model"},
 	"jepsen/crashfs":        {}, // a general-purpose file system for tests; needs nothing of holdfast
 	"jepsen/model":          {"jepsen/history"},
 	"jepsen/workload":       {"client", "frontend/visitor", "jepsen/history"},
 	"payment/stripe":        {"payment"},
-	"payment/sandbox":       {"payment"},
+	"payment/sandbox":       {"internal/timing", "payment"},
 	"payment/paymenttest":   {"payment"},
 	"frontend/page":         {"frontend/locale", "frontend/httpcache"},
 	"frontend/httpcache":    {},
 	"node/outbox":           {"fsm", "payment"}, // needs payment for the provider's rate budget
-	"frontend/settlement":   {"timezone", "client", "payment"},
-	"frontend/person":       {"client", "frontend/secretfile"},
+	"frontend/settlement":   {"internal/timing", "timezone", "client", "payment"},
+	"frontend/person":       {"internal/timing", "client", "frontend/secretfile"},
 	"frontend/secretfile":   {"", "frontend/reload", "internal/filemode"},
 	"frontend/reload":       {},
 	"frontend/sheet":        {"", "internal/pace"},
@@ -110,16 +110,16 @@ var allowedImports = map[string][]string{
 	"internal/loopback":     {},
 	"internal/filemode":     {},
 	"internal/pace":         {},
+	"internal/timing":       {},
 	"node/raftlog":          {},
-	"node/personkeys":       {"node/disk"},
+	"node/personkeys":       {"internal/timing", "node/disk"},
 	"node/admission":        {""}, // must not import node, so that simulations can run it alone
 
 	"cmd/holdfast/internal/suggest":       {},
-	"cmd/holdfast/internal/timing":        {},
 	"cmd/holdfast/internal/eventfile":     {"timezone", "cmd/holdfast/internal/suggest"},
 	"cmd/holdfast/internal/console":       {"client"},
 	"cmd/holdfast/internal/cli":           {"client/login", "identity", "tracing", "frontend/sheet", "cmd/holdfast/internal/console", "cmd/holdfast/internal/suggest"},
-	"cmd/holdfast/internal/clusterstatus": {"node/upgrade", "cmd/holdfast/internal/console"},
+	"cmd/holdfast/internal/clusterstatus": {"internal/timing", "node/upgrade", "cmd/holdfast/internal/console"},
 }
 
 // importableByAll is the one package that every package may import. It has no dependencies, and does nothing in a

@@ -17,6 +17,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/archive"
 )
@@ -196,10 +197,8 @@ func (d *download) Read(b []byte) (n int, err error) {
 			return 0, unavailable(fmt.Errorf("%s after %d of %d bytes: %w", d.name, d.offset, d.want.Bytes, err))
 		}
 		_ = d.close() // the error does not matter: the next attempt opens a new connection
-		select {
-		case <-d.ctx.Done():
+		if !timing.Sleep(d.ctx, downloadPause<<(d.failures-1)) {
 			return 0, unavailable(d.ctx.Err())
-		case <-time.After(downloadPause << (d.failures - 1)):
 		}
 		err = nil
 	}

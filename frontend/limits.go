@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/overload"
 	"github.com/holdfast-db/holdfast/frontend/page"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 const (
@@ -149,13 +150,8 @@ func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
 
 // watchOverduePayments calls countOverduePayments regularly until the server is closed.
 func (s *Server) watchOverduePayments() {
-	for tick := time.Tick(overdueInterval); ; {
-		select {
-		case <-s.ctx.Done():
-			return
-		case <-tick:
-			s.countOverduePayments()
-		}
+	for range timing.Ticks(s.ctx, overdueInterval) {
+		s.countOverduePayments()
 	}
 }
 

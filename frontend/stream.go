@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/overload"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file streams seat, sale and queue changes to browsers as server-sent events. Each message's id is the event's
@@ -123,7 +124,7 @@ func (st *stream) run(r *request) {
 				return
 			}
 			wrote = st.s.now()
-			if !sleep(r, streamPause) {
+			if !timing.Sleep(r.Context(), streamPause) {
 				return
 			}
 		}
@@ -137,15 +138,6 @@ func (st *stream) run(r *request) {
 		case <-st.s.ctx.Done():
 			return
 		}
-	}
-}
-
-func sleep(r *request, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-r.Context().Done():
-		return false
 	}
 }
 

@@ -19,9 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/payments"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Config configures a Cache.
@@ -205,13 +206,7 @@ func (c *Cache) evict(e *Event) {
 
 // EvictIdle evicts events that had no request for idleTimeout. It runs until the server closes.
 func (c *Cache) EvictIdle() {
-	tick := time.Tick(time.Minute)
-	for {
-		select {
-		case <-c.ctx.Done():
-			return
-		case <-tick:
-		}
+	for range timing.Ticks(c.ctx, time.Minute) {
 		before := c.cfg.Now().Add(-idleTimeout).Unix()
 		for _, e := range c.Watched() {
 			c.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Event is the cached state of one event. Polls, pages and streams read it instead of asking the cluster.
@@ -148,10 +149,7 @@ func (e *Event) follow(ctx context.Context, c *client.Client, now func() time.Ti
 			}
 			e.apply(changes, now())
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(watchRetryPause):
-		}
+		timing.Sleep(ctx, watchRetryPause)
 	}
 }
 
@@ -163,13 +161,8 @@ func (e *Event) leaderless(now time.Time) bool {
 // watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
 // is cancelled.
 func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
-	tick := time.Tick(leaderCheckInterval)
-	for was := false; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
+	was := false
+	for range timing.Ticks(ctx, leaderCheckInterval) {
 		if is := e.leaderless(now()); is != was {
 			was = is
 			e.mu.Lock()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Latencies collects how long one kind of request took. The zero value is ready to use and safe for concurrent use.
@@ -59,13 +60,7 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 // ordersPerSecond is the payment provider's rate limit (0 if unknown). It is divided among the events that have waiting
 // visitors. slowest is called each second with the p90 hold latency of the slowest event.
 func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
-	tick := time.Tick(time.Second)
-	for {
-		select {
-		case <-c.ctx.Done():
-			return
-		case <-tick:
-		}
+	for range timing.Ticks(c.ctx, time.Second) {
 		reports, waiting, hold := c.takeLatencies()
 		slowest(hold)
 		for _, r := range reports {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/frontend/settlement"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
@@ -102,14 +103,7 @@ func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 
 // run simulates the periodic work of a shard leader: it advances the clock and admits visitors from the waiting room.
 func (s *Shop) run(ctx context.Context) {
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for range timing.Ticks(ctx, tick) {
 		s.cluster.Advance(tick)
 		s.mu.Lock()
 		if !s.paused {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
@@ -137,13 +138,7 @@ type Sweeper struct {
 
 // Run sweeps until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
-	tick := time.Tick(sweepEvery)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
+	for range timing.Ticks(ctx, sweepEvery) {
 		if n, err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
 			s.Logger.Warn("personal data of some abandoned holds is not erased yet", "holds", n, "error", err)
 		} else if n > 0 {

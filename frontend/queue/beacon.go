@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // DrandRelays are the default HTTP endpoints of drand, a public source of verifiable random numbers.
@@ -139,13 +140,7 @@ func (b *Beacons) Run(ctx context.Context) {
 	if len(b.Relays) == 0 {
 		return
 	}
-	tick := time.Tick(cmp.Or(b.Interval, beaconInterval))
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
+	for range timing.Ticks(ctx, cmp.Or(b.Interval, beaconInterval)) {
 		b.refresh(ctx)
 		for _, q := range b.queues {
 			if !q.done {

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
@@ -177,10 +178,7 @@ func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (inte
 func (j *JoinBatcher) run() {
 	for pause := time.Duration(0); ; {
 		if wait := max(batchInterval(j.batches.Load()), pause) - time.Since(j.lastBatch); wait > 0 {
-			select {
-			case <-time.After(wait):
-			case <-j.ctx.Done(): // on shutdown, go on: the commit below fails and reports the error to the visitors
-			}
+			timing.Sleep(j.ctx, wait) // on shutdown, go on: the commit below fails and tells the visitors
 		}
 		j.lastBatch = time.Now()
 		j.mu.Lock()
@@ -306,10 +304,8 @@ func (j *JoinBatcher) commitWithRetries(count int, root [32]byte) (holdfast.Queu
 			return firstNumber, err
 		}
 		id = failure.Command
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, joinRetryPause) {
 			return 0, err
-		case <-time.After(joinRetryPause):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // SigningKeys holds the key with which this frontend signs queue tokens, and the public keys with which it verifies
@@ -149,13 +150,7 @@ func (k *SigningKeys) readSince(ctx context.Context, since time.Time) error {
 
 // Run publishes this frontend's key, and replaces it before it expires, until ctx ends.
 func (k *SigningKeys) Run(ctx context.Context) {
-	tick := time.Tick(keyCheckInterval)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-		}
+	for range timing.Ticks(ctx, keyCheckInterval) {
 		k.mu.RLock()
 		own, published := k.own, k.published
 		k.mu.RUnlock()

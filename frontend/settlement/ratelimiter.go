@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -137,7 +138,7 @@ func (g *RateLimiter) run() {
 		if unused := g.distribute(permits, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
 			g.returnPermits(unused)
 		}
-		if pause(g.ctx, grant.RetryAfter) != nil {
+		if !timing.Sleep(g.ctx, grant.RetryAfter) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -86,8 +87,8 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 	if len(suspected) == 0 {
 		return r, nil
 	}
-	if err := pause(ctx, recheckDelay); err != nil {
-		return r, err
+	if !timing.Sleep(ctx, recheckDelay) {
+		return r, ctx.Err()
 	}
 	r.Differences, err = w.recheck(ctx, event, suspected)
 	if err == nil && (options.Repair || options.AcceptRefunds) {
@@ -152,7 +153,7 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 			return err
 		})
 		if payment.KindOf(err).Retryable() && err != nil {
-			if pause(ctx, errorPause) == nil {
+			if timing.Sleep(ctx, errorPause) {
 				continue
 			}
 		}
@@ -318,7 +319,7 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 // not read the provider's list at the same time.
 func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	every := w.cfg.ReconcileEvery
-	for pause(ctx, every/2+mathrand.N(every)) == nil {
+	for timing.Sleep(ctx, every/2+mathrand.N(every)) {
 		n, err := w.ReconcileAll(ctx)
 		switch {
 		case ctx.Err() != nil:

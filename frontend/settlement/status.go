@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -214,7 +215,7 @@ func (c *Executor) awaitSold(ctx context.Context, a paymentAttempt) bool {
 	if c.knownOrder(ctx, a) != nil {
 		return true
 	}
-	return pause(ctx, browserHeadStart) == nil && c.knownOrder(ctx, a) != nil
+	return timing.Sleep(ctx, browserHeadStart) && c.knownOrder(ctx, a) != nil
 }
 
 // temporaryRefusals are outcomes that do not depend on the payment, so that a later try may succeed.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -177,7 +178,7 @@ func (w *Worker) awaitAccount(ctx context.Context) {
 			return
 		}
 		w.log.Warn("the payment provider does not respond; its account is not known yet", "error", err)
-		_ = pause(ctx, accountInterval)
+		timing.Sleep(ctx, accountInterval)
 	}
 }
 
@@ -246,7 +247,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		if len(started) == 0 {
 			interval = errorPause
 		}
-		if pause(ctx, interval) != nil {
+		if !timing.Sleep(ctx, interval) {
 			return nil
 		}
 	}
@@ -303,9 +304,9 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 	for leased := 0; ctx.Err() == nil; {
 		trickling := leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased
 		if trickling {
-			_ = pause(ctx, batchingPause)
+			timing.Sleep(ctx, batchingPause)
 		} else if len(inFlight.ids()) > 0 {
-			_ = pause(ctx, busyPause)
+			timing.Sleep(ctx, busyPause)
 		}
 		free := w.shardCapacity() - len(inFlight.ids())
 		if free <= 0 {
@@ -327,7 +328,7 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 				w.stats.LeaseFailures.Add(1)
 				w.log.Warn("effects cannot be leased", "shard", uint32(shard), "error", err)
 			}
-			_ = pause(ctx, errorPause)
+			timing.Sleep(ctx, errorPause)
 			continue
 		}
 		if lease.Cluster != "" {
@@ -395,7 +396,7 @@ func (w *Worker) handleEffect(ctx context.Context, s service, inFlight *inFlight
 	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
-		_ = pause(ctx, errorPause)
+		timing.Sleep(ctx, errorPause)
 	}
 }
 
@@ -465,17 +466,4 @@ func (w *Worker) command(ctx context.Context, step string, send func(context.Con
 		return stepErr
 	}
 	return err
-}
-
-// pause waits for d or until ctx ends.
-func pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

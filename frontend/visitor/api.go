@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // The API calls, in the order of a purchase. The types include only the fields that callers of this package need.
@@ -71,9 +73,7 @@ func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
 		if err != nil || !IsWaiting(p.State) {
 			return p, err
 		}
-		select {
-		case <-time.After(max(time.Duration(p.NextPollMs)*time.Millisecond, retryLeast)):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, max(time.Duration(p.NextPollMs)*time.Millisecond, retryLeast)) {
 			return p, ctx.Err()
 		}
 	}

@@ -22,6 +22,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Config configures a Visitor. Frontends and Event are required.
@@ -112,9 +114,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 		if !answered || p.Status == http.StatusServiceUnavailable {
 			v.at = (v.at + 1) % len(v.cfg.Frontends)
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, wait) {
 			return err
 		}
 	}

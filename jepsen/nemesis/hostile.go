@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
@@ -45,7 +46,7 @@ func flood(f *Target, send func(ctx context.Context, frontend int)) (stop func()
 			running.Go(func() {
 				for ctx.Err() == nil {
 					send(ctx, i)
-					wait(ctx, hostilePause)
+					timing.Sleep(ctx, hostilePause)
 				}
 			})
 		}
@@ -91,12 +92,5 @@ func sendSlowly(ctx context.Context, to, begin string) {
 		if _, ended := conn.Read(make([]byte, 1)); !errors.As(ended, &timeout) || !timeout.Timeout() {
 			return
 		}
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
 	}
 }

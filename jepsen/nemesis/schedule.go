@@ -11,6 +11,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
@@ -57,7 +58,7 @@ func (s *Schedule) Run(ctx context.Context, now func() time.Duration, until time
 	}
 	for {
 		calm := calmMin + time.Duration(s.random.Int64N(int64(calmMax-calmMin)))
-		wait(ctx, time.Duration(float64(calm)*max(s.Scale, 0.4)))
+		timing.Sleep(ctx, time.Duration(float64(calm)*max(s.Scale, 0.4)))
 		if ctx.Err() != nil || now() >= until {
 			return struck, nil
 		}
@@ -110,7 +111,7 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	}
 	s.Log.Info("struck", "faults", one.Names, "error", err)
 	if err == nil {
-		wait(ctx, time.Duration(float64(lasts)*s.Scale*(0.5+s.random.Float64()/2)))
+		timing.Sleep(ctx, time.Duration(float64(lasts)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
 	// Heal the faults that destroy data last. Their heal functions wipe a member's disk if it does not recover, which
 	// must not happen merely because another fault is still active.

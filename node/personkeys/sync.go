@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file replicates keys and erasures between members. The records are divided into buckets by hash. Each member
@@ -40,12 +41,7 @@ type Member struct {
 // members agree.
 func (s *Store) RunSync(life context.Context, interval time.Duration, members func() []Member) {
 	from := map[string]uint16{} // by member id: the bucket at which the next request starts
-	for pause := syncPause; ; {
-		select {
-		case <-life.Done():
-			return
-		case <-time.After(pause):
-		}
+	for pause := syncPause; timing.Sleep(life, pause); {
 		pause = interval
 		others := members()
 		complete := len(others) > 0

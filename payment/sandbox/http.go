@@ -1,7 +1,6 @@
 package sandbox
 
 import (
-	"context"
 	"crypto/subtle"
 	"encoding/json"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // apiError is an error in the format of Stripe's API.
@@ -123,7 +124,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	}
 	m, refused := s.admit(w, r, e, req)
 	if refused != nil {
-		pause(r.Context(), m.latency)
+		timing.Sleep(r.Context(), m.latency)
 		writeError(w, refused)
 		return
 	}
@@ -136,10 +137,10 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	}
 	status, body := s.executeOnce(w, r, e, req, m)
 	if m.do == Slow {
-		pause(r.Context(), m.slow)
+		timing.Sleep(r.Context(), m.slow)
 	}
 	if with, ok := methodByID(req.form.method()); ok && with.hangs && e.op == "confirm" && status == http.StatusOK {
-		pause(r.Context(), s.cfg.HangFor)
+		timing.Sleep(r.Context(), s.cfg.HangFor)
 	}
 	if m.do == DropAfter {
 		panic(http.ErrAbortHandler)
@@ -197,7 +198,7 @@ func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint,
 		w.Header().Set("Idempotency-Key", key)
 		s.locked(func() { mine, status, body = s.begin(w, key, fingerprint(r.Method, r.URL.Path, r.Form.Encode())) })
 	}
-	pause(r.Context(), m.latency)
+	timing.Sleep(r.Context(), m.latency)
 	if status != 0 {
 		return status, body
 	}
@@ -270,17 +271,6 @@ func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiEr
 
 func constantTimeEqual(a, b string) bool {
 	return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1
-}
-
-// pause waits for d, or until the client disconnects.
-func pause(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 func render(e *apiError) (int, []byte) {

@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 

@@ -18,8 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/resources"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures its

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file runs the sale, from the first buyer to the audit.

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file shows the demo's progress on stderr: as a full-screen view on a terminal, and otherwise as plain lines.

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file implements "demo --no-crowd", which runs the cluster, frontends and payment sandbox without simulated

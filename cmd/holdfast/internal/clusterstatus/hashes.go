@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 type Hashes struct {
@@ -76,10 +77,8 @@ func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfas
 		if kind := holdfast.KindOf(err); kind != holdfast.Unavailable && kind != holdfast.Overloaded {
 			return out
 		}
-		select {
-		case <-ctx.Done():
+		if !timing.Sleep(ctx, hashRetry) {
 			return out
-		case <-time.After(hashRetry):
 		}
 	}
 }

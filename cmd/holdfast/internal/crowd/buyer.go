@@ -9,9 +9,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/queue"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // These constants define how buyers behave. Each ...Share is the percentage of buyers who act as described. Delays are

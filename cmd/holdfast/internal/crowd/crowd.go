@@ -20,7 +20,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Config describes a crowd. All fields but Seed, CDN and Eager are required.

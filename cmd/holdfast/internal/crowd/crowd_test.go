@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 func TestBuyerReportsEarlyExpiry(t *testing.T) {

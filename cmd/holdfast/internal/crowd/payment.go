@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file simulates payments with the sandbox's test cards. A purchase counts only once a frontend confirms it,

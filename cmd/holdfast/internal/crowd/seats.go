@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file simulates how buyers look for seats.

@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 func (a *app) eventWatch() *cobra.Command {

@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
-	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/identity"
 	"github.com/holdfast-db/holdfast/identity/authority"
+	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // Cluster is a set of holdfast child processes that listen on loopback, each with its own data folder. On Linux they
