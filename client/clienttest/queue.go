@@ -52,12 +52,9 @@ func (s *queueService) Visitor(_ context.Context, q *api.VisitorRequest) (*api.Q
 }
 
 func (s *queueService) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
-	t, err := s.member.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.DrawRecord(t.view, holdfast.EventID(q.GetEvent()), stream.Send))
+	return s.member.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, _ *api.LogPosition) error {
+		return convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), stream.Send)
+	})
 }
 
 // Users implements the Users method of the Cluster service.

@@ -30,12 +30,9 @@ func (r *reports) Sales(_ context.Context, q *api.GetEventRequest) (*api.SalesFi
 }
 
 func (r *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreamingServer[api.ReportPage]) error {
-	t, err := r.member.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.ReportPages(stream.Context(), t.view, q, t.logPosition, stream.Send))
+	return r.member.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, at *api.LogPosition) error {
+		return convert.ReportPages(stream.Context(), view, q, at, stream.Send)
+	})
 }
 
 func (r *reports) Keys(ctx context.Context, q *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {

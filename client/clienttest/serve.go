@@ -217,34 +217,30 @@ func (m *member) GetOrder(_ context.Context, q *api.GetOrderRequest) (*api.Order
 	})
 }
 
-// stateView is a read-only view of a shard's state at one log position. Call view.Release when done with it.
-type stateView struct {
-	view        *fsm.StateView
-	logPosition *api.LogPosition
-}
-
-func (m *member) view(shard uint32, consistency api.Consistency) (stateView, error) {
-	return read(m, shard, consistency, func(machine *fsm.Machine, logPosition *api.LogPosition) (stateView, error) {
-		return stateView{machine.StateView(), logPosition}, nil
+// withView passes a read-only view of a shard to use, which runs without the cluster's lock and so may stream pages.
+func (m *member) withView(shard uint32, how api.Consistency, use func(*fsm.StateView, *api.LogPosition) error) error {
+	var at *api.LogPosition
+	view, err := read(m, shard, how, func(machine *fsm.Machine, logPosition *api.LogPosition) (*fsm.StateView, error) {
+		at = logPosition
+		return machine.StateView(), nil
 	})
+	if err != nil {
+		return err
+	}
+	defer view.Release()
+	return convert.Status(use(view, at))
 }
 
 func (m *member) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
-	t, err := m.view(q.GetShard(), api.Consistency_LINEARIZABLE)
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.Audit(t.view.Audit(), holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
+	return m.withView(q.GetShard(), api.Consistency_LINEARIZABLE, func(view *fsm.StateView, at *api.LogPosition) error {
+		return convert.Audit(view.Audit(), holdfast.EventID(q.GetEvent()), at, stream.Send)
+	})
 }
 
 func (m *member) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
-	t, err := m.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.Orders(t.view, q, t.logPosition, stream.Send))
+	return m.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, at *api.LogPosition) error {
+		return convert.Orders(view, q, at, stream.Send)
+	})
 }
 
 func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {
@@ -257,12 +253,9 @@ func (m *member) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 		}
 		return stream.Send(page)
 	}
-	t, err := m.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.Codes(t.view, holdfast.EventID(q.GetEvent()), t.logPosition, stream.Send))
+	return m.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, at *api.LogPosition) error {
+		return convert.Codes(view, holdfast.EventID(q.GetEvent()), at, stream.Send)
+	})
 }
 
 func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {

@@ -68,12 +68,9 @@ func (m *member) Effects(_ context.Context, q *api.EffectsRequest) (*api.Effects
 }
 
 func (m *member) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
-	t, err := m.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return err
-	}
-	defer t.view.Release()
-	return convert.Status(convert.Payments(t.view, holdfast.EventID(q.GetEvent()), clusterName, t.logPosition, stream.Send))
+	return m.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, at *api.LogPosition) error {
+		return convert.Payments(view, holdfast.EventID(q.GetEvent()), clusterName, at, stream.Send)
+	})
 }
 
 func (m *member) Quote(_ context.Context, q *api.QuoteRequest) (*api.QuoteResponse, error) {
@@ -86,12 +83,10 @@ func (m *member) Quote(_ context.Context, q *api.QuoteRequest) (*api.QuoteRespon
 	})
 }
 
-func (m *member) Progress(_ context.Context, q *api.PaymentsRequest) (*api.EventProgress, error) {
-	t, err := m.view(q.GetShard(), q.GetConsistency())
-	if err != nil {
-		return nil, err
-	}
-	defer t.view.Release()
-	p, err := convert.FindProgress(t.view, holdfast.EventID(q.GetEvent()))
-	return p, convert.Status(err)
+func (m *member) Progress(_ context.Context, q *api.PaymentsRequest) (p *api.EventProgress, err error) {
+	err = m.withView(q.GetShard(), q.GetConsistency(), func(view *fsm.StateView, _ *api.LogPosition) (err error) {
+		p, err = convert.FindProgress(view, holdfast.EventID(q.GetEvent()))
+		return err
+	})
+	return p, err
 }

@@ -59,8 +59,11 @@ func (e *Error) Unwrap() error {
 	return nil
 }
 
+// fields is the JSON body of a request.
+type fields map[string]string
+
 // call sends a request to the site's API and decodes the answer.
-func (s Site) call(ctx context.Context, path string, in, out any) error {
+func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return err
@@ -124,15 +127,13 @@ type Device struct {
 
 // BeginDevice begins a sign-in that the person confirms in a browser.
 func (s Site) BeginDevice(ctx context.Context) (d Device, err error) {
-	return d, s.call(ctx, "/device", struct{}{}, &d)
+	return d, s.call(ctx, "/device", fields{}, &d)
 }
 
 // FinishDevice waits until the user has confirmed the sign-in in a browser, and returns the session.
 func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 	for {
-		session, err := s.session(ctx, "/device/session", struct {
-			Device string `json:"device"`
-		}{d.Device})
+		session, err := s.session(ctx, "/device/session", fields{"device": d.Device})
 		var refused *Error
 		if !errors.As(err, &refused) || refused.Code != "login_pending" {
 			return session, err
@@ -144,21 +145,16 @@ func (s Site) FinishDevice(ctx context.Context, d Device) (Session, error) {
 // organization. Pass the returned state to FinishMail.
 func (s Site) BeginMail(ctx context.Context, mail string) (state string, err error) {
 	var out struct{ State string }
-	err = s.call(ctx, "/mail", struct {
-		Mail string `json:"mail"`
-	}{mail}, &out)
+	err = s.call(ctx, "/mail", fields{"mail": mail}, &out)
 	return out.State, err
 }
 
 // FinishMail signs in with the mailed code.
 func (s Site) FinishMail(ctx context.Context, state, code string) (Session, error) {
-	return s.session(ctx, "/mail/session", struct {
-		State string `json:"state"`
-		Code  string `json:"code"`
-	}{state, code})
+	return s.session(ctx, "/mail/session", fields{"state": state, "code": code})
 }
 
-func (s Site) session(ctx context.Context, path string, in any) (Session, error) {
+func (s Site) session(ctx context.Context, path string, in fields) (Session, error) {
 	session := Session{Site: s.URL}
 	return session, s.call(ctx, path, in, &session)
 }
@@ -233,10 +229,7 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 		Token     string `json:"token"`
 		ExpiresMs int64  `json:"expires_ms"`
 	}
-	err := t.site.call(ctx, "/token", struct {
-		Session      string `json:"session"`
-		Organization string `json:"organization"`
-	}{t.session, t.organization}, &out)
+	err := t.site.call(ctx, "/token", fields{"session": t.session, "organization": t.organization}, &out)
 	if err != nil {
 		return "", err
 	}
