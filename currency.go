@@ -1,6 +1,7 @@
 package holdfast
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -84,9 +85,7 @@ func (c Currency) Rule() (rule CurrencyRule, known bool) {
 	rule.PerMinor = max(rule.PerMinor, 1)
 	rule.ChargeStep = max(rule.ChargeStep, 1)
 	rule.ChargeMin = max(rule.ChargeMin, rule.ChargeStep)
-	if rule.ChargeMax == 0 {
-		rule.ChargeMax = providerAmountMax / rule.PerMinor
-	}
+	rule.ChargeMax = cmp.Or(rule.ChargeMax, providerAmountMax/rule.PerMinor)
 	return rule, known
 }
 

@@ -97,9 +97,7 @@ func (c Config) withDefaults() Config {
 		c.DrandRelays = queue.DrandRelays
 	}
 	c.Locale = cmp.Or(c.Locale, locale.English)
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
 	if c.Now == nil {
 		c.Now = time.Now

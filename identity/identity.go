@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -38,9 +39,7 @@ func Load(dir string, log *slog.Logger) (*Identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("identity %s: %w", dir, err)
 	}
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
+	log = cmp.Or(log, slog.New(slog.DiscardHandler))
 	i := &Identity{dir: dir, log: log, conns: map[*conn]struct{}{}, stop: make(chan struct{})}
 	i.current.Store(first)
 	i.running.Go(i.reloadLoop)

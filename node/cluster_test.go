@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -49,9 +50,7 @@ func newNodes(t testing.TB, members int, config node.Config) *cluster {
 		c.disks = append(c.disks, sim.NewDisk(uint64(i), 4<<30))
 		c.config.Peers = append(c.config.Peers, name(i)+":7000")
 	}
-	if c.config.BootstrapExpect == 0 {
-		c.config.BootstrapExpect = members
-	}
+	c.config.BootstrapExpect = cmp.Or(c.config.BootstrapExpect, members)
 	if os.Getenv("HOLDFAST_TEST_LOG") != "" {
 		c.config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}

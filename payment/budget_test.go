@@ -1,6 +1,7 @@
 package payment_test
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -71,9 +72,7 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 		rate := rapid.Uint32Range(1, 2000).Draw(t, "rate")
 		burst := time.Duration(rapid.IntRange(0, 3000).Draw(t, "burstMs")) * time.Millisecond
 		b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate, Burst: burst})
-		if burst == 0 {
-			burst = time.Second
-		}
+		burst = cmp.Or(burst, time.Second)
 		var passed time.Duration
 		var reads, writes uint64
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {

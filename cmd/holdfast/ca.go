@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"io"
 	"path/filepath"
 	"strings"
@@ -87,9 +88,7 @@ Running programs read their folder again when it changes: to renew a certificate
 			if err != nil {
 				return err
 			}
-			if out == "" {
-				out = filepath.Join(*dir, args[0]+"-"+args[1])
-			}
+			out = cmp.Or(out, filepath.Join(*dir, args[0]+"-"+args[1]))
 			cert, err := authority.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
 			if err != nil {
 				return console.Usage(cmd, "%v", err)

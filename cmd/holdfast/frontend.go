@@ -219,9 +219,7 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 		return console.Usage(cmd, "--listen %s: others could read cookies, names and tickets on their way; give --tls-cert and --tls-key, "+
 			"or --trusted-proxies if a proxy encrypts", f.listen)
 	}
-	if f.PublicURL == "" {
-		f.PublicURL = scheme + "://" + f.listen
-	}
+	f.PublicURL = cmp.Or(f.PublicURL, scheme+"://"+f.listen)
 	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !isLocal(u.Host) {
 		f.Logger.Warn("browsers reach the site without TLS: others can read cookies, names and tickets on their way", "public-url", f.PublicURL)
 	}

@@ -31,9 +31,7 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	const form = "20060102T150405Z"
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(form) }
 	ends := d.Ends.UnixMs
-	if ends == 0 {
-		ends = d.Starts.UnixMs + durationDefault.Milliseconds()
-	}
+	ends = cmp.Or(ends, d.Starts.UnixMs+durationDefault.Milliseconds())
 	var b strings.Builder
 	line := func(name, value string) { writeFolded(&b, name+":"+value) }
 	text := func(name, value string) {

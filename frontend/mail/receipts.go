@@ -43,9 +43,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "receipts", Field: field, Message: "required"}
 		}
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Receipts{cfg: cfg, templates: parseTemplates()}, nil
 }
 

@@ -69,9 +69,7 @@ func New(o Options) (*Webhooks, error) {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "personal", Message: "an endpoint gets personal data, and this process cannot decrypt any"}
 		}
 	}
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	timeout := cmp.Or(o.Config.Timeout, timeoutDefault)
 	return &Webhooks{cfg: o, endpoints: endpoints, public: newClient(timeout, publicOnly), any: newClient(timeout, nil)}, nil
 }

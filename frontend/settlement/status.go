@@ -228,8 +228,7 @@ func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result Che
 	err := c.Command(ctx, "fail", func(ctx context.Context) error {
 		return c.Cluster.ReportPaymentFailure(ctx, a.clientRef())
 	})
-	var refused *client.Refusal
-	if errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] {
+	if refused, ok := errors.AsType[*client.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
 		result.Refused, err = refused.Outcome, nil // the attempt has ended already, or is unknown
 	}
 	result.Failed = err == nil && result.Refused == 0

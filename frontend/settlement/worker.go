@@ -109,9 +109,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	}
 	w := &Worker{cfg: cfg, log: cfg.Logger, accountLock: make(chan struct{}, 1),
 		name: cfg.Name[:min(len(cfg.Name), nameBytesMax)] + "/" + rand.Text()}
-	if w.log == nil {
-		w.log = slog.New(slog.DiscardHandler)
-	}
+	w.log = cmp.Or(w.log, slog.New(slog.DiscardHandler))
 	w.services = w.splitByService()
 	w.limiter = newRateLimiter(cfg.Client, w.knownAccount, cfg.Limits)
 	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.Call, Command: w.command, Account: w.providerAccount,

@@ -53,8 +53,7 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAuthResponse, error) {
 	inHeader := context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}})
 	device, err := provider.DeviceAuth(inHeader)
-	var refused *oauth2.RetrieveError
-	if errors.As(err, &refused) && provider.ClientSecret != "" {
+	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused && provider.ClientSecret != "" {
 		device, err = provider.DeviceAuth(ctx, oauth2.SetAuthURLParam("client_secret", provider.ClientSecret))
 	}
 	return device, err

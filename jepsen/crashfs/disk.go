@@ -4,6 +4,7 @@ package crashfs
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -59,9 +60,7 @@ func Start(cfg Config) (_ *Disk, err error) {
 		return nil, err
 	}
 	sweep()
-	if cfg.Mount == "" {
-		cfg.Mount = filepath.Join(cfg.Dir, "mount")
-	}
+	cfg.Mount = cmp.Or(cfg.Mount, filepath.Join(cfg.Dir, "mount"))
 	if err := errors.Join(os.MkdirAll(cfg.Dir, 0o755), os.MkdirAll(cfg.Mount, 0o755)); err != nil {
 		return nil, err
 	}

@@ -112,9 +112,7 @@ type Entry struct {
 const rootNumber = 1
 
 func New(o Options) (*Store, error) {
-	if o.UnsyncedMax == 0 {
-		o.UnsyncedMax = unsyncedDefault
-	}
+	o.UnsyncedMax = cmp.Or(o.UnsyncedMax, unsyncedDefault)
 	if err := os.MkdirAll(filepath.Join(o.Dir, "inodes"), 0o700); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@
 package stripe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -70,9 +71,7 @@ func New(cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Backend == "" {
-		cfg.Backend = api.APIURL
-	}
+	cfg.Backend = cmp.Or(cfg.Backend, api.APIURL)
 	address, err := url.Parse(cfg.Backend)
 	if err != nil || address.Scheme != "https" && address.Scheme != "http" || address.Host == "" || address.User != nil {
 		return nil, refuse("configure", "the backend must be a URL such as http://127.0.0.1:12111")

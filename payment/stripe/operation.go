@@ -196,8 +196,7 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 			return c.fetch(ctx, op, made.Ref)
 		},
 	})
-	var e *payment.Error
-	if errors.As(err, &e) && e.Kind == payment.WrongState && e.Payment == nil {
+	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		// Stripe said that the payment's state forbids the call, yet the state that we read afterwards allows it. The
 		// state must have changed in between, so return an error that the caller will retry.
 		e.Kind = payment.Busy
@@ -246,8 +245,7 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 			return c.refund(ctx, op, made.Ref)
 		},
 	})
-	var e *payment.Error
-	if errors.As(err, &e) && e.Kind == payment.WrongState && e.Payment == nil {
+	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		now, failed := c.fetch(ctx, op, act.Payment)
 		if failed != nil {
 			return made, failed

@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -71,9 +72,7 @@ func defaultSize(f demoFlags, fileSeats int, requestsPerSecond float64) (seats, 
 			seats = min(seats, max(buyers, seatsMin))
 		}
 	}
-	if buyers == 0 {
-		buyers = seats
-	}
+	buyers = cmp.Or(buyers, seats)
 	return seats, buyers
 }
 

@@ -1,6 +1,7 @@
 package eventfile
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -31,9 +32,7 @@ func parsePrice(text string, currency holdfast.Currency) (minor int64, err error
 }
 
 func decimalsHint(c holdfast.Currency) string {
-	if c == "" {
-		c = "the currency"
-	}
+	c = cmp.Or(c, "the currency")
 	if n := holdfast.CurrencyDecimals(c); n > 0 {
 		return fmt.Sprintf("%s has %d decimals: write all of them, or none", c, n)
 	}
