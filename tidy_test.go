@@ -255,9 +255,7 @@ func TestFilesHaveNoCycles(t *testing.T) {
 	imports := importer.ForCompiler(fset, "gc", func(pkg string) (io.ReadCloser, error) { return os.Open(compiled[pkg]) })
 	for _, dir := range dirs {
 		pkg, err := build.ImportDir(dir, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		files := make([]*ast.File, len(pkg.GoFiles))
 		for i, name := range pkg.GoFiles {
 			if files[i], err = parser.ParseFile(fset, path.Join(dir, name), nil, 0); err != nil {
@@ -275,9 +273,7 @@ func TestCycleThroughAMethodIsFound(t *testing.T) {
 	var files []*ast.File
 	for i, source := range []string{"type T int; func a(t T) { t.b() }", "func (T) b() {}", "var c T"} {
 		f, err := parser.ParseFile(fset, fmt.Sprint(i, ".go"), "package x; "+source, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		files = append(files, f)
 	}
 	want := []string{"cyclic use: 0.go → 1.go (b) → 0.go (T)", "cyclic use: 1.go → 0.go (T) → 1.go (b)"}
@@ -391,9 +387,7 @@ func TestRules(t *testing.T) {
 	fset, documented, files := token.NewFileSet(), map[string]bool{}, map[string]int{}
 	walkGo(t, func(name, source string) {
 		f, err := parser.ParseFile(fset, name, source, parser.ParseComments)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		dir := path.Dir(name)
 		for _, c := range checkLeftovers(name, source) {
 			t.Error(c)
@@ -439,24 +433,18 @@ func walkGo(t *testing.T, visit func(name, source string)) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 }
 
 // TestLinks checks that every relative link in the docs leads to an existing file.
 func TestLinks(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#:\s]+)(#[^)]*)?\)`)
 	pages, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	subfolders, _ := filepath.Glob("docs/*/*.md")
 	for _, page := range append(append(pages, subfolders...), "README.md") {
 		f, err := os.Open(page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		for scan, line := bufio.NewScanner(f), 1; scan.Scan(); line++ {
 			for _, m := range link.FindAllStringSubmatch(scan.Text(), -1) {
 				if _, err := os.Stat(filepath.Join(filepath.Dir(page), m[1])); err != nil {
@@ -473,9 +461,7 @@ func TestRulesCatchViolations(t *testing.T) {
 	parse := func(source string) (*token.FileSet, *ast.File) {
 		fset := token.NewFileSet()
 		f, err := parser.ParseFile(fset, "x.go", source, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return fset, f
 	}
 	fset, long := parse("package x\nfunc f() {\n" + strings.Repeat("_ = 1\n", fileLinesMax) + "}\n")
@@ -508,13 +494,18 @@ func TestEachDecisionHasItsOwnNumber(t *testing.T) {
 	seen := map[int]string{}
 	for _, name := range names {
 		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		number, _ := strconv.Atoi(strings.TrimLeft(filepath.Base(name)[:4], "0"))
 		if seen[number] != "" || !strings.HasPrefix(string(text), fmt.Sprintf("# %d. ", number)) {
 			t.Errorf("%s: number %d is also that of %q, or not the one in the heading", name, number, seen[number])
 		}
 		seen[number] = name
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -32,9 +32,7 @@ type server struct {
 
 func nodeConfig(t testing.TB, dir string) node.Config {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	defer free.Close()
 	return node.Config{Name: "n1", Dir: dir, RaftAddress: free.Addr().String()}
 }
@@ -42,26 +40,16 @@ func nodeConfig(t testing.TB, dir string) node.Config {
 // start starts the node. On its first start, the node bootstraps a cluster.
 func start(t testing.TB, cfg node.Config) server {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	cfg.BootstrapExpect, cfg.ClientAddress = max(1, len(cfg.Peers)), listener.Addr().String()
 	n, err := node.New(cfg)
-	if err == nil {
-		err = n.Open(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, n.Open(t.Context()))
 	s, err := rpc.New(rpc.Config{Node: n, Listener: listener})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	go s.Serve()
 	c, err := client.New([]string{cfg.ClientAddress})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return server{c, func() {
 		if err := errors.Join(c.Close(), s.Close(), n.Close()); err != nil {
 			t.Error(err)
@@ -75,9 +63,7 @@ func startThree(t testing.TB, dir string) (last server) {
 	var peers []string
 	for range 3 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		reserved, peers = append(reserved, l), append(peers, l.Addr().String())
 	}
 	for i, name := range []string{"n1", "n2", "n3"} {
@@ -96,15 +82,11 @@ func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast
 	t.Helper()
 	event, ctx := client.Named("hall"), t.Context()
 	hold, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{buyer}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := s.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: command.SoldByInvoice, Amount: hold.Amount, Payment: "invoice " + string('a'+rune(buyer))}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.PutPersonKey(ctx, keyOf(hold.ID)); err != nil {
-		t.Fatal(err)
-	}
+	must(t, s.PutPersonKey(ctx, keyOf(hold.ID)))
 	return hold.ID
 }
 
@@ -115,9 +97,7 @@ func keyOf(hold holdfast.HoldID) holdfast.PersonKey {
 func (s server) sold(t testing.TB) (seats []holdfast.SeatIndex) {
 	t.Helper()
 	for order, err := range s.Orders(t.Context(), client.Named("hall")) {
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		seats = append(seats, order.Seats...)
 	}
 	slices.Sort(seats)
@@ -142,9 +122,7 @@ func newBucket(t testing.TB) (*storage, string) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	backend := s3mem.New()
-	if err := backend.CreateBucket(t.Context(), "backups"); err != nil {
-		t.Fatal(err)
-	}
+	must(t, backend.CreateBucket(t.Context(), "backups"))
 	s := &storage{Handler: gofakes3.New(backend).Server()}
 	listening := httptest.NewServer(s)
 	t.Cleanup(listening.Close)
@@ -153,9 +131,7 @@ func newBucket(t testing.TB) (*storage, string) {
 
 func newKey(t testing.TB) *age.X25519Identity {
 	key, err := age.GenerateX25519Identity()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return key
 }
 
@@ -164,23 +140,13 @@ func newKey(t testing.TB) *age.X25519Identity {
 func TestClusterIsRestoredFromS3(t *testing.T) {
 	server, address := newBucket(t)
 	to, err := backup.Open(address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	dir, key, personal := t.TempDir(), newKey(t), newKey(t)
 	options := backup.Options{Recipient: key.Recipient(), PersonalRecipient: personal.Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
-	event, err := s.ApplyEvent(t.Context(), hall)
-	if err == nil {
-		err = s.OpenSale(t.Context(), event.EventRef)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	s.openHall(t, 1)
 	first, err := backup.Create(t.Context(), s.Client, to, options)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	kept := s.sell(t, 1, 3)
 	time.Sleep(20 * time.Millisecond)
 	between := time.Now()
@@ -188,15 +154,11 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	time.Sleep(max(20*time.Millisecond, time.Until(first.Time.Add(1100*time.Millisecond))))
 	erased := s.sell(t, 2, 7)
 	m, err := backup.Create(t.Context(), s.Client, to, options)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := s.ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
 		t.Fatal(err)
 	}
-	if err := backup.UpdateErased(t.Context(), s.Client, to); err != nil {
-		t.Fatal(err)
-	}
+	must(t, backup.UpdateErased(t.Context(), s.Client, to))
 	s.sell(t, 3, 9) // this sale is lost, because no backup follows
 	s.stop()
 
@@ -207,15 +169,11 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	for at, want := range map[time.Time][]holdfast.SeatIndex{{}: {3, 7}, between: {3}} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
 		found, err := backup.Find(t.Context(), to, "", at)
-		if err == nil && found.Name != m.Name {
+		must(t, err)
+		if found.Name != m.Name {
 			t.Errorf("%s is in %s", at, found.Name)
 		}
-		if err == nil {
-			err = backup.Restore(t.Context(), to, found, at, key, personal, cfg)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, backup.Restore(t.Context(), to, found, at, key, personal, cfg))
 		checkRestored(t, start(t, cfg), want, kept, erased)
 	}
 }
@@ -225,9 +183,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 func TestAddedShardIsRestored(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	to, err := backup.Open(filepath.Join(dir, "backups"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
 	first := hall
 	first.Name = "first"
@@ -242,18 +198,14 @@ func TestAddedShardIsRestored(t *testing.T) {
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
 	}
-	s.openHall(t)
+	s.openHall(t, 2)
 	s.sell(t, 1, 3)
 	m, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	s.stop()
 	for _, at := range []time.Time{{}, before} {
 		cfg := nodeConfig(t, filepath.Join(dir, "new"+at.Format("150405")))
-		if err := backup.Restore(t.Context(), to, m, at, key, nil, cfg); err != nil {
-			t.Fatal(err)
-		}
+		must(t, backup.Restore(t.Context(), to, m, at, key, nil, cfg))
 		restored := start(t, cfg)
 		if at.IsZero() {
 			if got := restored.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3}) {
@@ -262,7 +214,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 		} else if shard, err := restored.AddShard(t.Context()); err != nil || shard != 2 {
 			t.Errorf("adding the shard again: %s, %v", shard, err)
 		} else {
-			restored.openHall(t)
+			restored.openHall(t, 2)
 			restored.sell(t, 1, 3)
 		}
 		restored.stop()
@@ -272,61 +224,57 @@ func TestAddedShardIsRestored(t *testing.T) {
 // After a restore, a moved event is on its new shard and can be moved again. A restore to just before the move is
 // refused, because the restored directory would already point to the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
 	to, err := backup.Open(filepath.Join(dir, "backups"))
-	must(nil, err)
+	must(t, err)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
-	must(s.ApplyEvent(ctx, hall))
-	must(nil, s.OpenSale(ctx, event))
+	s.openHall(t, 1)
 	s.sell(t, 1, 3)
-	must(s.AddShard(ctx))
-	must(nil, s.PauseSale(ctx, event))
+	_, err = s.AddShard(ctx)
+	must(t, err)
+	must(t, s.PauseSale(ctx, event))
 	before := time.Now()
 	time.Sleep(5 * time.Millisecond)
-	must(s.MoveEvent(ctx, event, 2))
+	_, err = s.MoveEvent(ctx, event, 2)
+	must(t, err)
 	quick := time.Since(before) < 2*time.Second
-	must(nil, s.OpenSale(ctx, event))
+	must(t, s.OpenSale(ctx, event))
 	s.sell(t, 2, 7)
 	m, err := backup.Create(ctx, s.Client, to, backup.Options{Recipient: key.Recipient()})
-	must(nil, err)
+	must(t, err)
 	s.stop()
-	must(backup.Verify(ctx, to, m, key))
+	_, err = backup.Verify(ctx, to, m, key)
+	must(t, err)
 
 	err = backup.Restore(ctx, to, m, before, key, nil, nodeConfig(t, filepath.Join(dir, "early")))
 	if quick && !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("restore to the moment of the move: %v", err)
 	}
 	cfg := nodeConfig(t, filepath.Join(dir, "new"))
-	must(nil, backup.Restore(ctx, to, m, time.Time{}, key, nil, cfg))
+	must(t, backup.Restore(ctx, to, m, time.Time{}, key, nil, cfg))
 	s = start(t, cfg)
 	defer s.stop()
 	payments, err := s.Payments(ctx, event)
-	must(nil, err)
-	must(nil, s.SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
-	must(nil, s.PauseSale(ctx, event))
-	must(s.AddShard(ctx))
-	must(s.MoveEvent(ctx, event, 3))
+	must(t, err)
+	must(t, s.SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
+	must(t, s.PauseSale(ctx, event))
+	_, err = s.AddShard(ctx)
+	must(t, err)
+	_, err = s.MoveEvent(ctx, event, 3)
+	must(t, err)
 	if got := s.sold(t); !slices.Equal(got, []holdfast.SeatIndex{3, 7}) {
 		t.Errorf("sold: %v", got)
 	}
 }
 
-// openHall creates the event on the second shard and opens its sale.
-func (s server) openHall(t testing.TB) {
+// openHall creates the event and opens its sale. It checks that the event is on the given shard.
+func (s server) openHall(t testing.TB, shard holdfast.ShardID) {
 	t.Helper()
 	event, err := s.ApplyEvent(t.Context(), hall)
-	if err == nil {
-		err = s.OpenSale(t.Context(), event.EventRef)
-	}
-	if err != nil || event.Shard != 2 {
+	if err != nil || event.Shard != shard {
 		t.Fatalf("on shard %s: %v", event.Shard, err)
 	}
+	must(t, s.OpenSale(t.Context(), event.EventRef))
 }
 
 // checkRestored checks the sold seats and the personal-data keys, and that sales are suspended until payments are
@@ -342,12 +290,8 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 		t.Errorf("before the payments are reconciled: %v", err)
 	}
 	payments, err := s.Payments(t.Context(), client.Named("hall"))
-	if err == nil {
-		err = s.SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+	must(t, s.SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true))
 	s.sell(t, 9, 9) // seat 9 is free again, because it was sold after the last backup
 	if got, err := s.PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
 		t.Errorf("the key to personal data: %v, %v", got, err)
@@ -387,14 +331,10 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	// Plant an incomplete backup and an expired key file. Create must delete both.
 	for _, left := range []string{"backups/20200101T000000Z/shard-0.age", "personal/20200101T000000Z.age"} {
-		if err := to.Put(t.Context(), left, strings.NewReader("x")); err != nil {
-			t.Fatal(err)
-		}
+		must(t, to.Put(t.Context(), left, strings.NewReader("x")))
 	}
 	for range 3 {
 		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), Keep: 2}); err != nil {
@@ -412,5 +352,12 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, "backups", "backups", "20200101T000000Z")); err == nil {
 		t.Error("the folder of a deleted backup is left")
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

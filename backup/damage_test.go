@@ -28,9 +28,7 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to}, backup.Options{Recipient: newKey(t).Recipient()}); err == nil || !strings.Contains(err.Error(), "its content is different") {
 		t.Errorf("a damaged upload: %v", err)
 	}
@@ -46,41 +44,29 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	for _, m := range routes.GetMembers() {
 		err = errors.Join(err, s.BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
 	}
-	if err := errors.Join(err, routesErr); err != nil {
-		t.Fatal(err)
-	}
+	must(t, errors.Join(err, routesErr))
 }
 
 // A member whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
 func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	dir, key := t.TempDir(), newKey(t)
 	s := startThree(t, dir)
-	event, err := s.ApplyEvent(t.Context(), hall)
-	if err == nil {
-		err = s.OpenSale(t.Context(), event.EventRef)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	s.openHall(t, 1)
 	s.sell(t, 1, 3)
-	s.syncArchives(t, event.Shard)
+	s.syncArchives(t, 1)
 	flip := func(members ...string) { // a second call repairs the damage
 		for _, member := range members {
 			file, err := os.OpenFile(filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"), os.O_RDWR, 0)
 			b := []byte{0}
 			_, readErr := file.ReadAt(b, 100)
 			_, writeErr := file.WriteAt([]byte{^b[0]}, 100)
-			if err := errors.Join(err, readErr, writeErr, file.Close()); err != nil {
-				t.Fatal(err)
-			}
+			must(t, errors.Join(err, readErr, writeErr, file.Close()))
 		}
 	}
 	var skipped []string
 	create := func(location string) (backup.Location, backup.Manifest, error) {
 		to, err := backup.Open(filepath.Join(dir, location))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		m, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(),
 			Skipped: func(member string, err error) {
 				if strings.Contains(err.Error(), "the file is damaged") {

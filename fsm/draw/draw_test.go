@@ -236,16 +236,12 @@ func TestADrawIsVerifiedFromItsRecordAlone(t *testing.T) {
 	for _, beacon := range []bool{false, true} {
 		r, people, paths := drawn(t, []int{3, 1, 17, 1000}, beacon)
 		text, err := json.Marshal(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		var back draw.Record
 		if err := json.Unmarshal(text, &back); err != nil || !reflect.DeepEqual(&back, r) {
 			t.Fatalf("decoded as %+v: %v", back, err)
 		}
-		if err := draw.Verify(&back); err != nil {
-			t.Fatal(err)
-		}
+		must(t, draw.Verify(&back))
 		for i, p := range people {
 			got, err := draw.VerifyEntry(&back, p.Number, p.Key, paths[i])
 			if want := draw.Position(r.Seed, r.Cohort, p.Number, p.Key); err != nil || got != want {
@@ -309,9 +305,7 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 		"a freeze time that allows an older round":    {"round", func(r *draw.Record) { r.FrozenMs += 1000; r.DrawnMs += 9000 }},
 	} {
 		r, _, _ := drawn(t, []int{3, 1, 17}, true)
-		if err := draw.Verify(r); err != nil {
-			t.Fatal(err)
-		}
+		must(t, draw.Verify(r))
 		c.forge(r)
 		var f *draw.Fault
 		if err := draw.Verify(r); !errors.As(err, &f) || f.Field != c.field {
@@ -326,9 +320,7 @@ func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	r.Round, r.Fallback = nil, true
 	r.DrawnMs = r.Beacon.RoundTimeMs(round) + int64(r.FallbackMs)
 	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, nil)
-	if err := draw.Verify(r); err != nil {
-		t.Fatal(err)
-	}
+	must(t, draw.Verify(r))
 	text, _ := json.Marshal(r)
 	if !bytes.Contains(text, []byte(`"fallback":true`)) {
 		t.Errorf("%s does not mention that the round is missing", text)
@@ -365,9 +357,7 @@ func TestRecordHidesSecretBeforeDraw(t *testing.T) {
 	r, _, _ := drawn(t, []int{2}, false)
 	r.Drawn = false
 	text, err := json.Marshal(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for _, hidden := range []string{hex.EncodeToString(r.Secret[:]), hex.EncodeToString(r.Seed[:])} {
 		if bytes.Contains(text, []byte(hidden)) {
 			t.Errorf("%s contains %s", text, hidden)
@@ -396,15 +386,11 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 		file.Places = append(file.Places, v)
 	}
 	got, err := json.MarshalIndent(file, "", "  ")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	got = append(got, '\n')
 	name := filepath.Join("testdata", "record.json")
 	if *rewrite {
-		if err := errors.Join(os.MkdirAll("testdata", 0o777), os.WriteFile(name, got, 0o666)); err != nil {
-			t.Fatal(err)
-		}
+		must(t, errors.Join(os.MkdirAll("testdata", 0o777), os.WriteFile(name, got, 0o666)))
 	}
 	if want, err := os.ReadFile(name); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("the JSON format changed (%v):\n%s", err, got)
@@ -476,5 +462,12 @@ func BenchmarkIncludes(b *testing.B) {
 		if !draw.Includes(root, 1000, 500, all[500], path) {
 			b.Fatal("not found")
 		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -21,9 +21,7 @@ var quicknetRounds = map[uint64]string{
 func quicknetRound(t testing.TB, number uint64, signature string) *holdfast.BeaconRound {
 	t.Helper()
 	raw, err := hex.DecodeString(signature)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	r := &holdfast.BeaconRound{Round: number}
 	copy(r.Signature[:], raw)
 	return r
@@ -90,13 +88,9 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), Beacon: holdfast.Quicknet(), FallbackMs: 600_000, OpenedMs: at - 1000,
 		FrozenMs: at, Chain: draw.Start(event), Drawn: true, DrawnMs: at + 2000, Secret: draw.Revealed(secret), Round: round}
 	r.Seed = draw.Seed(secret, r.Chain, 0, round)
-	if err := draw.Verify(r); err != nil {
-		t.Fatal(err)
-	}
+	must(t, draw.Verify(r))
 	text, err := r.MarshalJSON()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var again draw.Record
 	if err := again.UnmarshalJSON(text); err != nil || draw.Verify(&again) != nil || *again.Round != *round || again.Beacon != r.Beacon {
 		t.Errorf("read again as %+v, %v", again, err)

@@ -16,17 +16,13 @@ import (
 // TestEveryTestThatThePageNamesIsThere: checks that every test cited in docs/draw.md exists.
 func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 	page, err := os.ReadFile("../../docs/draw.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	var source []byte
 	for _, pattern := range []string{"*_test.go", "../*_test.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			source = append(source, text...)
 		}
 	}

@@ -35,9 +35,7 @@ func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene 
 		p := Plan{Seed: 1, Rules: model.Rules{HoldTTL: ttl, PayWindow: ttl, Grace: holdfast.GraceMax}, Load: Load{Seats: 100}, Sluggish: sluggish}
 		w := &simulation{cluster: NewCluster(p, Sabotage{}, logger()), plan: p, recorder: &history.Recorder{}, began: time.Now()}
 		defer w.cluster.Close()
-		if err := w.openSale(); err != nil {
-			t.Fatal(err)
-		}
+		must(t, w.openSale())
 		s := &scenario{simulation: w, t: t, client: w.newClient(1)}
 		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
 		s.mustAwait("the preferred member leads", func() bool { return w.cluster.leader() == preferred })

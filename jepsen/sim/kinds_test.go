@@ -14,9 +14,7 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 	kinds := map[string]int{}
 	for seed := uint64(1); seed <= 200; seed++ {
 		p, err := NewPlan("", seed, time.Minute)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		again, _ := NewPlan("", seed, time.Minute)
 		if !reflect.DeepEqual(p, again) {
 			t.Errorf("seed %d has two different plans", seed)

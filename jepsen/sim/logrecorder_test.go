@@ -20,9 +20,7 @@ func TestLogRecorderFollowsTerms(t *testing.T) {
 	// A node that was restored from a snapshot stores the same entries without knowing the previous term.
 	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)})
 	entries, err := tape.log(shard, 4)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for i, term := range []uint64{1, 2, 2, 4} {
 		if entries[i].Index != uint64(i)+1 || entries[i].Term != term {
 			t.Errorf("entry %d has term %d, want %d", entries[i].Index, entries[i].Term, term)

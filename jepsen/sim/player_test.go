@@ -34,9 +34,7 @@ func TestMain(m *testing.M) {
 func playerOf(t *testing.T, worker string) *Player {
 	t.Setenv("HOLDFAST_TEST_WORKER", worker)
 	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	p := &Player{Command: []string{program}, OutputDir: t.TempDir(), Timeout: time.Minute}
 	t.Cleanup(func() {
 		if err := p.Close(); err != nil {
@@ -50,9 +48,7 @@ func TestWorkerPlaysSeveralSeeds(t *testing.T) {
 	p := playerOf(t, "honest")
 	for seed := uint64(1); seed <= 2; seed++ {
 		s, err := p.Play(t.Context(), Job{Seed: seed, Length: 15 * time.Second})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if s.Seed != seed || len(s.Violations) > 0 || s.Operations == 0 || s.Commits == 0 || s.Entries <= s.Commits || len(s.Faults) == 0 || s.Virtual < s.LoadTime {
 			t.Errorf("seed %d: %+v", seed, s)
 		}
@@ -66,16 +62,12 @@ func TestFailedHistoryIsSaved(t *testing.T) {
 	p := playerOf(t, "broken")
 	for seed := uint64(1); seed <= 20; seed++ {
 		s, err := p.Play(t.Context(), Job{Seed: seed, Length: 20 * time.Second})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		if len(s.Violations) == 0 {
 			continue
 		}
 		h, err := history.Load(s.History)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		found := check.Check(h)
 		if len(found) == 0 || h.Seed != seed || len(h.Operations) != s.Operations || len(h.Faults) == 0 {
 			t.Errorf("seed %d: %v was saved as %+v, with violations %v", seed, s.Violations[0], h.Head, found)
@@ -95,9 +87,7 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 		// Play two seeds, to check that the Player starts a new worker after the first one has failed.
 		for seed := uint64(7); seed < 9; seed++ {
 			s, err := p.Play(t.Context(), Job{Seed: seed, Length: time.Minute})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			if len(s.Violations) != 1 || s.Violations[0].Check != "process" || !strings.Contains(s.Violations[0].Message, want) || s.Seed != seed {
 				t.Errorf("%s: %+v", worker, s)
 			}

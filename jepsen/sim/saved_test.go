@@ -17,9 +17,7 @@ func TestSavedPlans(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), planSuffix), func(t *testing.T) {
 			kept, err := LoadPlan(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			r := play(t, kept.Plan)
 			if len(r.Faults) != len(kept.Plan.Faults)+len(kept.Plan.FrontFaults) || len(r.Operations) == 0 {
 				t.Errorf("%d of %d faults were played, %d operations", len(r.Faults), len(kept.Plan.Faults)+len(kept.Plan.FrontFaults), len(r.Operations))

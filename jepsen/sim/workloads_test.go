@@ -26,9 +26,7 @@ func TestWorkloads(t *testing.T) {
 // onlyWorkload generates a plan with one workload and few raw clients.
 func onlyWorkload(t *testing.T, kind, name string, seed uint64, length time.Duration) Plan {
 	p, err := NewPlan(kind, seed, length)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	p.runOnly(name)
 	return p
 }

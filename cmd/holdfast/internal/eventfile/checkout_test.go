@@ -36,9 +36,7 @@ func TestCheckoutErrorsNameLineAndField(t *testing.T) {
 
 func TestCheckoutIsReadAndWritten(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "paid.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	spec := read(t, string(text))
 	c := spec.PaymentRules
 	if c.Mode != holdfast.ModeTest || c.Account != "acct_sandbox" || c.FeePerUnitMinor != 150 || c.FeePerOrderMinor != 200 || c.FeeBps != 250 || !c.KeepFees ||

@@ -29,9 +29,7 @@ contact: {name: Stadttheater, mail: tickets@example.org}
 
 func grayPNG(t *testing.T, width, height int) []byte {
 	var picture bytes.Buffer
-	if err := png.Encode(&picture, image.NewGray(image.Rect(0, 0, width, height))); err != nil {
-		t.Fatal(err)
-	}
+	must(t, png.Encode(&picture, image.NewGray(image.Rect(0, 0, width, height))))
 	return picture.Bytes()
 }
 
@@ -39,9 +37,7 @@ func TestDetailsAreReadAndWritten(t *testing.T) {
 	picture := grayPNG(t, 160, 90)
 	folder := fstest.MapFS{"hamlet.png": {Data: picture}}
 	file, err := ReadIn(folder, "hamlet.yaml", []byte(hamlet))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	want := command.Details{
 		Show: "hamlet", Description: "The *Danish* play.\n\nIn four acts.\n",
 		Picture: command.Picture{Hash: sha256.Sum256(picture), Width: 160, Height: 90},

@@ -8,9 +8,7 @@ func TestFitCapacity(t *testing.T) {
 	spec := read(t, string(Example))
 	for _, units := range []int{0, 200, 600, 4000, 19_749, 19_750, 19_751, 50_000} {
 		fitted, err := FitCapacity(spec, units)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		want := units
 		if units == 0 {
 			want = spec.Units()

@@ -31,9 +31,7 @@ func TestPhasesInAFile(t *testing.T) {
 	spec := read(t, membersFirst)
 	utc := func(text string) int64 {
 		at, err := time.Parse(time.RFC3339, text)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		return at.UnixMilli()
 	}
 	want := []command.Phase{

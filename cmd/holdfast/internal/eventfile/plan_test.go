@@ -128,13 +128,9 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
 // TestTheatreOfTheDocs reads the plan that docs/events.md shows.
 func TestTheatreOfTheDocs(t *testing.T) {
 	text, err := os.ReadFile("testdata/stadttheater.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	plan, err := ReadPlan("stadttheater.yaml", text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	last := &plan.Spec.Sections[0].Rows[20]
 	if n := plan.Spec.Units(); n != 1200 || labels(last) != strings.Join([]string{"35 33 31 29 27 25 23 21 19 17 15 13 11 9 7 5 3 1", "2 4 6 8 10 12 14 16 18 20 22 24 26 28 30 32 34 36"}, " | ") {
 		t.Errorf("%d seats; the last row of the stalls: %s", n, labels(last))
@@ -151,9 +147,7 @@ func TestManyEventsShareAPlan(t *testing.T) {
 		return []byte("name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more)
 	}
 	got, err := ReadIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if s := got.Spec; s.Units() != 17 || s.Sections[0].Name != "Hall" || s.Sections[0].Tier != 1 || len(s.Shapes) != 1 || len(s.Shapes[0].Points) != 4 {
 		t.Errorf("%+v", s)
 	}

@@ -43,9 +43,7 @@ func refused(t *testing.T, file, want string) {
 func roundTrip(t *testing.T, spec command.EventSpec) string {
 	t.Helper()
 	text, err := Format(&spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if again := read(t, string(text)); !reflect.DeepEqual(again, spec) {
 		t.Errorf("formatting and reading changed the event:\n%s", text)
 	}
@@ -324,5 +322,12 @@ func TestParsePrice(t *testing.T) {
 		if got, err := parsePrice(text, "eur"); err == nil {
 			t.Errorf("%q was read as %d", text, got)
 		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

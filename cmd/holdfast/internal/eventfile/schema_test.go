@@ -79,9 +79,7 @@ func TestExamplesOfTheSchemaAreValid(t *testing.T) {
 			Properties map[string]struct{ Examples []any }
 		} `json:"$defs"`
 	}
-	if err := json.Unmarshal(Schema, &schema); err != nil {
-		t.Fatal(err)
-	}
+	must(t, json.Unmarshal(Schema, &schema))
 	check := func(at string, examples []any) {
 		for _, example := range examples {
 			if err := schemaAt(schemaURL + "#" + at).Validate(example); err != nil {
