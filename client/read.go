@@ -210,37 +210,34 @@ func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[
 	}
 }
 
-// pageStream reads a list that one member streams in pages. It is safe to call close on the zero value.
-type pageStream[T any] struct {
-	next   func() (*T, error)
-	cancel context.CancelFunc
-}
-
-func (s *pageStream[T]) close() {
-	if s.cancel != nil {
-		s.cancel()
-	}
-}
-
-// openPages asks one member for a list and returns its first page. The caller must close the stream.
-func openPages[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]]) (s pageStream[T], first *T, err error) {
+// readPagesOnce asks one member for a list, and passes each page to use until that returns false.
+func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]],
+	use func(*T) bool) error {
 	address, conn, err := r.member(ctx)
 	if err != nil {
-		return s, nil, err
+		return err
 	}
-	ctx, s.cancel = context.WithCancel(ctx)
-	waiting, stop := context.WithCancel(ctx)
-	defer stop()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	waiting, stopWaiting := context.WithCancel(ctx) // a change of leader matters only until the first page
+	defer stopWaiting()
 	if !r.stale {
-		r.c.lookUpLeader(waiting, s.cancel, r.shard, address, retry.AnswerTimeout)
+		r.c.lookUpLeader(waiting, cancel, r.shard, address, retry.AnswerTimeout)
 	}
 	pages, err := open(ctx, conn, r.consistency())
 	if err != nil {
-		return s, nil, err
+		return err
 	}
-	s.next = func() (*T, error) { return receive(r, address, readTimeout, s.cancel, pages.Recv) }
-	first, err = s.next()
-	return s, first, err
+	for {
+		page, err := receive(r, address, readTimeout, cancel, pages.Recv)
+		stopWaiting()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil || !use(page) {
+			return err
+		}
+	}
 }
 
 // readPages is like readEvent, for a list that comes in pages. It passes each page to use, until that returns false.
@@ -248,23 +245,18 @@ func openPages[T any](ctx context.Context, r *readState, open query[grpc.ServerS
 func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption,
 	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
 	r, err := c.newEventRead(ctx, event, opts)
-	if err != nil {
-		return withOp(op, err)
-	}
-	pages, page, err := openPages(ctx, r, open)
-	for err != nil && !errors.Is(err, io.EOF) {
-		pages.close()
-		if err = r.awaitRetry(ctx, err); err != nil {
-			return withOp(op, err)
+	for err == nil {
+		begun := false
+		err = readPagesOnce(ctx, r, open, func(page *T) bool {
+			begun = true
+			return use(page)
+		})
+		if err == nil {
+			return nil
 		}
-		pages, page, err = openPages(ctx, r, open)
+		if !begun {
+			err = r.awaitRetry(ctx, err)
+		}
 	}
-	defer pages.close()
-	for err == nil && use(page) {
-		page, err = pages.next()
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		return withOp(op, err)
-	}
-	return nil
+	return withOp(op, err)
 }

@@ -2,8 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
-	"io"
 	"iter"
 	"time"
 
@@ -253,27 +251,23 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 
 // readPayments reads all pages from one member.
 func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
-	pages, page, err := openPages(ctx, r, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
+	open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
 		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
-	})
-	defer pages.close()
+	}
 	all := EventPayments{Event: event}
-	for ; ; page, err = pages.next() {
-		if errors.Is(err, io.EOF) {
-			return all, nil
-		} else if err != nil {
-			return EventPayments{}, toError(err)
-		}
+	err := readPagesOnce(ctx, r, open, func(page *api.PaymentPage) bool {
 		all.ClusterIdentity = ClusterIdentity{page.GetCluster(), holdfast.RestoreEpoch(page.GetRestoreEpoch())}
 		all.Wall, all.LogPosition = timeOf(page.GetWallMs()), logPositionOf(page.GetLogPosition())
 		all.Suspended, all.Ledger = page.GetSuspended(), ledgerOf(page.GetLedger())
-		if len(all.Payments)+len(page.GetPayments()) > paymentsMax {
-			return EventPayments{}, &holdfast.Error{Kind: holdfast.Internal, Shard: event.Shard, Message: "more payments than an event can have"}
-		}
 		for _, p := range page.GetPayments() {
 			all.Payments = append(all.Payments, paymentOf(event, p))
 		}
+		return len(all.Payments) <= paymentsMax
+	})
+	if len(all.Payments) > paymentsMax {
+		err = &holdfast.Error{Kind: holdfast.Internal, Shard: event.Shard, Message: "more payments than an event can have"}
 	}
+	return all, err
 }
 
 func ledgerOf(l *api.Ledger) Ledger {
