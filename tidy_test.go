@@ -75,7 +75,7 @@ var allowedImports = map[string][]string{
 	"jepsen/check":          {"jepsen/model"},
 	"jepsen/crashfs":        {}, // a general-purpose file system for tests; needs nothing of holdfast
 	"jepsen/model":          {"jepsen/history"},
-	"jepsen/workload":       {"client", "frontend/visitor", "jepsen/history"},
+	"jepsen/workload":       {"client", "frontend/visitor", "jepsen/history", "payment/sandbox"},
 	"payment/stripe":        {"payment"},
 	"payment/sandbox":       {"internal/timing", "payment"},
 	"payment/paymenttest":   {"payment"},
