@@ -169,7 +169,7 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 }
 
 // oidcRefusal translates a provider error for the visitor. It distinguishes a failed sign-in that can be retried, a
-// discoverOIDC outage, and a configuration error.
+// provider outage, and a configuration error.
 func (s *Server) oidcRefusal(err error) error {
 	var answer *oauth2.RetrieveError
 	switch {

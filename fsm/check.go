@@ -139,9 +139,9 @@ func (c *checker) checkEffects() {
 	for slot, o := range c.state.orders.All() {
 		if c.state.totals.Has(o.Totals) {
 			b := c.state.totalsOf(o)
-			c.require(b.RefundedByHand == byHand[slot] && b.OwedByHand >= 0, RuleMoney,
+			c.require(b.ManuallyRefunded == byHand[slot] && b.ManualRefundDue >= 0, RuleMoney,
 				"order %d has manual refunds of %d and owes %d, but the records have %d",
-				slot, b.RefundedByHand, b.OwedByHand, byHand[slot])
+				slot, b.ManuallyRefunded, b.ManualRefundDue, byHand[slot])
 		}
 	}
 	for slot, p := range c.state.payments.All() {

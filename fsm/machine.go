@@ -10,8 +10,8 @@
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units.
 //   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
-//   - The waitlist is for sold-out events. When a seat becomes free, it is held for the first visitor on the waitlist.
-//     Such a hold is an offer.
+//   - The waitlist is for sold-out events. Each entry asks for a number of seats, and optionally a section or tier.
+//     Seats that become free are held for the first entry that they satisfy. Such a hold is an offer.
 //   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
 //     also stores it. A worker in a frontend executes it later, and reports the result by a command.
 //
@@ -30,8 +30,8 @@
 // Apply processes an entry in these steps:
 //
 //  1. The hold clock advances by the entry's clock delta. The wall clock advances to the entry's timestamp.
-//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. So do orders whose
-//     capture has failed, if the buyer has not paid again.
+//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. Unpaid orders (see
+//     below) whose time is over are cancelled.
 //  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
 //  4. Free units are offered to the waitlist (waitlist.go). Effects that wait for a retry become due (outbox.go).
 //  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
@@ -54,7 +54,7 @@
 //	held    → paying    BeginPayment
 //	held    → sold      Sell, if the order costs nothing or is paid by invoice
 //	paying  → held      the buyer cancels the payment before the time to pay is over
-//	paying  → sold      Sell, once the card is authorised; or a payment method that charges at once has succeeded
+//	paying  → sold      Sell, once the card is authorised; or a payment with automatic capture has succeeded
 //	paying  → free      the payment fails, or no result arrives (see "closing" below)
 //	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
 //	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
@@ -69,8 +69,8 @@
 //	held        held    the hold is open: the buyer can change the seats, or begin to pay
 //	paying      paying  a payment is in progress
 //	closing     paying  the time to pay is over; a grace period waits for a late result
-//	cancelling  paying  the grace period is over, but the payment method charges at once and the buyer may have paid;
-//	                    the hold waits until the provider confirms the cancellation
+//	cancelling  paying  the grace period is over, and a worker cancels the payment; with automatic capture the buyer
+//	                    may already have been charged, so the hold waits for the provider's answer
 //	sold        sold    the hold is an order
 //
 // A buyer has at most one hold that is not sold, unless the event allows more.
@@ -78,7 +78,7 @@
 // # States of an order
 //
 //	capturing  the card is authorised, and the capture of the money is pending
-//	paid       the tickets are valid; an order starts here if it costs nothing or was charged at once
+//	paid       the tickets are valid; an order starts here if it costs nothing or was captured automatically
 //	unpaid     the capture has failed for good; the seats stay sold for a time in which the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
@@ -95,13 +95,13 @@
 //
 // # The queue
 //
-// If an event has a queue, Hold requires a session. A waiting visitor needs no record of their own. A frontend reports
-// many new visitors with one JoinBatch command, and the shard stores only a summary of them (draw.JoinBatch), with the
-// root of a Merkle tree of their keys. A key (holdfast.QueueKey) identifies a visitor. Early visitors get their
-// position by the draw, a lottery, and the others by arrival. Each browser computes its own position. To enter the
-// shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to check that it is
-// their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order;
-// package draw defines the hashes.
+// If an event has a queue, Hold requires a session. Each visitor has a key (holdfast.QueueKey), a hash that identifies
+// them. A waiting visitor needs no record of their own: a frontend reports many new visitors with one command, and the
+// shard stores only their number and the root of a Merkle tree of their keys (draw.JoinBatch). Early visitors get their
+// position by the draw, a lottery, and the others by arrival. Each browser computes its position from its key and the
+// draw's public result. To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the
+// position again to check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this
+// order; package draw defines the hashes.
 //
 // # Money
 //
@@ -205,7 +205,7 @@ type Machine struct {
 	expired          []uint32             // slots of the holds or buyers that expire
 	changedQueues    []*event             // queues to publish at the end of the entry
 	offersDue        []*event             // events with free units to offer to their waitlist
-	unmetSelections  []unmetSelection     // waitlist selections that could not be satisfied
+	unmetSelections  []unmetSelection     // what waitlist entries asked for, if the free seats did not suffice
 	repeatedCommand  []byte               // copy of a command that repeats an idempotency key: see answerRepeatedRequest
 	activatedEffects []uint32             // slots of the effects that became due
 }
@@ -230,8 +230,8 @@ type Change struct {
 // NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the rules by which the last log entry was applied. Snapshots record it only
-// from version 3 on; after restoring an older one it is 0.
+// RulesVersion returns the version of the state machine's logic by which the last log entry was applied. Right after a
+// restore, it returns 0 instead of 1 or 2, because snapshots do not record those two versions.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
@@ -307,17 +307,17 @@ const (
 type StateView struct {
 	shard holdfast.ShardID
 	state state
-	lease *container.Lease
+	pin   *container.Pin
 }
 
 // StateView freezes the current state.
 func (m *Machine) StateView() *StateView {
-	l := &container.Lease{}
-	return &StateView{shard: m.shard, state: m.state.freeze(l), lease: l}
+	l := &container.Pin{}
+	return &StateView{shard: m.shard, state: m.state.freeze(l), pin: l}
 }
 
 // Release ends the use of the view. It may be called more than once and from any goroutine.
-func (c *StateView) Release() { c.lease.Release() }
+func (c *StateView) Release() { c.pin.Release() }
 
 // Index returns the log index of the view.
 func (c *StateView) Index() uint64 { return c.state.index }

@@ -77,7 +77,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	}
 	exported.takeEvents(&old, e)
 	var data bytes.Buffer
-	_, err := (&StateView{shard: move.To, state: exported, lease: &container.Lease{}}).WriteTo(&data)
+	_, err := (&StateView{shard: move.To, state: exported, pin: &container.Pin{}}).WriteTo(&data)
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
 	move.Data = data.Bytes()
 

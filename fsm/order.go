@@ -117,7 +117,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
 	// What a cancellation leaves to return is one sum, so it cannot be recorded seat by seat.
-	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.totalsOf(o).OwedByHand > 0 {
+	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.totalsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
 
@@ -378,7 +378,7 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 // from the event's cancellation.
 func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 	o := m.state.orders.At(order)
-	if amount += m.state.totalsOf(o).OwedByHand; amount == 0 {
+	if amount += m.state.totalsOf(o).ManualRefundDue; amount == 0 {
 		return
 	}
 	if payment := o.Payment; payment != 0 {
@@ -389,7 +389,7 @@ func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
 			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
 		totals := m.editTotals(order)
-		totals.RefundedByHand, totals.OwedByHand = totals.RefundedByHand+amount, 0
+		totals.ManuallyRefunded, totals.ManualRefundDue = totals.ManuallyRefunded+amount, 0
 	}
 	m.notify(order, holdfast.NotificationRefunded)
 }

@@ -415,11 +415,11 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 		}
 		if o.Payment == 0 {
 			totals := s.totalsOf(o)
-			p.RefundedMinor += totals.RefundedByHand
+			p.RefundedMinor += totals.ManuallyRefunded
 			switch {
-			case o.State != holdfast.OrderUnpaid && totals.Remaining+totals.OwedByHand > 0:
+			case o.State != holdfast.OrderUnpaid && totals.Remaining+totals.ManualRefundDue > 0:
 				p.Outside++
-			case totals.RefundedByHand > 0:
+			case totals.ManuallyRefunded > 0:
 				p.Refunded++
 			}
 			continue

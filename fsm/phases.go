@@ -145,7 +145,7 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
 	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
 	if m.rulesVersion >= 3 && o.Payment == 0 && o.State == holdfast.OrderPaid {
-		m.editTotals(order).OwedByHand = owed
+		m.editTotals(order).ManualRefundDue = owed
 	}
 	m.updateRefundedOrder(o.Hold)
 	m.notify(order, holdfast.NotificationEventCancelled)

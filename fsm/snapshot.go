@@ -28,7 +28,7 @@ import (
 
 // WriteTo writes the snapshot and returns the number of bytes.
 func (c *StateView) WriteTo(w io.Writer) (int64, error) {
-	if c.lease.Released() {
+	if c.pin.Released() {
 		invariant.Fail("a released view cannot be written")
 	}
 	head := append([]byte(snapshotMagic), snapshotFormat, 0, 0, 0)

@@ -329,7 +329,7 @@ func (c *chunkRecord) read(f *frame.Reader) {
 // whose Serial is 0 keep the encoding of earlier versions.
 const serialFollows = 0x80
 
-// byHandFollows is such a flag for orderTotals.RefundedByHand and OwedByHand, which come after the serial.
+// byHandFollows is such a flag for orderTotals.ManuallyRefunded and ManualRefundDue, which come after the serial.
 const byHandFollows = 0x40
 
 // writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
@@ -341,15 +341,15 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	if b.Serial != 0 {
 		kind |= serialFollows
 	}
-	if b.RefundedByHand|b.OwedByHand != 0 {
+	if b.ManuallyRefunded|b.ManualRefundDue != 0 {
 		kind |= byHandFollows
 	}
 	if f.U8(kind); kind&serialFollows != 0 {
 		f.U16(b.Serial)
 	}
 	if kind&byHandFollows != 0 {
-		f.U64(uint64(b.RefundedByHand))
-		f.U64(uint64(b.OwedByHand))
+		f.U64(uint64(b.ManuallyRefunded))
+		f.U64(uint64(b.ManualRefundDue))
 	}
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
@@ -374,7 +374,7 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 		b.Serial = f.U16()
 	}
 	if kind&byHandFollows != 0 {
-		b.RefundedByHand, b.OwedByHand = int64(f.U64()), int64(f.U64())
+		b.ManuallyRefunded, b.ManualRefundDue = int64(f.U64()), int64(f.U64())
 	}
 	o.Kind = command.SaleKind(kind &^ (serialFollows | byHandFollows))
 	o.RefBytes = readRef(f, &o.Ref)

@@ -22,14 +22,14 @@ type state struct {
 	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
-	rules  uint8          // highest command.RulesVersion applied so far; 0 while it is below firstStoredRules
+	rules  uint8          // highest command.RulesVersion applied so far; versions 1 and 2 are stored as 0
 
 	pictures pictures.Store
 	moves    moves.Table // events that have moved to or from this shard
 	events   []*event    // in order of creation; each record's Event field is an index into this slice
 	holds    container.Slab[holdRecord]
 	orders   container.Slab[orderRecord]
-	totals   container.Slab[orderTotals] // omitted for an order that needs only its hold's price: see defaultTotals
+	totals   container.Slab[orderTotals] // only for orders with fees, a contact address or refunds: see defaultTotals
 	buyers   container.Slab[buyerRecord]
 	waitlist container.Slab[waitlistEntry]
 
@@ -58,7 +58,7 @@ type state struct {
 // freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
 // records, and one small struct per event. Until the reader releases l, the machine copies each shared page before it
 // writes to it.
-func (s *state) freeze(l *container.Lease) state {
+func (s *state) freeze(l *container.Pin) state {
 	c := *s
 	c.events = make([]*event, len(s.events))
 	for i, e := range s.events {
@@ -87,7 +87,7 @@ type holdRecord struct {
 	ID holdfast.HoldID
 	// Deadline is when the hold's current state times out, or 0 if it never does:
 	//
-	//	open     the reservation ends
+	//	held     the reservation ends
 	//	paying   the time to pay ends
 	//	closing  the grace period for a late payment result ends
 	//	sold     the time to pay again ends, if the order is unpaid
@@ -120,8 +120,8 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
-	// CountsPromo is true if this order is counted in promoRecord.Uses of its promotion code. If the order has a
-	// payment, the payment is counted instead, so that the use is counted once.
+	// CountsPromo is true if this order counts as one use of its promotion code. It is false while the order has a
+	// payment record, because that record has counted the use since the payment began.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte
@@ -131,7 +131,7 @@ type orderRecord struct {
 type orderTotals struct {
 	Quote         command.Quote      // price breakdown at the time of the sale
 	Remaining     int64              // the total less refunds, in minor units; for an unpaid order the amount to pay
-	Fee           int64              // part of Remaining: fees and their tax
+	Fee           int64              // the part of Remaining that is fees and their tax; refunds reduce it
 	RefundedUnits uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
 	Promo         holdfast.PromoCode // hash of the promotion code, or zero
 	Contact       holdfast.ContactID // keyed hash of the buyer's email address, or zero
@@ -140,8 +140,8 @@ type orderTotals struct {
 	Serial uint16
 
 	// These are used only by orders without a payment record, such as invoiced ones.
-	RefundedByHand int64 // sum of the order's manual refunds
-	OwedByHand     int64 // what the organizer still has to return after the event was cancelled
+	ManuallyRefunded int64 // sum of the order's manual refunds
+	ManualRefundDue  int64 // what the organizer still has to return after the event was cancelled
 }
 
 // ref returns the payment's reference.
@@ -264,12 +264,12 @@ type queueRecord struct {
 func (e *event) queueRules() command.QueueRules { return e.queueSpec.WithDefaults() }
 
 // freeze returns a read-only copy of the queue that later changes do not affect.
-func (l *queueRecord) freeze(lease *container.Lease) *queueRecord {
+func (l *queueRecord) freeze(pin *container.Pin) *queueRecord {
 	if l == nil {
 		return nil
 	}
 	c := *l
-	c.batches, c.listed = l.batches.Freeze(lease), l.listed.Freeze(lease)
+	c.batches, c.listed = l.batches.Freeze(pin), l.listed.Freeze(pin)
 	return &c
 }
 

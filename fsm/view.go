@@ -225,7 +225,7 @@ func (s *state) order(slot uint32) OrderView {
 		v.Disputed = p.Dispute == holdfast.DisputeOpened || p.Dispute == holdfast.DisputeLost
 		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
 	} else {
-		v.Ledger = Ledger{Owed: b.OwedByHand, Refunded: b.RefundedByHand, ManuallyRefunded: b.RefundedByHand}
+		v.Ledger = Ledger{Owed: b.ManualRefundDue, Refunded: b.ManuallyRefunded, ManuallyRefunded: b.ManuallyRefunded}
 	}
 	if v.Ledger.ManuallyRefunded != 0 {
 		v.ManualRefunds = s.manualRefundsOf(slot)

@@ -40,15 +40,15 @@ type Node struct {
 	openedAt         time.Duration            // Clock.Monotonic when Open was called
 	openDuration     time.Duration
 
-	// restoreEpoch is set only by Recover and Restore, which write it to every shard. It tells the restored cluster
-	// apart from the one that it replaces.
+	// restoreEpoch is set only when the cluster is rebuilt, from one surviving node (Recover) or from a backup (Restore).
+	// New payments include it in their ids, so that they cannot be confused with payments that the rebuild has lost.
 	restoreEpoch holdfast.RestoreEpoch
 
 	draining atomic.Bool // true while an operator keeps this node from leading; see Drain
 	started  atomic.Bool // the node has finished starting: see Started
 
-	// The cluster version says which commands and rules the log may use. An operator raises it after all members have
-	// been upgraded: see package upgrade.
+	// The cluster version is the version of the state machine's logic (command.RulesVersion) that new log entries use.
+	// An operator raises it after all members have been upgraded: see package upgrade.
 	version    upgrade.Version
 	versionMax uint8 // highest cluster version that this node supports; tests lower it
 

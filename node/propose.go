@@ -135,8 +135,8 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	return e, expired
 }
 
-// newEntry returns an entry to fill, with the current leader epoch, term and wall time. It reuses a spare entry if
-// possible.
+// newEntry returns an entry to fill, with the current leader epoch, term and wall time. It reuses the memory of an
+// earlier entry if possible.
 func (p *proposer) newEntry() *entry {
 	e := &entry{}
 	if n := len(p.spareEntries); n > 0 {

@@ -12,6 +12,7 @@
 //	void          cancel a payment that is not captured
 //	status check  read a payment's status from the provider, and report it to the shard
 //	attempt       a buyer's attempt to pay for a hold; it has one payment at the provider
+//	payment key   our id of an attempt (payment.Key), from which the idempotency keys for the provider are derived
 //	try           one execution of an effect by a worker; the capture of one attempt can take several tries
 //
 // # Files

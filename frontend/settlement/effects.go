@@ -59,13 +59,15 @@ func (c *Executor) checkAtDeadline(ctx context.Context, e client.Effect, a payme
 	case err != nil:
 		return err
 	case result.Pending && result.Payment.Status == payment.StatusOpen:
-		// The buyer has not paid in time, but may be paying right now. So only report this, and leave the payment open.
-		// If the sale reaches the shard before this report, the buyer gets the seats.
+		// The buyer has not paid in time. Report that the attempt has failed; the shard then schedules a void. Do not void
+		// the payment here: the buyer may be paying right now, and gets the seats if Sell arrives before this report.
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Pending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Order != nil, result.Failed, result.Unmatched:
-		return nil // the command that reported this result has also completed the effect
+		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt has
+		// sent the command for that, which also completes the effect.
+		return nil
 	}
 	// The shard has refused the command, so the effect is still pending.
 	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.Refused.String()})
@@ -115,8 +117,8 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 	// capture, it does so because the buyer may have been charged at the last moment.
 	seatsAwaitResult := e.BlocksSeats && a.CaptureMethod == holdfast.CaptureAutomatic
 	if a.Ref == "" || seatsAwaitResult {
-		// Ask the provider for the payment. It may exist even if its reference is unknown here: the frontend that
-		// creates it may have crashed, or may not have reported it yet.
+		// The payment may exist even if its reference is unknown here, because the frontend that created it may have
+		// crashed. The way to find it is to repeat the create request with the same idempotency key.
 		p, err := c.fetchOrCreatePayment(ctx, a)
 		if payment.KindOf(err) == payment.Missing {
 			return c.ackDone(ctx, e, ackDetails{})

@@ -55,15 +55,15 @@ const (
 	leaseWait    = 5 * time.Second  // long-poll time of a lease request
 	leaseTimeout = 10 * time.Second // timeout of a whole lease request
 	// The worker pauses between lease requests, so that each request gets more effects and their results share log
-	// entries. It waits for batchingPause if effects only trickle in, and else for busyPause while any are running.
-	busyPause       = 50 * time.Millisecond
-	batchingPause   = 250 * time.Millisecond
-	shardsInterval  = 2 * time.Second  // how often to check for new shards
-	commandTimeout  = 10 * time.Second // timeout of one command to the shard
-	nameBytesMax    = 128              // length limit of Config.Name
-	accountInterval = 2 * time.Second  // retry interval for looking up the provider's account
-	startTimeout    = 2 * time.Second  // how long New waits for the first account lookup
-	errorPause      = time.Second      // backoff after a cluster error
+	// entries. An idle worker does not pause.
+	busyPause       = 50 * time.Millisecond  // while effects are running
+	tricklePause    = 250 * time.Millisecond // instead of busyPause, if the last request got only a few effects
+	shardsInterval  = 2 * time.Second        // how often to check for new shards
+	commandTimeout  = 10 * time.Second       // timeout of one command to the shard
+	nameBytesMax    = 128                    // length limit of Config.Name
+	accountInterval = 2 * time.Second        // retry interval for looking up the provider's account
+	startTimeout    = 2 * time.Second        // how long New waits for the first account lookup
+	errorPause      = time.Second            // backoff after a cluster error
 )
 
 // Worker leases effects, such as captures, refunds and mails, from the shards and executes them. It is safe for
@@ -302,7 +302,7 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 	for leased := 0; ctx.Err() == nil; {
 		trickling := leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased
 		if trickling {
-			timing.Sleep(ctx, batchingPause)
+			timing.Sleep(ctx, tricklePause)
 		} else if len(inFlight.ids()) > 0 {
 			timing.Sleep(ctx, busyPause)
 		}

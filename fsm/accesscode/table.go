@@ -234,7 +234,7 @@ func (t *Table) Event(event uint16) iter.Seq[Code] {
 
 // Freeze returns a read-only copy that is unaffected by later changes, and valid until l is released. It has no
 // indexes, so methods that need them, such as Find, do not work on it.
-func (t *Table) Freeze(l *container.Lease) Table {
+func (t *Table) Freeze(l *container.Pin) Table {
 	return Table{codes: t.codes.Freeze(l), uses: t.uses.Freeze(l), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
 

@@ -24,7 +24,7 @@ import (
 //
 // T must not contain pointers, so that the garbage collector does not scan the pages. The zero value is an empty array.
 // Only the owner may call Edit, Grow, Freeze and Discard, and not concurrently. Any goroutine may call At and Len on a
-// view until the view's Lease is released.
+// view until the view's Pin is released.
 type Array[T any] struct {
 	leaves []*leaf[T]
 	count  uint32 // number of items
@@ -51,19 +51,19 @@ type page[T any] struct {
 // viewRef tracks a frozen view that may still share pages with the array.
 type viewRef struct {
 	number uint64 // sequence number of the view, starting at 1
-	lease  *Lease
+	pin    *Pin
 }
 
-// Lease marks frozen views as in use: until it is released, their arrays copy a shared page before writing to it. One
-// lease can cover the views of many arrays. The reader may release it from any goroutine, and each array notices at its
+// A Pin marks frozen views as in use: until it is released, their arrays copy a shared page before writing to it. One
+// pin can cover the views of many arrays. The reader may release it from any goroutine, and each array notices at its
 // next write.
-type Lease struct{ released atomic.Bool }
+type Pin struct{ released atomic.Bool }
 
-// Release ends the lease. It may be called more than once and from any goroutine.
-func (l *Lease) Release() { l.released.Store(true) }
+// Release removes the pin. It may be called more than once and from any goroutine.
+func (l *Pin) Release() { l.released.Store(true) }
 
-// Released reports whether the lease has ended.
-func (l *Lease) Released() bool { return l.released.Load() }
+// Released reports whether the pin has been released.
+func (l *Pin) Released() bool { return l.released.Load() }
 
 const (
 	PageBytes = 4 << 10
@@ -115,8 +115,8 @@ func (p *Array[T]) Grow(n int) {
 	}
 }
 
-// Freeze returns a view of the current items, which may be read until the lease is released.
-func (p *Array[T]) Freeze(l *Lease) Array[T] {
+// Freeze returns a view of the current items, which may be read until the pin is released.
+func (p *Array[T]) Freeze(l *Pin) Array[T] {
 	p.dropReleased()
 	p.viewCount++
 	p.views = append(p.views, viewRef{p.viewCount, l})
@@ -163,7 +163,7 @@ func (p *Array[T]) newestView() uint64 {
 	if p.views == nil {
 		return 0
 	}
-	if p.views[len(p.views)-1].lease.Released() {
+	if p.views[len(p.views)-1].pin.Released() {
 		p.dropReleased()
 		if p.views == nil {
 			return 0
@@ -174,7 +174,7 @@ func (p *Array[T]) newestView() uint64 {
 
 // dropReleased removes released views from the list.
 func (p *Array[T]) dropReleased() {
-	p.views = slices.DeleteFunc(p.views, func(s viewRef) bool { return s.lease.Released() })
+	p.views = slices.DeleteFunc(p.views, func(s viewRef) bool { return s.pin.Released() })
 	if len(p.views) == 0 {
 		p.views = nil
 	}

@@ -12,9 +12,9 @@ import (
 
 // frozenPages is a view of an array, with its expected contents.
 type frozenPages struct {
-	view  Array[uint64]
-	lease *Lease
-	want  []uint64
+	view Array[uint64]
+	pin  *Pin
+	want []uint64
 }
 
 // check verifies that the view still has its expected contents. It samples the items at intervals of stride.
@@ -61,7 +61,7 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 				}
 			},
 			"cut": func(t *rapid.T) {
-				l := new(Lease)
+				l := new(Pin)
 				cuts = append(cuts, frozenPages{p.Freeze(l), l, slices.Clone(now)})
 			},
 			"release": func(t *rapid.T) {
@@ -70,7 +70,7 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 				}
 				i := rapid.IntRange(0, len(cuts)-1).Draw(t, "cut")
 				cuts[i].check(t, 1)
-				cuts[i].lease.Release()
+				cuts[i].pin.Release()
 				cuts = slices.Delete(cuts, i, i+1)
 			},
 			"discard": func(t *rapid.T) {
@@ -97,7 +97,7 @@ func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 		*p.Edit(i)++
 		return p.At(i) != before
 	}
-	first, second := new(Lease), new(Lease)
+	first, second := new(Pin), new(Pin)
 	p.Freeze(first)
 	if !moved(0) || moved(0) {
 		t.Error("while a view exists, only the first write to a page must copy it")
@@ -129,7 +129,7 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 	}
 	var readers sync.WaitGroup
 	for range 4 {
-		l := new(Lease)
+		l := new(Pin)
 		view, want := p.Freeze(l), *p.At(0)
 		readers.Go(func() {
 			defer l.Release()
@@ -155,7 +155,7 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 func TestInvalidAccessPanics(t *testing.T) {
 	var p Array[uint32]
 	p.Grow(1)
-	view := p.Freeze(new(Lease))
+	view := p.Freeze(new(Pin))
 	wantPanics(t, map[string]func(){
 		"edit of a view":            func() { view.Edit(0) },
 		"grow of a view":            func() { view.Grow(5000) },

@@ -110,7 +110,7 @@ func (s *Slab[T]) EditEach(slots []uint32) iter.Seq[*T] {
 }
 
 // Freeze returns a view of the slab: see Array.Freeze.
-func (s *Slab[T]) Freeze(l *Lease) Slab[T] {
+func (s *Slab[T]) Freeze(l *Pin) Slab[T] {
 	return Slab[T]{records: s.records.Freeze(l), next: s.next.Freeze(l), free: s.free, inUse: s.inUse}
 }
 

@@ -71,7 +71,7 @@ func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 func (e *EndedHolds) Len() int { return e.ring.Len() }
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
-func (e *EndedHolds) Freeze(l *container.Lease) EndedHolds {
+func (e *EndedHolds) Freeze(l *container.Pin) EndedHolds {
 	return EndedHolds{ring: e.ring.Freeze(l), next: e.next}
 }
 

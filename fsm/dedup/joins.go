@@ -86,4 +86,4 @@ func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Batch may be called on it.
-func (j *Joins) Freeze(l *container.Lease) Joins { return Joins{visitors: j.visitors.Freeze(l)} }
+func (j *Joins) Freeze(l *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(l)} }

@@ -161,7 +161,7 @@ func (q *Requests) Expire(clock holdfast.Clock) {
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Write may be called on it.
-func (q *Requests) Freeze(l *container.Lease) Requests {
+func (q *Requests) Freeze(l *container.Pin) Requests {
 	return Requests{records: q.records.Freeze(l), oldest: q.oldest}
 }
 

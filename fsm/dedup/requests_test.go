@@ -93,9 +93,9 @@ func TestRequestsAgainstAMap(t *testing.T) {
 
 func written(q *Requests) []byte {
 	var b bytes.Buffer
-	lease := &container.Lease{}
-	defer lease.Release()
-	view := q.Freeze(lease)
+	pin := &container.Pin{}
+	defer pin.Release()
+	view := q.Freeze(pin)
 	f := frame.NewWriter(&b)
 	f.Begin(1)
 	view.Write(f)

@@ -155,7 +155,7 @@ func (m *Table) Expire(clock holdfast.Clock) {
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it. Its memory stays unchanged until l is
 // released.
-func (m *Table) Freeze(l *container.Lease) Table {
+func (m *Table) Freeze(l *container.Pin) Table {
 	frozen := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
 	for i := range m.windows {
 		if w := &m.windows[i]; w.entries.Len() > 0 {

@@ -56,7 +56,7 @@ func TestTableAgainstAMap(t *testing.T) {
 				}
 			},
 			"cut": func(t *rapid.T) {
-				l := new(container.Lease)
+				l := new(container.Pin)
 				frozen := m.Freeze(l)
 				got := map[holdfast.CommandID]remembered{}
 				for i := range frozen.windows {
@@ -156,7 +156,7 @@ func TestEndedHoldsAgainstAList(t *testing.T) {
 	for i := range uint32(all) {
 		e.Add(scrambledID(i), how(i))
 	}
-	view := e.Freeze(new(container.Lease))
+	view := e.Freeze(new(container.Pin))
 	e.Add(scrambledID(all), how(all))
 	for i := range uint32(all + 1) {
 		got, ok := e.Find(scrambledID(i))
@@ -209,7 +209,7 @@ func BenchmarkMemory(b *testing.B) {
 	})
 	b.Run("cut", func(b *testing.B) {
 		for range b.N {
-			l := new(container.Lease)
+			l := new(container.Pin)
 			m.Freeze(l)
 			l.Release()
 		}

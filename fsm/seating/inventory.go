@@ -112,8 +112,8 @@ func (v *Inventory) recomputeFor(g *geometry) {
 func (v *Inventory) Recompute() { v.recomputeFor(v.geometry) }
 
 // Freeze returns a read-only copy that later changes do not affect. Another goroutine may call Len, State, Owner, Next
-// and AppendStates on it until the lease l is released.
-func (v *Inventory) Freeze(l *container.Lease) Inventory {
+// and AppendStates on it until the pin l is released.
+func (v *Inventory) Freeze(l *container.Pin) Inventory {
 	return Inventory{units: v.units.Freeze(l), geometry: v.geometry}
 }
 

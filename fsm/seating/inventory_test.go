@@ -117,7 +117,7 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 func TestFrozenInventoryDoesNotChange(t *testing.T) {
 	v := newInventory(t, stadium(1, 100))
 	v.hold(scattered(3))
-	before, l := v.AppendStates(nil), &container.Lease{}
+	before, l := v.AppendStates(nil), &container.Pin{}
 	frozen := v.Freeze(l)
 	v.hold(scattered(2))
 	v.setGeometry(newGeometry(stadium(2, 100), v.geometry, nil))
