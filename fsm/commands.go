@@ -144,10 +144,10 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
 	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
-	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rules)
+	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rulesVersion)
 	m.picker.IgnoreRemoved = m.rulesVersion >= 3
 	if m.rulesVersion >= firstStoredRules {
-		m.state.rules = m.rulesVersion
+		m.state.rulesVersion = m.rulesVersion
 	}
 	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, e.WallMs)

@@ -53,9 +53,9 @@
 //	held    → free      Release, Swap, or the hold expires
 //	held    → paying    BeginPayment
 //	held    → sold      Sell, if the order costs nothing or is paid by invoice
-//	paying  → held      the buyer cancels the payment before the time to pay is over
+//	paying  → held      the buyer cancels the payment before its deadline
 //	paying  → sold      Sell, once the card is authorised; or a payment with automatic capture has succeeded
-//	paying  → free      the payment fails, or no result arrives (see "closing" below)
+//	paying  → free      the payment fails, or the provider's result does not arrive in time
 //	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
 //	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
 //	free    → blocked   Block
@@ -67,7 +67,7 @@
 //
 //	hold        units   meaning
 //	held        held    the hold is open: the buyer can change the seats, or begin to pay
-//	paying      paying  a payment is in progress
+//	paying      paying  a payment is in progress; it has its own deadline, the time to pay
 //	closing     paying  the time to pay is over; a grace period waits for a late result
 //	cancelling  paying  the grace period is over, and a worker cancels the payment; with automatic capture the buyer
 //	                    may already have been charged, so the hold waits for the provider's answer
@@ -97,11 +97,13 @@
 //
 // If an event has a queue, Hold requires a session. Each visitor has a key (holdfast.QueueKey), a hash that identifies
 // them. A waiting visitor needs no record of their own: a frontend reports many new visitors with one command, and the
-// shard stores only their number and the root of a Merkle tree of their keys (draw.JoinBatch). Early visitors get their
-// position by the draw, a lottery, and the others by arrival. Each browser computes its position from its key and the
-// draw's public result. To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the
-// position again to check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this
-// order; package draw defines the hashes.
+// shard stores only a count and the root of a Merkle tree of their keys (draw.JoinBatch).
+//
+// Those who join before the draw, a lottery, get a random position: a hash of their key and the draw's public seed,
+// scaled to the number of participants. So each browser can compute its own. Later visitors follow in order of arrival.
+// To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to
+// check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
+// defines the hashes.
 //
 // # Money
 //
@@ -127,7 +129,7 @@
 // # Where to start
 //
 // state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
-// rule as commands with their expected results. Dependencies between files are acyclic: see decision 61.
+// rule as commands with their expected results. No two files use each other's declarations.
 //
 // Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
 // Normal builds do not contain it.
@@ -205,15 +207,15 @@ type Machine struct {
 	expired          []uint32             // slots of the holds or buyers that expire
 	changedQueues    []*event             // queues to publish at the end of the entry
 	offersDue        []*event             // events with free units to offer to their waitlist
-	unmetSelections  []unmetSelection     // what waitlist entries asked for, if the free seats did not suffice
-	repeatedCommand  []byte               // copy of a command that repeats an idempotency key: see answerRepeatedRequest
+	unmetSelections  []unmetSelection     // waitlist requests that cannot be met now, and need not be tried again
+	repeatedCommand  []byte               // buffer for answerRepeatedRequest
 	activatedEffects []uint32             // slots of the effects that became due
 }
 
 // applyOutput collects the output of one call to Apply.
 type applyOutput struct {
 	changes       []Change
-	hashRequested bool
+	hashRequested bool           // the entry had a HashState command, with which replicas are compared
 	wantResults   bool           // true if a client is waiting for this replica's results
 	result        command.Result // the current command's result; filled in only if wantResults
 }
@@ -230,8 +232,8 @@ type Change struct {
 // NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the state machine's logic by which the last log entry was applied. Right after a
-// restore, it returns 0 instead of 1 or 2, because snapshots do not record those two versions.
+// RulesVersion returns the version of the state machine's logic by which the last log entry was applied. It returns 0
+// if that is unknown: after loading a snapshot from before version 3, until the next entry.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ

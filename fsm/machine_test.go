@@ -82,7 +82,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	if s.oldRules {
 		// Setting up the test has already raised the machine's rules version, and no log entry can lower it. Reset it
 		// directly, then set the entry's version byte to 0 and recompute the checksum.
-		s.m.state.rules = 0
+		s.m.state.rulesVersion = 0
 		body := packed[:len(packed)-command.ChecksumBytes]
 		body[2] = 0
 		packed = binary.LittleEndian.AppendUint32(body, crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))

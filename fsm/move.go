@@ -238,7 +238,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 func (s *state) withoutEvents() state {
 	return state{
 		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
-		rules: s.rules, outcomes: s.outcomes, endedHolds: s.endedHolds, requests: dedup.NewRequests(),
+		rulesVersion: s.rulesVersion, outcomes: s.outcomes, endedHolds: s.endedHolds, requests: dedup.NewRequests(),
 	}
 }
 

@@ -17,13 +17,13 @@ import (
 // While the visitor has no hold, the session ends after an idle time or at its absolute deadline. While there is a
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
-// A visitor who misses their turn is put back near the front of the queue, at most earlyRequeuesMax times; after that
+// A visitor who misses their turn is put back near the front of the queue, at most nearRequeuesMax times; after that
 // they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The offset
 // varies so that late visitors do not all get their next turn at once.
 const (
-	earlyRequeuesMax = 2
-	requeueDistance  = 10
-	requeueSpread    = 64
+	nearRequeuesMax = 2
+	requeueDistance = 10
+	requeueSpread   = 64
 )
 
 // queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot may be 0, which stands
@@ -223,12 +223,12 @@ func (m *Machine) requeue(e *event, slot uint32) {
 	l, b := e.queue, m.state.buyers.Edit(slot)
 	at := l.calledUpTo + requeueDistance + holdfast.QueuePosition(l.requeuedTurns%requeueSpread)
 	l.requeuedTurns++
-	if b.MissedTurns < earlyRequeuesMax && at < l.tail {
+	if b.MissedTurns < nearRequeuesMax && at < l.tail {
 		b.Position = at
 	} else {
 		m.moveToBack(e, slot)
 	}
-	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, earlyRequeuesMax+1)
+	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, nearRequeuesMax+1)
 	m.setQueueState(e, slot, holdfast.EntryRequeued)
 }
 

@@ -61,8 +61,8 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U32(s.buyerSweepCursor)
 	f.U32(uint32(s.outcomes.Max))
 	f.U32(uint32(len(s.events)))
-	if s.rules != 0 {
-		f.U8(s.rules)
+	if s.rulesVersion != 0 {
+		f.U8(s.rulesVersion)
 	}
 	for _, e := range s.events {
 		e.write(f)
@@ -193,8 +193,8 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.outcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
 	if len(f.Payload()) > 0 {
-		if s.rules = f.U8(); s.rules < firstStoredRules || s.rules > command.RulesVersion {
-			f.Fail("rules version %d, this version knows %d: upgrade this node", s.rules, command.RulesVersion)
+		if s.rulesVersion = f.U8(); s.rulesVersion < firstStoredRules || s.rulesVersion > command.RulesVersion {
+			f.Fail("rules version %d, this version knows %d: upgrade this node", s.rulesVersion, command.RulesVersion)
 		}
 	}
 	for range events {
@@ -357,7 +357,7 @@ func New(cfg Config) *Machine {
 // rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
 // moved between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
-	m.seed, m.rulesVersion = seed, m.state.rules
+	m.seed, m.rulesVersion = seed, m.state.rulesVersion
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holds, e.orders = uint16(index), 0, 0

@@ -22,7 +22,10 @@ type state struct {
 	index  uint64         // index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
-	rules  uint8          // highest command.RulesVersion applied so far; versions 1 and 2 are stored as 0
+
+	// rulesVersion is the highest version of the state machine's logic (command.RulesVersion) applied so far. It stays 0
+	// before version 3, so that older builds, which lack this field, get the same state hash.
+	rulesVersion uint8
 
 	pictures pictures.Store
 	moves    moves.Table // events that have moved to or from this shard
@@ -37,8 +40,8 @@ type state struct {
 	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
 
 	// The fields below store payments and effects. They are used by events whose spec has payment rules.
-	restoreEpoch       holdfast.RestoreEpoch
-	pausedAfterRestore bool // set by a restore; blocks holds and payments until reconciliation with the provider
+	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
+	pausedAfterRestore bool                  // then holds and payments wait until the records are compared with the provider's
 	payments           container.Slab[paymentRecord]
 	effects            container.Slab[effectRecord]
 	promos             container.Slab[promoRecord] // promotion codes in use
@@ -102,7 +105,7 @@ type holdRecord struct {
 	Attempt holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
 
 	Event    uint16 // index in state.events
-	Prices   uint16 // index in the event's price lists
+	Prices   uint16 // index in event.prices: the price list that applied when the hold was made
 	Count    uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
 	State    holdfast.HoldState
 	Extended bool // the buyer has used the one extension that a hold allows
@@ -120,14 +123,15 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
-	// CountsPromo is true if this order counts as one use of its promotion code. It is false while the order has a
-	// payment record, because that record has counted the use since the payment began.
+	// Each use of a promotion code is counted by one record: by the payment, or by the order if it has no payment
+	// record. CountsPromo is true in the second case.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte
 }
 
-// orderTotals stores the amounts of an order. These records are never deleted.
+// orderTotals stores the fields that many orders do not need: itemized amounts and the contact address.
+// These records are never deleted.
 type orderTotals struct {
 	Quote         command.Quote      // price breakdown at the time of the sale
 	Remaining     int64              // the total less refunds, in minor units; for an unpaid order the amount to pay
@@ -160,12 +164,12 @@ type buyerRecord struct {
 	SessionEnds holdfast.Clock         // time limit that activity does not postpone; 0: no session
 	IdleEnds    holdfast.Clock         // inactivity timeout, which activity postpones
 	Number      holdfast.QueueNumber   // rank in order of arrival
-	Position    holdfast.QueuePosition // rank in order of admission; changes after a missed turn
+	Position    holdfast.QueuePosition // rank in order of admission
 	Waitlist    uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
 
 	Event       uint16 // index in state.events
 	EntryState  uint8  // holdfast.QueueEntryState plus one, so that 0 (notInQueue) means no queue entry
-	MissedTurns uint8  // after earlyRequeuesMax missed turns, the next one sends the visitor to the back
+	MissedTurns uint8  // how often the visitor was called but did not come in time: see nearRequeuesMax
 }
 
 // event is one event of the shard. spec and prices are replaced but never modified, so that views can share them.
@@ -193,7 +197,7 @@ type event struct {
 
 	units seating.Inventory // states, owners and counters of all units
 
-	activity sales.Activity // for the dashboard; recorded since rules version 3
+	activity sales.Activity // abandoned holds and the queue's length over time, for the dashboard
 
 	holds, orders uint32 // number of unsold holds and of orders; derived from the records
 	dueEffects    int    // number of the event's effects that are ready to run; derived from state.effects

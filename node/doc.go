@@ -41,9 +41,9 @@
 //
 // Holds expire by the shard's hold clock, which is the sum of the clock deltas in its entries. A delta is the time
 // since the leader's previous entry, on its monotonic clock, and at most ClockDeltaMax. So the hold clock stops while
-// there is no leader, and no failover, pause or jump of the wall clock expires a hold early. While something will
-// expire and no commands arrive, the leader writes empty entries to keep the clock advancing. Besides holds, that can
-// be a session: the time in which a visitor from the waiting room may shop.
+// there is no leader, and no failover, pause or jump of the wall clock expires a hold early. If no commands arrive,
+// the leader writes empty entries to keep the clock advancing. It does so only while a timer is running, such as that
+// of a hold.
 //
 // # Failures
 //

@@ -153,6 +153,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
+	// The entry carries the cluster version, so that all replicas apply it with the same logic.
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.version.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""

@@ -1,4 +1,4 @@
-// Package payment defines the interface to payment providers, and the rate budget for calls to them.
+// Package payment defines the interface to payment providers, and a rate limiter for calls to them.
 //
 //	payment/stripe       uses Stripe's HTTP API
 //	payment/sandbox      a test payment provider that implements the part of Stripe's API which payment/stripe uses
@@ -6,8 +6,8 @@
 //
 // # Idempotency
 //
-// holdfast names each attempt to pay by a Key, from which it derives the provider's idempotency keys. The provider
-// names the payment by a Ref, such as "pi_3Mt…".
+// holdfast names each attempt to pay by a Key: a struct with the cluster, event, hold and attempt. The provider's
+// idempotency keys are derived from it. The provider names the payment by a Ref, such as "pi_3Mt…".
 //
 // Every operation can be repeated with the same arguments, by any process and at any time. Create, Capture, Void and
 // Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
@@ -76,10 +76,10 @@ type Provider interface {
 const IdempotencyKeyValidFor = 20 * time.Hour
 
 // IdempotencyKeyMayHaveExpired reports whether the provider may have forgotten an operation's idempotency key. If so, a
-// retry could execute the operation twice, so a Provider must read the payment's state beforehand. The parameter first
-// is a lower bound for the key's first use, or zero if that is unknown.
-func IdempotencyKeyMayHaveExpired(first, now time.Time) bool {
-	return first.IsZero() || now.Sub(first) >= IdempotencyKeyValidFor
+// retry could execute the operation twice, so a Provider must read the payment's state beforehand. firstSentAt is a
+// lower bound for the key's first use, or zero if that is unknown.
+func IdempotencyKeyMayHaveExpired(firstSentAt, now time.Time) bool {
+	return firstSentAt.IsZero() || now.Sub(firstSentAt) >= IdempotencyKeyValidFor
 }
 
 // Ref is the provider's id of a payment, such as "pi_3Mt…", with at most holdfast.PaymentRefBytesMax bytes.
@@ -91,7 +91,7 @@ type Intent struct {
 	Amount  holdfast.Money
 	Capture holdfast.CaptureMethod // 0 means CaptureManual
 	Methods Methods                // the payment methods in the buyer's form; empty means those of the provider's configuration
-	Since   time.Time              // when the shard began the payment; required
+	Since   time.Time              // when the shard began the payment, like Operation.FirstSentAt; required
 }
 
 // Operation is a capture, a cancellation or a refund of an existing payment.
