@@ -49,6 +49,7 @@ var allowedImports = map[string][]string{
 	"fsm/accesscode":     {"fsm/command", "fsm/container"},
 	"fsm/seating":        {"fsm/command", "fsm/container"},
 	"fsm":                {"fsm/sales", "fsm/draw", "fsm/dedup", "fsm/auditlog", "fsm/pictures", "fsm/moves", "fsm/accesscode", "fsm/seating"},
+	"fsm/model":          {"fsm/command", "fsm/draw"}, // not fsm: the model must not repeat the machine's bugs
 	"fsm/directory":      {"fsm/auditlog", "fsm/command"},
 	"node":               {"internal/loopback", "timezone", "node/outbox", "node/admission", "node/holdclock", "node/personkeys", "node/raftlog", "node/storage", "node/transport", "node/upgrade", "node/tally"},
 	"identity":           {""},
@@ -137,6 +138,7 @@ var allowedModules = map[string]*regexp.Regexp{
 	"fsm/command":     regexp.MustCompile(`^$`),
 	"fsm/faultinject": regexp.MustCompile(`^$`),
 	"fsm/draw":        regexp.MustCompile(drandModules + `$`),
+	"fsm/model":       regexp.MustCompile(drandModules + `$`),
 	"fsm/directory":   regexp.MustCompile(`^$`),
 	"rpc/api":         regexp.MustCompile(`^(google\.golang\.org|golang\.org/x)/`),
 	"client":          regexp.MustCompile(drandModules + `|^(google\.golang\.org|golang\.org/x)/`),
@@ -290,15 +292,17 @@ var bannedInMachines = map[string]string{
 	`"sync"`: "the caller of a state machine locks it", `"sync/atomic"`: "the caller of a state machine locks it",
 }
 
-// bannedExcept lists the files that may import a banned package, with the reason.
+// bannedExcept lists the files and folders that may import a banned package, with the reason.
 var bannedExcept = map[string]string{
 	"fsm/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
 	"fsm/faultinject/on.go":  `"os"`,          // excluded from production builds
+	"fsm/model":              `"time"`,        // for time.Duration; only tests and checks run the model
 }
 
 func checkMachineFile(name string, f *ast.File) (violations []string) {
 	for _, imp := range f.Imports {
-		if instead, banned := bannedInMachines[imp.Path.Value]; banned && bannedExcept[name] != imp.Path.Value {
+		excepted := bannedExcept[name] == imp.Path.Value || bannedExcept[path.Dir(name)] == imp.Path.Value
+		if instead, banned := bannedInMachines[imp.Path.Value]; banned && !excepted {
 			violations = append(violations, fmt.Sprintf("%s imports %s: %s", name, imp.Path.Value, instead))
 		}
 	}

@@ -1,6 +1,7 @@
 package fsm_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"testing"
 
@@ -37,6 +38,7 @@ func FuzzApply(f *testing.F) {
 	queued := spec
 	queued.Name, queued.Queue = "lined", command.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
+	keyOf := func(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 	proof := func(n int) command.Proof {
 		return command.Proof{Number: holdfast.QueueNumber(n), Key: keyOf(fmt.Sprint(n)), Path: [][32]byte{}}
 	}
@@ -45,7 +47,7 @@ func FuzzApply(f *testing.F) {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: units}}
 	}
 	best := []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 3}, {Kind: command.SelectGeneral, Section: 1, Count: 2}}
-	ann, ben, thousand := buyerNo(1), buyerNo(2), holdfast.Money{AmountMinor: 1000, Currency: "eur"}
+	ann, ben, thousand := holdfast.BuyerID{0: 1, 15: 1}, holdfast.BuyerID{0: 2, 15: 2}, holdfast.Money{AmountMinor: 1000, Currency: "eur"}
 	for _, cmds := range [][]command.Command{
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: head(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1, Amount: thousand},
 			&command.Sell{Header: head(3), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldByPayment, Attempt: 1, Amount: thousand, Payment: "pi_1"}},

@@ -87,7 +87,8 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: command.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
 }
 
-func IsPaymentRefusal(o holdfast.Outcome) bool {
+// isPaymentRefusal must match the function of that name in model/precedence_test.go, which covers all other outcomes.
+func isPaymentRefusal(o holdfast.Outcome) bool {
 	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
 }
 
@@ -233,7 +234,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	ladder("begin payment after a restore", s, refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)}, refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)})
 
 	for _, o := range holdfast.Outcomes() {
-		if IsPaymentRefusal(o) && !reached[o] {
+		if isPaymentRefusal(o) && !reached[o] {
 			t.Errorf("no case reaches %s", o.String())
 		}
 	}

@@ -33,13 +33,13 @@ type processTarget struct {
 // testFlags are extra flags for a package's tests. To save time, they stop the rapid property-testing library from
 // shrinking and saving failures.
 var testFlags = map[string][]string{
-	"fsm":  {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
-	"node": {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
+	"fsm/model": {"-rapid.checks=30", "-rapid.shrinktime=0s", "-rapid.nofailfile"},
+	"node":      {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
 }
 
 // Test suites that detect many faults.
 var (
-	modelSuite   = testSuite{"fsm", []string{"TestMachineAgainstTheModel"}}
+	modelSuite   = testSuite{"fsm/model", []string{"TestMachineAgainstTheModel"}}
 	replicaSuite = testSuite{"fsm", []string{"TestReplicasAreEqual"}}
 	paymentSuite = testSuite{"fsm", []string{"TestRandomPaymentsKeepTheLedger", "TestEveryInterleavingKeepsMoneyAndSeatsEqual"}}
 )

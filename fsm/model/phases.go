@@ -1,8 +1,7 @@
-package fsm_test
+package model
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -79,6 +78,15 @@ func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 		queue.OpensMs, queue.DrawMs = joinsAt(spec.Phases[phase]), spec.Phases[phase].Opens.UnixMs
 	}
 	return queue
+}
+
+// sameDraw reports whether a and b agree on the rules that cannot change once the queue is open.
+func sameDraw(a, b *command.QueueRules) bool {
+	x, y := *a, *b
+	for _, l := range []*command.QueueRules{&x, &y} {
+		*l = command.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Who: l.Who}
+	}
+	return x == y
 }
 
 // sameQueue reports whether spec leaves the draw rules unchanged. It is always true before the queue is opened.
@@ -279,83 +287,4 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelP
 	}
 	a.wants = []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(named)), Seats: named}}
 	return e.pick(a)
-}
-
-// The functions below parse sale phases and access codes in test scripts (see transcript.spec). In a phase, the options
-// "codes" and "addresses=ann@example.org" say who may buy, and "waiting-room" says how long before the phase opens
-// visitors may join its queue. Example commands:
-//
-//	codes ann-1 ann-2 uses=1 phase=members allocation=sponsor seats=A1,A2      creates or changes codes
-//	codes ann-1 revoked
-//	hold ann A1 code=ann-1
-
-func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase {
-	p := command.Phase{Name: args[0]}
-	for _, arg := range args[1:] {
-		name, value, _ := strings.Cut(arg, "=")
-		instant := func() int64 { return transcriptStart + duration(s.t, value).Milliseconds() }
-		switch name {
-		case "opens":
-			p.Opens.UnixMs = instant()
-		case "closes":
-			p.Closes.UnixMs = instant()
-		case "codes":
-			p.Audience = command.ForCodes
-		case "addresses":
-			p.Audience, p.Addresses = command.ForAddresses, []holdfast.AccessCode{command.AddressCodeOf(value)}
-		case "on":
-			for _, name := range strings.Split(value, ",") {
-				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
-				// Named allocations are numbered from 1. An unknown name has at == -1, which gives 0, the public
-				// allocation.
-				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1))
-			}
-		case "per-order":
-			p.SeatsPerOrder = uint8(number(s.t, value))
-		case "per-person":
-			p.SeatsPerPerson = uint16(number(s.t, value))
-		case "waiting-room":
-			p.WaitingRoom, p.JoinMs = true, uint32(duration(s.t, value).Milliseconds())
-		default:
-			s.t.Fatalf("unknown property %q of a phase", arg)
-		}
-	}
-	return p
-}
-
-// accessCode parses an optional last argument of the form code=… or address=…. It returns the access code and the
-// remaining arguments.
-func accessCode(args []string) (holdfast.AccessCode, []string) {
-	last := len(args) - 1
-	if code, ok := strings.CutPrefix(args[last], "code="); ok {
-		return command.AccessCodeOf(code), args[:last]
-	}
-	if address, ok := strings.CutPrefix(args[last], "address="); ok {
-		return command.AddressCodeOf(address), args[:last]
-	}
-	return holdfast.AccessCode{}, args
-}
-
-func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes {
-	c, spec := &command.PutCodes{Header: h}, s.specOf(h.Event)
-	for _, arg := range args {
-		name, value, _ := strings.Cut(arg, "=")
-		switch name {
-		case "uses":
-			c.UsesMax = uint32(number(s.t, value))
-		case "phase":
-			c.Phase = uint8(1 + slices.IndexFunc(spec.Phases, func(p command.Phase) bool { return p.Name == value }))
-		case "type":
-			c.PriceType = s.priceType(h.Event, value)
-		case "allocation":
-			c.Allocation = holdfast.AllocationIndex(1 + slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == value }))
-		case "seats":
-			c.Seats = s.units(h.Event, strings.Split(value, ","))
-		case "revoked":
-			c.Revoked = true
-		default:
-			c.Codes = append(c.Codes, command.AccessCodeOf(name))
-		}
-	}
-	return c
 }

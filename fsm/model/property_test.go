@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"bytes"
@@ -105,7 +105,7 @@ type mirror struct {
 }
 
 func newDriver(t *rapid.T, cfg fsm.Config, reached reached) *driver {
-	d := &driver{cfg: cfg, model: newModel(cfg), answering: fsm.New(cfg), silent: fsm.New(cfg), singly: fsm.New(cfg),
+	d := &driver{cfg: cfg, model: modelFor(cfg), answering: fsm.New(cfg), silent: fsm.New(cfg), singly: fsm.New(cfg),
 		seen: map[holdfast.EventID]*mirror{}, reached: reached}
 	for _, id := range []holdfast.EventID{7, 9}[:between(t, "events", 1, 2)] {
 		d.apply(t, 0, 1, func() command.Command { return &command.PutEvent{Header: d.header(id), Spec: drawSpec(t)} })

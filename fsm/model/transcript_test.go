@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"encoding/binary"
@@ -19,9 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// This file runs the test scripts (transcripts) in testdata. Each block of a script has the commands of one log entry,
-// one per line, then a line of dashes, then the expected output: the results, the changes, and the number of seats in
-// each state. Lines that begin with # are comments. Example commands:
+// This file runs the test scripts (transcripts) in fsm/testdata. Each block of a script has the commands of one log
+// entry, one per line, then a line of dashes, then the expected output: the results, the changes, and the number of
+// seats in each state. Lines that begin with # are comments. Example commands:
 //
 //	h1 = hold ann A1 A2                  h1 names the command's ID, and the hold that it makes
 //	h1 = hold ann A1 A2                  the same line again repeats the command; another command named h1 reuses the ID
@@ -45,10 +45,10 @@ import (
 //	restart                              saves the machine and continues with a restored one
 //
 // Each command is also applied to the model, which must return the same results.
-var rewrite = flag.Bool("rewrite", false, "write the machine's output to testdata/*.txt; review the diff")
+var rewrite = flag.Bool("rewrite", false, "write the machine's output to fsm/testdata/*.txt; review the diff")
 
 func TestTranscripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
+	files, err := filepath.Glob("../testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no transcripts: %v", err)
 	}
@@ -101,7 +101,7 @@ type transcript struct {
 }
 
 func newTranscript(t *testing.T, cfg fsm.Config) *transcript {
-	return &transcript{t: t, cfg: cfg, machine: fsm.New(cfg), model: newModel(cfg),
+	return &transcript{t: t, cfg: cfg, machine: fsm.New(cfg), model: modelFor(cfg),
 		ids: map[string]holdfast.CommandID{}, names: map[holdfast.CommandID]string{},
 		wallMs: transcriptStart, tickets: map[string]ticket{}}
 }

@@ -1,146 +1,14 @@
-package fsm_test
+package model
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/command"
-	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// This file implements seat layout and seat selection for the reference model. It selects seats by trying every
-// possibility.
-
-type modelEvent struct {
-	id        holdfast.EventID
-	spec      command.EventSpec
-	version   uint32
-	revision  holdfast.Revision
-	sale      holdfast.SaleState
-	units     []modelUnit
-	coolUntil map[holdfast.BuyerID]holdfast.Clock
-	queue     *modelQueue                // nil until the queue is opened
-	cameFree  bool                       // units became free since the last waitlist offers
-	phase     int                        // index of the phase that is open, or else of the next one
-	soldFrom  []holdfast.AllocationIndex // cached result of model.soldFrom
-	codes     map[holdfast.AccessCode]command.CodeTerms
-}
-
-type modelUnit struct {
-	section, row, position int // in general admission, row is 0 and position counts the section's units
-	tier                   holdfast.TierIndex
-	described              holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
-	allocation             holdfast.AllocationIndex // its current allocation, e.g. Public after a release
-	state                  holdfast.SeatState
-	hold                   *modelHold
-}
-
-// describe replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
-func (e *modelEvent) describe(spec command.EventSpec) {
-	e.spec = spec
-	exists := map[[3]int]bool{}
-	for _, u := range e.units {
-		exists[[3]int{u.section, u.row, u.position}] = true
-	}
-	add := func(section, row, count int) {
-		for position := range count {
-			if !exists[[3]int{section, row, position}] {
-				e.units = append(e.units, modelUnit{section: section, row: row, position: position})
-			}
-		}
-	}
-	for s, section := range spec.Sections {
-		add(s, 0, int(section.Capacity))
-		for r, row := range section.Rows {
-			add(s, r, int(row.Seats))
-		}
-	}
-	for u := range e.units {
-		e.units[u].tier, e.units[u].described = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
-	}
-}
-
-// compatible reports whether the event spec old may be replaced by new. Title, prices, rules and allocations may
-// change. Tiers, sections, rows and general-admission places may be added. Nothing else may change.
-func compatible(old, new *command.EventSpec) bool {
-	if new.Name != old.Name || new.Currency != old.Currency || len(new.Tiers) < len(old.Tiers) || len(new.Sections) < len(old.Sections) {
-		return false
-	}
-	for i, t := range old.Tiers {
-		if new.Tiers[i].Name != t.Name {
-			return false
-		}
-	}
-	for i, t := range old.Prices.Types {
-		if i >= len(new.Prices.Types) || new.Prices.Types[i].Name != t.Name {
-			return false
-		}
-	}
-	for i, o := range old.Sections {
-		n := new.Sections[i]
-		if n.Name != o.Name || n.Tier != o.Tier || (o.Capacity == 0) != (n.Capacity == 0) || n.Capacity < o.Capacity || len(n.Rows) < len(o.Rows) {
-			return false
-		}
-		for j, row := range o.Rows {
-			if !reflect.DeepEqual(n.Rows[j], row) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// tierIn looks up the price tier of a seat in the event's spec.
-func tierIn(spec *command.EventSpec, at modelUnit) holdfast.TierIndex {
-	section := spec.Sections[at.section]
-	if len(section.Rows) > 0 && section.Rows[at.row].Tier != holdfast.AnyTier {
-		return section.Rows[at.row].Tier
-	}
-	return section.Tier
-}
-
-func allocationIn(spec *command.EventSpec, at modelUnit) holdfast.AllocationIndex {
-	for i, a := range spec.Allocations {
-		for _, span := range a.Spans {
-			if int(span.Section) == at.section && int(span.Row) == at.row && int(span.First) <= at.position && at.position <= int(span.Last) {
-				return holdfast.AllocationIndex(i + 1)
-			}
-		}
-	}
-	return holdfast.Public
-}
-
-func (e *modelEvent) general(u holdfast.SeatIndex) bool {
-	return len(e.spec.Sections[e.units[u].section].Rows) == 0
-}
-
-// put sets the state and the owning hold of the units. Each unit that changes state increments the event's revision.
-func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
-	for _, u := range units {
-		if e.units[u].state != state {
-			e.revision++
-			e.cameFree = e.cameFree || state == holdfast.Free
-		}
-		e.units[u].state, e.units[u].hold = state, h
-	}
-}
-
-// takenOf filters the given seats, and returns those that belong to a hold or order.
-func (e *modelEvent) takenOf(units []holdfast.SeatIndex) []holdfast.SeatIndex {
-	return slices.DeleteFunc(slices.Clone(units), func(u holdfast.SeatIndex) bool { return e.units[u].hold == nil })
-}
-
-// counts returns the number of seats in each state, among the seats that pass the given filter.
-func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.Counts) {
-	for u := range holdfast.SeatIndex(len(e.units)) {
-		if of(u) {
-			counts[e.units[u].state]++
-		}
-	}
-	return counts
-}
+// This file implements seat selection. It selects seats by trying every possibility.
 
 // has reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
 func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {

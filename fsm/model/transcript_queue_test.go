@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"crypto/ed25519"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
@@ -228,7 +229,7 @@ func (s *transcript) showQueueEntry(name string) string {
 	if !ok {
 		return "  no such place\n"
 	}
-	if want := s.model.entryView(s.model.events[1], &p); v != want {
+	if want := fsm.QueueEntryView(s.model.entryView(s.model.events[1], &p)); v != want {
 		s.t.Errorf("the queue entry of %s:\n got %+v\nwant %+v", name, v, want)
 	}
 	var b strings.Builder

@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"encoding/binary"
@@ -353,11 +353,16 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	reached[holdfast.EventMoved]++     // covered by TestNoCommandIsExecutedTwiceAcrossMoves
 	reached[holdfast.EventNotMovable]++
 	for _, o := range order {
-		// Payment refusals are exempt, because TestPaymentRefusalsAreInOrder covers them.
-		if reached[o] == 0 && !fsm.IsPaymentRefusal(o) {
+		if reached[o] == 0 && !isPaymentRefusal(o) {
 			t.Errorf("no case reaches %s", o.String())
 		}
 	}
+}
+
+// isPaymentRefusal reports whether TestPaymentRefusalsAreInOrder in package fsm covers the outcome.
+func isPaymentRefusal(o holdfast.Outcome) bool {
+	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending ||
+		o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
 }
 
 // mustApply applies each command in its own entry, and fails the test if one is refused.

@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 // of update to the free-seat index.
 func TestLargeEventAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		d := &driver{cfg: fsm.Config{}, model: newModel(fsm.Config{}), answering: fsm.New(fsm.Config{}), silent: fsm.New(fsm.Config{}), singly: fsm.New(fsm.Config{}),
+		d := &driver{cfg: fsm.Config{}, model: modelFor(fsm.Config{}), answering: fsm.New(fsm.Config{}), silent: fsm.New(fsm.Config{}), singly: fsm.New(fsm.Config{}),
 			seen: map[holdfast.EventID]*mirror{}, reached: reached{}}
 		spec := drawLargeSpec(t)
 		d.apply(t, 0, 1, func() command.Command { return &command.PutEvent{Header: d.header(7), Spec: spec} })

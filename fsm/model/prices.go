@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"slices"
@@ -57,13 +57,6 @@ func (m *model) pricesNow(e *modelEvent) map[modelPrice]int64 {
 
 func (h *modelHold) priceOf(u holdfast.SeatIndex) int64 {
 	return h.prices[modelPrice{h.event.units[u].tier, h.kinds[u]}]
-}
-
-func (h *modelHold) seatPrices() (all []command.SeatPrice) {
-	for _, u := range h.units {
-		all = append(all, command.SeatPrice{Type: h.kinds[u], AmountMinor: h.priceOf(u)})
-	}
-	return all
 }
 
 func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.Outcome {

@@ -1,4 +1,4 @@
-package fsm_test
+package model
 
 import (
 	"slices"
@@ -194,7 +194,7 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 	}
 	for _, p := range proofsOf(d.model, e) {
 		entry, ok := m.QueueEntry(e.id, p.Number, p.Key, p.Path)
-		if want := d.model.entryView(e, &p); !ok || entry != want {
+		if want := fsm.QueueEntryView(d.model.entryView(e, &p)); !ok || entry != want {
 			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.Number, e.id, ok, entry, want)
 		}
 		v := e.queue.visitors[p.Key.Buyer()]

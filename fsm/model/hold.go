@@ -1,0 +1,309 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+)
+
+// This file implements the life of a hold, from its creation to its sale, release or expiry.
+
+// modelHold is a hold, or the order that it became.
+type modelHold struct {
+	id       holdfast.HoldID
+	event    *modelEvent
+	buyer    holdfast.BuyerID
+	state    holdfast.HoldState
+	units    []holdfast.SeatIndex
+	prices   map[modelPrice]int64 // all prices when the hold was made
+	kinds    map[holdfast.SeatIndex]holdfast.PriceTypeIndex
+	deadline holdfast.Clock
+	attempt  holdfast.Attempt
+	extended bool
+	offer    bool                // made for a buyer on the waitlist
+	code     holdfast.AccessCode // the access code that the hold uses
+	made     int
+
+	sold int // serial number of the sale, from 1
+	sale command.Sell
+	atMs int64
+}
+
+func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
+	count, rules := countOf(c.Selections), e.rules()
+	switch {
+	case e.sale != holdfast.SaleOpen:
+		return e.saleRefusal()
+	case !m.requireSession(e, c.Buyer):
+		return holdfast.SessionRequired
+	}
+	if o := m.access(e, c.Allocation, c.Code, holdfast.AccessCode{}); o != holdfast.OK {
+		return o
+	}
+	switch live := m.liveHolds(e, c.Buyer); {
+	case !e.has(c.Allocation, c.Selections) || count == 0:
+		return holdfast.SelectionInvalid
+	case count > int(rules.SeatsPerHold):
+		return holdfast.HoldTooLarge
+	case len(live) > 0 && !rules.ManyOpenHolds:
+		return holdfast.BuyerHasHold
+	case e.coolUntil[c.Buyer] > m.clock:
+		return holdfast.BuyerCoolingDown
+	case rules.SeatsPerBuyer > 0 && m.unitsOf(e, c.Buyer)+count > int(rules.SeatsPerBuyer):
+		return holdfast.BuyerOverLimit
+	}
+	pick := e.pickAll(c.Code, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil))
+	if pick.outcome != holdfast.OK {
+		return pick.outcome
+	}
+	h := m.makeHold(e, holdfast.HoldID(c.ID), c.Buyer, pick.units, m.clock.Add(ms(rules.HoldTTLMs)))
+	h.code = e.counted(c.Code)
+	h.giveCodePrice(modelHold{})
+	return holdfast.OK
+}
+
+func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID, units []holdfast.SeatIndex, deadline holdfast.Clock) *modelHold {
+	m.made++
+	h := &modelHold{
+		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units, made: m.made,
+		deadline: deadline, prices: m.pricesNow(e), kinds: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
+	}
+	m.sessionHolds(h)
+	m.holds[h.id] = h
+	e.put(h.units, h, holdfast.Held)
+	return h
+}
+
+func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
+	count, rules := countOf(c.Selections), e.rules()
+	if e.sale != holdfast.SaleOpen {
+		return e.saleRefusal()
+	}
+	if c.Code != (holdfast.AccessCode{}) {
+		if o := m.access(e, c.Allocation, c.Code, m.codeOf(c.Hold)); o != holdfast.OK {
+			return o
+		}
+	}
+	switch {
+	case !e.has(c.Allocation, c.Selections):
+		return holdfast.SelectionInvalid
+	case count > int(rules.SeatsPerHold):
+		return holdfast.HoldTooLarge
+	}
+	h, o := m.openHold(e, c.Hold, c.Buyer)
+	if o != holdfast.OK {
+		return o
+	}
+	if rules.SeatsPerBuyer > 0 && count > 0 && m.unitsOf(e, c.Buyer)-len(e.tickets(h.units))+count > int(rules.SeatsPerBuyer) {
+		return holdfast.BuyerOverLimit
+	}
+	code := cmp.Or(e.counted(c.Code), h.code)
+	pick := e.pickAll(code, e.ask(e.unlocked(c.Allocation, code), c.Selections, h.units))
+	if pick.outcome != holdfast.OK {
+		return pick.outcome
+	}
+	for _, u := range h.units {
+		if !slices.Contains(pick.units, u) {
+			e.put([]holdfast.SeatIndex{u}, nil, holdfast.Free)
+		}
+	}
+	before := *h
+	h.kinds, h.units, h.code = h.swapKinds(e.tickets(pick.units)), pick.units, code
+	h.giveCodePrice(before)
+	e.put(h.units, h, holdfast.Held)
+	return holdfast.OK
+}
+
+func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
+	h, o := m.openHold(e, c.Hold, c.Buyer)
+	if o != holdfast.OK {
+		return o
+	}
+	if h.extended {
+		return holdfast.HoldNotExtendable
+	}
+	h.extended, h.deadline = true, h.deadline.Add(ms(e.rules().ExtensionMs))
+	return holdfast.OK
+}
+
+func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
+	h, o := m.openHold(e, c.Hold, c.Buyer)
+	if o == holdfast.OK {
+		m.end(h, holdfast.HoldReleased)
+		if rules := e.rules(); c.CoolDown {
+			whole := ms(rules.HoldTTLMs)
+			if h.extended {
+				whole += ms(rules.ExtensionMs)
+			}
+			used := max(whole-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
+			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (whole / time.Millisecond)).Truncate(time.Second)
+			e.coolUntil[h.buyer] = max(e.coolUntil[h.buyer], m.clock.Add(wait))
+		}
+	}
+	return o
+}
+
+func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Outcome {
+	h, o := m.findHold(e, c.Hold)
+	switch {
+	case o != holdfast.OK:
+		return o
+	case h.buyer != c.Buyer:
+		return holdfast.HoldNotYours
+	case h.state == holdfast.HoldClosing:
+		return holdfast.HoldInPayment
+	case h.state == holdfast.HoldSold:
+		return holdfast.HoldAlreadySold
+	case h.state == holdfast.HoldHeld && c.Attempt != 1, h.state == holdfast.HoldPaying && c.Attempt != h.attempt && c.Attempt != h.attempt+1:
+		return holdfast.AttemptStale
+	case h.amount().AmountMinor == 0 || c.Amount != h.amount():
+		return holdfast.AmountMismatch
+	}
+	if h.state == holdfast.HoldHeld {
+		h.state, h.deadline = holdfast.HoldPaying, max(h.deadline, m.clock.Add(ms(e.rules().PayWindowMs)))
+		e.put(h.units, h, holdfast.Paying)
+	}
+	h.attempt = c.Attempt
+	return holdfast.OK
+}
+
+func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
+	h, o := m.findHold(e, c.Hold)
+	if o != holdfast.OK {
+		return o
+	}
+	if h.state == holdfast.HoldSold {
+		if c.SaleKind == h.sale.SaleKind && c.Attempt == h.sale.Attempt && c.Amount == h.sale.Amount && c.Payment == h.sale.Payment {
+			return holdfast.OK
+		}
+		return holdfast.HoldAlreadySold
+	}
+	inPayment := h.state != holdfast.HoldHeld
+	switch c.SaleKind {
+	case command.SoldByPayment:
+		if !inPayment || c.Attempt != h.attempt {
+			return holdfast.AttemptStale
+		}
+		if c.Amount != h.amount() {
+			return holdfast.AmountMismatch
+		}
+		for _, other := range m.holds {
+			if other.state == holdfast.HoldSold && other.sale.SaleKind == command.SoldByPayment && other.sale.Payment == c.Payment {
+				return holdfast.PaymentReused
+			}
+		}
+	case command.SoldFree:
+		free := holdfast.Money{Currency: e.spec.Currency}
+		switch {
+		case inPayment:
+			return holdfast.HoldInPayment
+		case c.Amount != free:
+			return holdfast.AmountMismatch
+		case h.amount() != free:
+			return holdfast.PaymentRequired
+		}
+	case command.SoldByInvoice:
+		if inPayment {
+			return holdfast.HoldInPayment
+		}
+		if c.Amount != h.amount() {
+			return holdfast.AmountMismatch
+		}
+	}
+	m.sold++
+	h.state, h.deadline, h.sold, h.sale, h.atMs = holdfast.HoldSold, 0, m.sold, *c, m.wallMs
+	e.put(h.units, h, holdfast.Sold)
+	m.bought(h)
+	return holdfast.OK
+}
+
+// dueHolds returns the holds whose deadline has passed, in the order in which they end.
+func (m *model) dueHolds() (due []*modelHold) {
+	for _, h := range m.holds {
+		if h.state != holdfast.HoldSold && h.deadline <= m.clock {
+			due = append(due, h)
+		}
+	}
+	slices.SortFunc(due, func(a, b *modelHold) int {
+		return cmp.Or(cmp.Compare(a.deadline, b.deadline), bytes.Compare(a.id[:], b.id[:]))
+	})
+	return due
+}
+
+// findHold looks up a hold or order of the event. If the hold has ended, it returns nil and the reason, such as
+// HoldExpired.
+func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfast.Outcome) {
+	if h := m.holds[id]; h != nil && h.event == e {
+		return h, holdfast.OK
+	}
+	if endReason, ok := m.ended[id]; ok {
+		return nil, endReason
+	}
+	return nil, holdfast.HoldUnknown
+}
+
+// openHold returns the hold if it is open and belongs to the buyer. Otherwise it returns the reason to refuse the
+// command.
+func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID) (*modelHold, holdfast.Outcome) {
+	h, o := m.findHold(e, id)
+	switch {
+	case o != holdfast.OK:
+		return nil, o
+	case h.buyer != buyer:
+		return nil, holdfast.HoldNotYours
+	case h.state == holdfast.HoldPaying || h.state == holdfast.HoldClosing:
+		return nil, holdfast.HoldInPayment
+	case h.state == holdfast.HoldSold:
+		return nil, holdfast.HoldAlreadySold
+	}
+	return h, holdfast.OK
+}
+
+func (m *model) end(h *modelHold, endReason holdfast.Outcome) {
+	h.event.put(h.units, nil, holdfast.Free)
+	delete(m.holds, h.id)
+	m.ended[h.id] = endReason
+	m.holdEnded(h, endReason)
+}
+
+// liveHolds returns the buyer's unsold holds for the event, oldest first.
+func (m *model) liveHolds(e *modelEvent, buyer holdfast.BuyerID) (live []*modelHold) {
+	for _, h := range m.holds {
+		if h.event == e && h.buyer == buyer && h.state != holdfast.HoldSold {
+			live = append(live, h)
+		}
+	}
+	slices.SortFunc(live, func(a, b *modelHold) int { return cmp.Compare(a.made, b.made) })
+	return live
+}
+
+// unitsOf counts the units that a buyer holds, is paying for, or has bought.
+func (m *model) unitsOf(e *modelEvent, buyer holdfast.BuyerID) (n int) {
+	for _, h := range m.holds {
+		if h.event == e && h.buyer == buyer {
+			n += len(e.tickets(h.units))
+		}
+	}
+	return n
+}
+
+func (h *modelHold) amount() holdfast.Money {
+	total := holdfast.Money{Currency: h.event.spec.Currency}
+	for _, u := range h.units {
+		total.AmountMinor += h.priceOf(u)
+	}
+	return total
+}
+
+func countOf(selections []command.SeatSelection) (n int) {
+	for _, selection := range selections {
+		if selection.Kind != command.SelectExtra {
+			n += max(int(selection.Count), len(selection.Seats))
+		}
+	}
+	return n
+}

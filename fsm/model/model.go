@@ -1,0 +1,194 @@
+// Package model is the reference model of a shard's state machine. It predicts the result of a command exactly, with
+// maps, slices and loops in place of the machine's counters, bitmaps and timers. It was written from the documentation
+// (docs/invariants.md, outcome.go, the comments on the commands) and shares no code with package fsm.
+//
+// The tests of this package apply transcripts and random commands to both the machine and the model, and compare them.
+package model
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+)
+
+// model has the state of one shard.
+type model struct {
+	shard       holdfast.ShardID
+	outcomesMax int
+
+	index  uint64
+	clock  holdfast.Clock
+	wallMs int64
+	marked bool
+
+	events     map[holdfast.EventID]*modelEvent
+	holds      map[holdfast.HoldID]*modelHold // open holds and orders
+	made, sold int                            // serial numbers of the latest hold and the latest sale, used for sorting
+	ended      map[holdfast.HoldID]holdfast.Outcome
+	remembered map[holdfast.CommandID]modelOutcome
+	requests   map[modelKey]modelRequest
+	trees      map[[32]byte][]holdfast.QueueKey // the visitors' keys in each join batch, by the batch's Merkle root
+	keys       map[draw.Hash]holdfast.QueueKey  // the key of each leaf that a JoinBatch has listed
+}
+
+type modelOutcome struct {
+	packed  string // the encoded command
+	outcome holdfast.Outcome
+}
+
+type modelKey struct {
+	key   holdfast.IdempotencyKey
+	event holdfast.EventID
+}
+
+// modelRequest records the first command that used an idempotency key, and its outcome. The model never deletes these
+// records, because no test runs long enough for a key to expire.
+type modelRequest struct {
+	first   holdfast.CommandID
+	packed  string // the encoded command with a zero id
+	outcome holdfast.Outcome
+}
+
+func newModel(shard holdfast.ShardID, outcomesMax int) *model {
+	return &model{
+		shard: shard, outcomesMax: outcomesMax,
+		events: map[holdfast.EventID]*modelEvent{}, holds: map[holdfast.HoldID]*modelHold{},
+		ended: map[holdfast.HoldID]holdfast.Outcome{}, remembered: map[holdfast.CommandID]modelOutcome{},
+		requests: map[modelKey]modelRequest{}, trees: map[[32]byte][]holdfast.QueueKey{}, keys: map[draw.Hash]holdfast.QueueKey{},
+	}
+}
+
+// begin starts a log entry. Like the real machine, it advances the clocks and expires holds and sessions before any
+// command runs.
+func (m *model) begin(index uint64, stepMicros uint32, wallMs int64) {
+	m.index, m.marked = index, false
+	m.clock += holdfast.Clock(min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
+	m.wallMs = max(m.wallMs, wallMs)
+	for _, h := range m.dueHolds() {
+		switch h.state {
+		case holdfast.HoldPaying:
+			h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.GraceMax)
+		default:
+			m.end(h, holdfast.HoldExpired)
+			cool := h.event.rules().CoolDownMs
+			h.event.coolUntil[h.buyer] = max(h.event.coolUntil[h.buyer], h.deadline.Add(ms(cool)))
+		}
+	}
+	m.expireSessions()
+	for _, id := range m.eventIDs() {
+		m.onTime(m.events[id])
+	}
+	m.offerWaitlist()
+	for id := range m.remembered {
+		if span(id.ValidUntil()) < span(m.clock) {
+			delete(m.remembered, id)
+		}
+	}
+}
+
+// span returns the number of the 256 ms period that contains c. The real deduplication table expires its records one
+// such period at a time. The model must do the same to predict when the table is full.
+func span(c holdfast.Clock) uint64 { return uint64(c) / 256_000 }
+
+func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
+
+// decide executes a command and returns its result.
+func (m *model) decide(c command.Command) (r command.Result) {
+	id, packed := c.Head().ID, string(c.Append(nil))
+	key, contents := modelKey{c.Head().IdempotencyKey, c.Head().Event}, packWithoutID(c)
+	request, repeated := m.requests[key]
+	before, found := m.remembered[id]
+	switch {
+	case repeated && request.packed != contents:
+		return command.Result{Outcome: holdfast.CommandReused}
+	case repeated:
+		c = withID(c, request.first)
+		r = command.Result{Outcome: request.outcome, Repeated: true}
+	case id.ValidUntil() < m.clock:
+		return command.Result{Outcome: holdfast.CommandExpired}
+	case id.ValidUntil() > m.clock.Add(holdfast.ValidityMax):
+		return command.Result{Outcome: holdfast.CommandIDInFuture}
+	case found && before.packed != packed:
+		return command.Result{Outcome: holdfast.CommandReused}
+	case found:
+		r = command.Result{Outcome: before.outcome, Repeated: true}
+	case len(m.remembered) >= m.outcomesMax:
+		return command.Result{Outcome: holdfast.DedupTableFull}
+	default:
+		r.Outcome = m.execute(c)
+		// Make waitlist offers only after fillResult, because the result must show the state before them.
+		defer m.offerWaitlist()
+		m.remembered[id] = modelOutcome{packed, r.Outcome}
+		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.Keyed() {
+			m.requests[key] = modelRequest{id, contents, r.Outcome}
+		}
+	}
+	m.fillResult(c, &r)
+	return r
+}
+
+func (m *model) execute(c command.Command) holdfast.Outcome {
+	e := m.events[c.Head().Event]
+	if put, ok := c.(*command.PutEvent); ok {
+		return m.putEvent(e, put)
+	}
+	if _, ok := c.(*command.HashState); ok {
+		return holdfast.OK
+	}
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	switch c := c.(type) {
+	case *command.Hold:
+		return m.hold(e, c)
+	case *command.Swap:
+		return m.swap(e, c)
+	case *command.Extend:
+		return m.extend(e, c)
+	case *command.Release:
+		return m.release(e, c)
+	case *command.BeginPayment:
+		return m.beginPayment(e, c)
+	case *command.SetPriceTypes:
+		return m.setPriceTypes(e, c)
+	case *command.Sell:
+		return m.sell(e, c)
+	case *command.SetSale:
+		return m.setSale(e, c)
+	case *command.Block:
+		return m.block(e, c)
+	case *command.PutCodes:
+		return m.putCodes(e, c)
+	}
+	return m.executeQueue(e, c)
+}
+
+func (m *model) eventIDs() []holdfast.EventID { return slices.Sorted(maps.Keys(m.events)) }
+
+// withID returns a copy of a command with another id.
+func withID(c command.Command, id holdfast.CommandID) command.Command {
+	copied := reflect.New(reflect.TypeOf(c).Elem())
+	copied.Elem().Set(reflect.ValueOf(c).Elem())
+	other := copied.Interface().(command.Command)
+	other.Head().ID = id
+	return other
+}
+
+func packWithoutID(c command.Command) string {
+	return string(withID(c, holdfast.CommandID{}).Append(nil))
+}
+
+// finish runs at the end of each log entry. It increments the revision of each event whose queue has changed.
+func (m *model) finish() {
+	for _, e := range m.events {
+		if e.queue != nil && e.queue.touched {
+			e.queue.touched = false
+			e.revision++
+		}
+	}
+}

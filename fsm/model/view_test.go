@@ -1,0 +1,118 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/seating"
+)
+
+// This file derives from the model what the queries of a machine must return.
+
+// modelFor returns the model of an empty machine with the given configuration.
+func modelFor(cfg fsm.Config) *model {
+	return newModel(cfg.Shard, cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault))
+}
+
+// timed reports whether any timer is running on the hold clock, such as the expiry of a hold.
+func (m *model) timed() bool {
+	for _, h := range m.holds {
+		if h.state != holdfast.HoldSold {
+			return true
+		}
+	}
+	for _, e := range m.events {
+		for _, until := range e.coolUntil {
+			if until > m.clock {
+				return true
+			}
+		}
+		if e.queue == nil {
+			continue
+		}
+		running := func(c modelCall) bool { return !c.over && c.at.Add(ms(e.queueRules().CallMs)) > m.clock }
+		if m.browsing(e) > 0 || !e.queue.stopped && slices.ContainsFunc(e.queue.calls, running) {
+			return true
+		}
+	}
+	return len(m.remembered) > 0
+}
+
+// orders returns the event's orders, in the order of sale.
+func (m *model) orders(e *modelEvent) (orders []*modelHold) {
+	for _, h := range m.holds {
+		if h.event == e && h.state == holdfast.HoldSold {
+			orders = append(orders, h)
+		}
+	}
+	slices.SortFunc(orders, func(a, b *modelHold) int { return cmp.Compare(a.sold, b.sold) })
+	return orders
+}
+
+// counts returns the number of seats in each state, among the seats that pass the given filter.
+func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.Counts) {
+	for u := range holdfast.SeatIndex(len(e.units)) {
+		if of(u) {
+			counts[e.units[u].state]++
+		}
+	}
+	return counts
+}
+
+func (h *modelHold) seatPrices() (all []command.SeatPrice) {
+	for _, u := range h.units {
+		all = append(all, command.SeatPrice{Type: h.kinds[u], AmountMinor: h.priceOf(u)})
+	}
+	return all
+}
+
+// called counts the visitors whose turn has started and not expired, but who have not entered the shop yet.
+func (m *model) called(e *modelEvent) (n uint32) {
+	for _, c := range e.queue.calls {
+		if turn, _ := m.turn(e, c.before-1); turn == holdfast.EntryCalled {
+			n += uint32(c.before-c.from) - min(c.came, uint32(c.before-c.from))
+		}
+	}
+	return n
+}
+
+// queueView returns the expected view of the queue.
+func (m *model) queueView(e *modelEvent) fsm.QueueView {
+	rules, l := e.queueRules(), e.queue
+	v := fsm.QueueView{Ceiling: rules.CeilingMax, Rate: rules.RateMax,
+		Units: e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })}
+	if l == nil {
+		return v
+	}
+	v.State, v.Paused, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.state, l.paused, l.openedMs, l.frozenMs, l.drawnMs
+	v.Commitment, v.Fallback, v.Seed = draw.Commitment(e.id, l.secret), l.fallback, l.seed
+	if l.frozen {
+		v.Cohort, v.Chain = l.cohort, l.chain(e.id)
+		if rules.Beacon.Kind != holdfast.BeaconNone {
+			v.Round = max(rules.Beacon.Round, rules.Beacon.RoundAfter(l.frozenMs))
+			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
+		}
+	}
+	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.issued, uint32(len(l.enters)), l.served, l.tail
+	v.Sessions, v.Browsing, v.Called, v.Waitlist = l.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(l.waiting()))
+	v.Ceiling, v.Rate = e.ceiling(), e.rate()
+	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
+		v.Counts[s] = l.count(s)
+	}
+	left := l.issued - uint32(len(l.visitors))
+	called := min(v.Called, left)
+	missed := min(max(int(min(uint32(l.served), l.issued))-len(l.visitors)-int(called), 0), int(left-called))
+	v.Counts[holdfast.EntryCalled] += called
+	v.Counts[holdfast.EntryNoShow] += uint32(missed)
+	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
+	v.Totals, v.CalledRecently = fsm.QueueTotals(l.totals), m.fresh(e)
+	v.Target, v.BusyPermille, v.ProviderPerMinute = l.signals.Target, l.signals.BusyPermille, l.signals.ProviderPerMinute
+	v.LimitedBy = l.signals.LimitedBy
+	v.ShowPermille, v.UnitsPerHoldMilli = uint32(l.show*1000/65536), uint32(l.units*1000/65536)
+	v.PayPermille, v.SessionMeanMs = uint32(l.pays*1000/65536), uint32(l.sessionMs)
+	return v
+}
