@@ -18,12 +18,20 @@ type modelEvent struct {
 	revision  holdfast.Revision
 	sale      holdfast.SaleState
 	units     []modelUnit
+	rows      [][]*modelRow                     // by section and row
+	holdsOf   map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
 	coolUntil map[holdfast.BuyerID]holdfast.Clock
 	queue     *modelQueue                // nil until the queue is opened
 	cameFree  bool                       // units became free since the last waitlist offers
 	phase     int                        // index of the phase that is open, or else of the next one
 	soldFrom  []holdfast.AllocationIndex // cached result of model.soldFrom
 	codes     map[holdfast.AccessCode]command.CodeTerms
+}
+
+// modelRow is a row of seats, or all places of a general-admission section.
+type modelRow struct {
+	units []holdfast.SeatIndex
+	taken int // how many of the units are not free
 }
 
 type modelUnit struct {
@@ -44,6 +52,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 		return holdfast.EventsFull
 	case e == nil:
 		e = &modelEvent{id: c.Event, coolUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]command.CodeTerms{}}
+		e.holdsOf = map[holdfast.BuyerID][]*modelHold{}
 		e.phase = phaseAt(&spec, m.wallMs)
 		m.events[c.Event] = e
 	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
@@ -58,9 +67,10 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	e.revision++
 	e.describe(spec)
 	m.sellAllocations(e)
+	prices := e.normalPrices()
 	for _, h := range m.holds { // add the prices of new tiers and price types to existing holds
 		if h.event == e {
-			for at, price := range e.normalPrices() {
+			for at, price := range prices {
 				if _, had := h.prices[at]; !had {
 					h.prices[at] = price
 				}
@@ -109,18 +119,19 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 // describe replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
 func (e *modelEvent) describe(spec command.EventSpec) {
 	e.spec = spec
-	exists := map[[3]int]bool{}
-	for _, u := range e.units {
-		exists[[3]int{u.section, u.row, u.position}] = true
-	}
 	add := func(section, row, count int) {
-		for position := range count {
-			if !exists[[3]int{section, row, position}] {
-				e.units = append(e.units, modelUnit{section: section, row: row, position: position})
-			}
+		if row == len(e.rows[section]) {
+			e.rows[section] = append(e.rows[section], &modelRow{})
+		}
+		for r := e.rows[section][row]; len(r.units) < count; {
+			r.units = append(r.units, holdfast.SeatIndex(len(e.units)))
+			e.units = append(e.units, modelUnit{section: section, row: row, position: len(r.units) - 1})
 		}
 	}
 	for s, section := range spec.Sections {
+		if s == len(e.rows) {
+			e.rows = append(e.rows, nil)
+		}
 		add(s, 0, int(section.Capacity))
 		for r, row := range section.Rows {
 			add(s, r, int(row.Seats))
@@ -188,11 +199,18 @@ func (e *modelEvent) general(u holdfast.SeatIndex) bool {
 // put sets the state and the owning hold of the units. Each unit that changes state increments the event's revision.
 func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
 	for _, u := range units {
-		if e.units[u].state != state {
+		at := &e.units[u]
+		if at.state != state {
 			e.revision++
-			e.cameFree = e.cameFree || state == holdfast.Free
+			switch row := e.rows[at.section][at.row]; {
+			case at.state == holdfast.Free:
+				row.taken++
+			case state == holdfast.Free:
+				row.taken--
+				e.cameFree = true
+			}
 		}
-		e.units[u].state, e.units[u].hold = state, h
+		at.state, at.hold = state, h
 	}
 }
 

@@ -3,6 +3,7 @@ package model
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -26,7 +27,6 @@ type modelHold struct {
 	extended bool
 	offer    bool                // made for a buyer on the waitlist
 	code     holdfast.AccessCode // the access code that the hold uses
-	made     int
 
 	sold int // serial number of the sale, from 1
 	sale command.Sell
@@ -67,13 +67,13 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 }
 
 func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID, units []holdfast.SeatIndex, deadline holdfast.Clock) *modelHold {
-	m.made++
 	h := &modelHold{
-		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units, made: m.made,
+		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units,
 		deadline: deadline, prices: m.pricesNow(e), kinds: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
 	}
 	m.sessionHolds(h)
-	m.holds[h.id] = h
+	m.holds[h.id], e.holdsOf[buyer] = h, append(e.holdsOf[buyer], h)
+	m.earliest = min(m.earliest, deadline) // from here on, the deadline only moves later
 	e.put(h.units, h, holdfast.Held)
 	return h
 }
@@ -191,11 +191,10 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		if c.Amount != h.amount() {
 			return holdfast.AmountMismatch
 		}
-		for _, other := range m.holds {
-			if other.state == holdfast.HoldSold && other.sale.SaleKind == command.SoldByPayment && other.sale.Payment == c.Payment {
-				return holdfast.PaymentReused
-			}
+		if m.payments[c.Payment] {
+			return holdfast.PaymentReused
 		}
+		m.payments[c.Payment] = true
 	case command.SoldFree:
 		free := holdfast.Money{Currency: e.spec.Currency}
 		switch {
@@ -221,17 +220,35 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// dueHolds returns the holds whose deadline has passed, in the order in which they end.
-func (m *model) dueHolds() (due []*modelHold) {
-	for _, h := range m.holds {
-		if h.state != holdfast.HoldSold && h.deadline <= m.clock {
-			due = append(due, h)
+// expireHolds ends the holds whose deadline has passed, in the order of deadline and ID. A hold that is being paid for
+// first gets a grace period.
+func (m *model) expireHolds() {
+	for m.earliest <= m.clock {
+		var due []*modelHold
+		m.earliest = math.MaxUint64
+		for _, h := range m.holds {
+			switch {
+			case h.state == holdfast.HoldSold:
+			case h.deadline <= m.clock:
+				due = append(due, h)
+			default:
+				m.earliest = min(m.earliest, h.deadline)
+			}
+		}
+		slices.SortFunc(due, func(a, b *modelHold) int {
+			return cmp.Or(cmp.Compare(a.deadline, b.deadline), bytes.Compare(a.id[:], b.id[:]))
+		})
+		for _, h := range due {
+			if h.state == holdfast.HoldPaying {
+				h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.GraceMax)
+				m.earliest = min(m.earliest, h.deadline)
+				continue
+			}
+			m.end(h, holdfast.HoldExpired)
+			cool := h.event.rules().CoolDownMs
+			h.event.coolUntil[h.buyer] = max(h.event.coolUntil[h.buyer], h.deadline.Add(ms(cool)))
 		}
 	}
-	slices.SortFunc(due, func(a, b *modelHold) int {
-		return cmp.Or(cmp.Compare(a.deadline, b.deadline), bytes.Compare(a.id[:], b.id[:]))
-	})
-	return due
 }
 
 // findHold looks up a hold or order of the event. If the hold has ended, it returns nil and the reason, such as
@@ -266,27 +283,25 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 func (m *model) end(h *modelHold, endReason holdfast.Outcome) {
 	h.event.put(h.units, nil, holdfast.Free)
 	delete(m.holds, h.id)
+	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
 	m.ended[h.id] = endReason
 	m.holdEnded(h, endReason)
 }
 
 // liveHolds returns the buyer's unsold holds for the event, oldest first.
 func (m *model) liveHolds(e *modelEvent, buyer holdfast.BuyerID) (live []*modelHold) {
-	for _, h := range m.holds {
-		if h.event == e && h.buyer == buyer && h.state != holdfast.HoldSold {
+	for _, h := range e.holdsOf[buyer] {
+		if h.state != holdfast.HoldSold {
 			live = append(live, h)
 		}
 	}
-	slices.SortFunc(live, func(a, b *modelHold) int { return cmp.Compare(a.made, b.made) })
 	return live
 }
 
 // unitsOf counts the units that a buyer holds, is paying for, or has bought.
 func (m *model) unitsOf(e *modelEvent, buyer holdfast.BuyerID) (n int) {
-	for _, h := range m.holds {
-		if h.event == e && h.buyer == buyer {
-			n += len(e.tickets(h.units))
-		}
+	for _, h := range e.holdsOf[buyer] {
+		n += len(e.tickets(h.units))
 	}
 	return n
 }

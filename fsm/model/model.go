@@ -28,7 +28,9 @@ type model struct {
 
 	events     map[holdfast.EventID]*modelEvent
 	holds      map[holdfast.HoldID]*modelHold // open holds and orders
-	made, sold int                            // serial numbers of the latest hold and the latest sale, used for sorting
+	sold       int                            // serial number of the latest sale, used for sorting
+	earliest   holdfast.Clock                 // no unsold hold has an earlier deadline
+	payments   map[string]bool                // the payments that have bought an order
 	ended      map[holdfast.HoldID]holdfast.Outcome
 	remembered map[holdfast.CommandID]modelOutcome
 	requests   map[modelKey]modelRequest
@@ -58,7 +60,8 @@ func newModel(shard holdfast.ShardID, outcomesMax int) *model {
 	return &model{
 		shard: shard, outcomesMax: outcomesMax,
 		events: map[holdfast.EventID]*modelEvent{}, holds: map[holdfast.HoldID]*modelHold{},
-		ended: map[holdfast.HoldID]holdfast.Outcome{}, remembered: map[holdfast.CommandID]modelOutcome{},
+		payments: map[string]bool{},
+		ended:    map[holdfast.HoldID]holdfast.Outcome{}, remembered: map[holdfast.CommandID]modelOutcome{},
 		requests: map[modelKey]modelRequest{}, trees: map[[32]byte][]holdfast.QueueKey{}, keys: map[draw.Hash]holdfast.QueueKey{},
 	}
 }
@@ -69,16 +72,7 @@ func (m *model) begin(index uint64, stepMicros uint32, wallMs int64) {
 	m.index, m.marked = index, false
 	m.clock += holdfast.Clock(min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
 	m.wallMs = max(m.wallMs, wallMs)
-	for _, h := range m.dueHolds() {
-		switch h.state {
-		case holdfast.HoldPaying:
-			h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.GraceMax)
-		default:
-			m.end(h, holdfast.HoldExpired)
-			cool := h.event.rules().CoolDownMs
-			h.event.coolUntil[h.buyer] = max(h.event.coolUntil[h.buyer], h.deadline.Add(ms(cool)))
-		}
-	}
+	m.expireHolds()
 	m.expireSessions()
 	for _, id := range m.eventIDs() {
 		m.onTime(m.events[id])

@@ -110,10 +110,12 @@ func (e *modelEvent) unavailableReason(a modelSelection, u holdfast.SeatIndex) h
 	case slices.Contains(a.own, u):
 		return holdfast.OK
 	}
-	return map[holdfast.SeatState]holdfast.Outcome{
-		holdfast.Free: holdfast.OK, holdfast.Held: holdfast.SeatHeld, holdfast.Paying: holdfast.SeatInPayment,
-		holdfast.Sold: holdfast.SeatSold, holdfast.Blocked: holdfast.SeatRestricted,
-	}[e.units[u].state]
+	return outcomeOfState[e.units[u].state]
+}
+
+var outcomeOfState = [holdfast.SeatStates]holdfast.Outcome{
+	holdfast.Free: holdfast.OK, holdfast.Held: holdfast.SeatHeld, holdfast.Paying: holdfast.SeatInPayment,
+	holdfast.Sold: holdfast.SeatSold, holdfast.Blocked: holdfast.SeatRestricted,
 }
 
 // refused returns the explicitly selected seats that are unavailable.
@@ -182,15 +184,16 @@ func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, 
 // pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
 // enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
 func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-	rows := slices.DeleteFunc(e.rows(), func(row []holdfast.SeatIndex) bool { return !e.fitsRow(a, selection, row) })
+	rows := slices.Concat(e.rows...) // section by section, with front rows first
 	for left := int(selection.Count); left > 0; {
 		var run []holdfast.SeatIndex
 		for n := left; n > 0 && run == nil; n-- {
 			if selection.Adjacent && n < left {
 				return nil
 			}
-			for _, row := range rows {
-				if run == nil {
+			for _, r := range rows {
+				tooFull := len(r.units)-r.taken+len(a.own) < n // only saves time
+				if row := r.units; run == nil && !tooFull && e.fitsRow(a, selection, row) {
 					run = e.bestRun(a, row, n, row[0]+row[len(row)-1], slices.Concat(chosen, units))
 				}
 			}
@@ -208,24 +211,7 @@ func (e *modelEvent) fitsRow(a modelSelection, selection command.SeatSelection, 
 	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, selection, u) })
 }
 
-// rows lists all rows of seats, section by section as in the event's spec, with front rows first.
-func (e *modelEvent) rows() (rows [][]holdfast.SeatIndex) {
-	for s, section := range e.spec.Sections {
-		for r := range section.Rows {
-			rows = append(rows, e.row(s, r))
-		}
-	}
-	return rows
-}
-
-func (e *modelEvent) row(section, row int) (units []holdfast.SeatIndex) {
-	for u, at := range e.units {
-		if at.section == section && at.row == row {
-			units = append(units, holdfast.SeatIndex(u))
-		}
-	}
-	return units
-}
+func (e *modelEvent) row(section, row int) []holdfast.SeatIndex { return e.rows[section][row].units }
 
 // runs lists every group of n adjacent seats in the row that are free and in the requested allocation.
 func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {

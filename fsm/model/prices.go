@@ -36,14 +36,8 @@ func (e *modelEvent) normalPrices() map[modelPrice]int64 {
 func (m *model) pricesNow(e *modelEvent) map[modelPrice]int64 {
 	prices := e.normalPrices()
 	for i := range e.spec.Tiers {
-		taken := 0
-		for _, u := range e.units {
-			if int(u.tier) == i && (u.state == holdfast.Held || u.state == holdfast.Paying || u.state == holdfast.Sold) {
-				taken++
-			}
-		}
 		at := slices.IndexFunc(e.spec.Prices.Steps, func(s command.PriceStep) bool {
-			over := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= taken
+			over := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier)
 			return int(s.Tier) == i && !over
 		})
 		if at >= 0 {
@@ -53,6 +47,16 @@ func (m *model) pricesNow(e *modelEvent) map[modelPrice]int64 {
 		}
 	}
 	return prices
+}
+
+// takenIn counts the units of a tier that belong to a hold or order.
+func (e *modelEvent) takenIn(tier holdfast.TierIndex) (n int) {
+	for _, u := range e.units {
+		if u.tier == tier && u.hold != nil {
+			n++
+		}
+	}
+	return n
 }
 
 func (h *modelHold) priceOf(u holdfast.SeatIndex) int64 {
