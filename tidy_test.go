@@ -72,8 +72,8 @@ var allowedImports = map[string][]string{
 	"frontend/locale":       {""},
 	"frontend/mac":          {},
 	"frontend/visitor":      {"internal/timing"},
-	"jepsen/history":        {""},
-	"jepsen/check":          {"jepsen/model"},
+	"jepsen/history":        {"fsm/command"},
+	"jepsen/check":          {"jepsen/model", "fsm/model"},
 	"jepsen/crashfs":        {}, // a general-purpose file system for tests; needs nothing of holdfast
 	"jepsen/model":          {"jepsen/history"},
 	"jepsen/workload":       {"client", "frontend/visitor", "jepsen/history", "payment/sandbox"},

@@ -8,8 +8,8 @@
 //   - nemesis: the faults, and a schedule that a seed determines.
 //   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
-//   - model: reference models of a seat, a hold, a counter and a whole event. They share no code with fsm.
-//   - check: checks a history against the models, the log and real time.
+//   - model: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
+//   - check: checks a history against these, the reference model (fsm/model), the log and real time.
 //   - dst: deterministic simulation of the shard, its clients and the payment workers, in one goroutine.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //

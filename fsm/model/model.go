@@ -3,6 +3,7 @@
 // (docs/invariants.md, outcome.go, the comments on the commands) and shares no code with package fsm.
 //
 // The tests of this package apply transcripts and random commands to both the machine and the model, and compare them.
+// The fault harness checks recorded histories with a Replayer.
 package model
 
 import (
@@ -18,8 +19,9 @@ import (
 
 // model has the state of one shard.
 type model struct {
-	shard       holdfast.ShardID
-	outcomesMax int
+	shard          holdfast.ShardID
+	outcomesMax    int
+	noAlternatives bool // refusals suggest no other seats, which saves time
 
 	index  uint64
 	clock  holdfast.Clock

@@ -89,11 +89,11 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelS
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		r.Unavailable = e.refused(ask)
-		if len(r.Unavailable) > 0 && !e.extra(r.Unavailable[0]) {
+		if !m.noAlternatives && len(r.Unavailable) > 0 && !e.extra(r.Unavailable[0]) {
 			r.Alternatives = e.near(ask, r.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:
-		if pick := e.pickNamed(ask); pick.outcome == holdfast.OK {
+		if pick := e.pickNamed(ask); !m.noAlternatives && pick.outcome == holdfast.OK {
 			r.Alternatives = e.orphanFreeAlternative(ask)
 		}
 	}

@@ -31,12 +31,6 @@ const searchMax = 60 * time.Second
 // Undecided is the Violation.Check of searches that took longer than searchMax.
 const Undecided = "undecided"
 
-// Rules returns the event's sale rules, as recorded in the header of a history.
-func Rules(h *history.Head) model.Rules {
-	return model.Rules{HoldTTL: h.HoldTTL, PayWindow: h.PayWindow, Grace: holdfast.GraceMax, CoolDown: h.CoolDown,
-		SeatsPerBuyer: h.SeatsPerBuyer, ManyHolds: h.ManyHolds, Extension: h.Extension, Price: h.Price}
-}
-
 // expiringTTLMax is the longest hold lifetime for which the checks expect holds to expire. Longer holds are assumed to
 // outlast the test run.
 const expiringTTLMax = 5 * time.Minute

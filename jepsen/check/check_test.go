@@ -17,14 +17,18 @@ type seats = []holdfast.SeatIndex
 func id(n byte) holdfast.HoldID     { return holdfast.HoldID{n} }
 func buyer(n byte) holdfast.BuyerID { return holdfast.BuyerID{n} }
 
-var rules = history.Head{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, CoolDown: 3 * time.Second}
+var rules = history.Head{HoldTTL: 10 * time.Second, PayWindow: 15 * time.Second, CoolDown: 3 * time.Second, Price: 10}
 
 const ms = time.Millisecond
 
 // op returns an operation that is called at the given time, committed after 1 ms and answered after 3 ms.
 func op(client int, kind history.Kind, hold byte, by byte, on seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
 	logPosition := holdfast.LogPosition{Shard: 1, Index: index, Clock: holdfast.Clock((at + ms) / time.Microsecond)}
-	return history.Operation{Client: client, Kind: kind, Hold: id(hold), Buyer: buyer(by), Seats: on, Command: holdfast.NewCommandID(logPosition.Clock.Add(time.Minute), [10]byte{}),
+	commandID := holdfast.NewCommandID(logPosition.Clock.Add(time.Minute), [10]byte{})
+	if kind == history.Hold {
+		commandID = holdfast.CommandID(id(hold)) // a hold has the id of the command that creates it
+	}
+	return history.Operation{Client: client, Kind: kind, Hold: id(hold), Buyer: buyer(by), Seats: on, Command: commandID,
 		Call: at, Return: at + 3*ms, Outcome: outcome, LogPosition: logPosition, Committed: logPosition}
 }
 
@@ -52,8 +56,11 @@ func wantViolation(t *testing.T, h *history.History, check string) {
 // is held three times: the first hold is released, the second expires, and the third belongs to buyer 4. The history
 // ends with two hold requests whose outcomes are unknown.
 func clean() ([]history.Operation, history.Final) {
+	priced := func(o history.Operation) history.Operation {
+		return with(o, func(o *history.Operation) { o.Amount = rules.Price * int64(len(o.Seats)) })
+	}
 	until := func(o history.Operation, d time.Duration) history.Operation {
-		return with(o, func(o *history.Operation) { o.Deadline = o.LogPosition.Clock.Add(d) })
+		return with(priced(o), func(o *history.Operation) { o.Deadline = o.LogPosition.Clock.Add(d) })
 	}
 	unknown := func(o history.Operation) history.Operation {
 		return with(o, func(o *history.Operation) { o.Return, o.Outcome, o.LogPosition = 0, 0, holdfast.LogPosition{} })
@@ -68,7 +75,7 @@ func clean() ([]history.Operation, history.Final) {
 			with(until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL), func(o *history.Operation) {
 				o.LogPosition.Slot, o.Committed.Slot = 1, 1
 			}),
-			first(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK)),
+			first(priced(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK))),
 			op(2, history.Release, 3, 2, seats{2}, 14*ms, 14, holdfast.OK),
 			with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
 				o.States, o.LogPosition.Clock = []holdfast.SeatState{holdfast.Sold, holdfast.Free}, holdfast.Clock(15*ms/time.Microsecond)
@@ -183,7 +190,7 @@ func rich() *history.History {
 		})
 	}
 	h.Operations = []history.Operation{
-		hold(1, 1, rows(2), seats{0, 1}, 1*ms, 10, holdfast.OK),
+		hold(1, 1, rows(2), seats{1, 2}, 1*ms, 10, holdfast.OK),
 		hold(2, 1, rows(2), nil, 6*ms, 11, holdfast.BuyerOverLimit),
 		hold(3, 2, rows(3), nil, 11*ms, 12, holdfast.NotEnough),
 		hold(4, 3, stand(2), seats{4, 5}, 16*ms, 13, holdfast.OK),
@@ -192,11 +199,11 @@ func rich() *history.History {
 		hold(6, 4, stand(1), seats{4}, 31*ms, 16, holdfast.OK),
 	}
 	free, held := holdfast.Free, holdfast.Held
-	after13 := []holdfast.SeatState{held, held, free, free, held, held}
-	end := []holdfast.SeatState{held, held, free, free, held, free}
+	after13 := []holdfast.SeatState{free, held, held, free, held, held}
+	end := []holdfast.SeatState{free, held, held, free, held, free}
 	h.Changes = []history.Change{
 		{Watcher: 1, First: true, Full: true, Revision: 1, States: make([]holdfast.SeatState, 6)},
-		{Watcher: 1, Revision: 3, Seats: seats{0, 1}, States: []holdfast.SeatState{held, held}},
+		{Watcher: 1, Revision: 3, Seats: seats{1, 2}, States: []holdfast.SeatState{held, held}},
 		{Watcher: 1, Revision: 5, Seats: seats{4, 5}, States: []holdfast.SeatState{held, held}},
 		{Watcher: 1, Revision: 8, Seats: seats{4, 5}, States: []holdfast.SeatState{held, free}},
 	}
@@ -212,20 +219,34 @@ func TestARichHistoryPasses(t *testing.T) {
 	wantNoViolation(t, rich())
 }
 
+// The model knows which seats a committed command got, even if its client never learned them.
+func TestChosenSeatsNeedNoAnswer(t *testing.T) {
+	h := rich()
+	h.Operations[0].Outcome, h.Operations[0].Seats = 0, nil
+	h.Operations[3].Repeated, h.Operations[3].Seats = true, nil
+	for _, v := range Replay(h) {
+		t.Error(v)
+	}
+}
+
 func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 	for _, c := range []struct {
 		name, check string
 		mutate      func(h *history.History)
 	}{
 		{"a choice of seats apart", "replay", func(h *history.History) { h.Operations[0].Seats = seats{0, 2} }},
-		{"one seat for two", "replay", func(h *history.History) { h.Operations[0].Seats = seats{0} }},
+		{"a choice that is not the best", "replay", func(h *history.History) { h.Operations[0].Seats = seats{0, 1} }},
+		{"a retry that tells other seats", "replay", func(h *history.History) {
+			h.Operations[0].Repeated, h.Operations[0].Seats = true, seats{0, 1}
+		}},
+		{"one seat for two", "replay", func(h *history.History) { h.Operations[0].Seats = seats{1} }},
 		{"a choice in another section", "replay", func(h *history.History) { h.Operations[0].Seats = seats{3, 4} }},
 		{"a choice of what was taken", "replay", func(h *history.History) {
-			h.Operations[2].Outcome, h.Operations[2].Seats, h.Operations[2].Selection.Count = holdfast.OK, seats{1, 2}, 2
+			h.Operations[2].Outcome, h.Operations[2].Seats, h.Operations[2].Selection.Count = holdfast.OK, seats{2, 3}, 2
 		}},
-		{"a refusal while there was enough", "replay", func(h *history.History) { h.Operations[2].Selection.Count = 2 }},
+		{"a refusal while there was enough", "replay", func(h *history.History) { h.Operations[2].Selection.Count = 1 }},
 		{"sold out while it may return", "replay", func(h *history.History) { h.Operations[4].Outcome = holdfast.SoldOut }},
-		{"more than a buyer may have", "linearizable", func(h *history.History) { h.Operations[1].Outcome, h.Operations[1].Seats = holdfast.OK, seats{2, 3} }},
+		{"more than a buyer may have", "linearizable", func(h *history.History) { h.Operations[1].Outcome, h.Operations[1].Seats = holdfast.OK, seats{0, 3} }},
 		{"a limit below what was promised", "linearizable", func(h *history.History) { h.Operations[0].Outcome = holdfast.BuyerOverLimit }},
 		{"places that there are not", "linearizable", func(h *history.History) { h.Operations[4].Outcome, h.Operations[4].Seats = holdfast.OK, seats{5} }},
 		{"places kept back", "linearizable", func(h *history.History) { h.Operations[6].Outcome = holdfast.NotEnough }},
@@ -236,7 +257,7 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 		{"more changes than revisions", "feed", func(h *history.History) { h.Changes[2].Revision = 4 }},
 		{"a watcher who never saw the end", "feed", func(h *history.History) { h.Changes = h.Changes[:3] }},
 		{"changes before the whole", "feed", func(h *history.History) { h.Changes = h.Changes[1:] }},
-		{"a stale read of what never was", "feed", func(h *history.History) { h.FullReads[0].States[2] = holdfast.Held }},
+		{"a stale read of what never was", "feed", func(h *history.History) { h.FullReads[0].States[0] = holdfast.Held }},
 		{"a strict read of the past", "order", func(h *history.History) { h.FullReads[1].LogPosition.Index, h.FullReads[1].Revision = 13, 5 }},
 		{"a read that is not of its entry", "replay", func(h *history.History) {
 			h.FullReads[0].LogPosition.Index, h.FullReads[0].LogPosition.Clock = 15, 27_000

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/model"
 	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
-// Replay runs the committed commands through the event model in log order, each at its hold-clock time. Every answer
-// that a client received must match the model's (outcome, seats, deadline, amount) and name the position at which the
-// command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats and expires exactly at
-// its deadline. It takes linear time.
+// Replay runs the committed commands through the reference model in log order, each at its hold-clock time. Every
+// answer that a client received must match the model's (outcome, seats, deadline, amount) and name the position at
+// which the command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats, that chosen
+// seats are the best available, and that holds expire exactly at their deadlines.
 func Replay(h *history.History) (found []Violation) {
 	var run []*history.Operation
 	for i := range h.Operations {
@@ -28,29 +28,22 @@ func Replay(h *history.History) (found []Violation) {
 	slices.SortFunc(run, compareLogOrder)
 	fullReads, final := slices.Clone(h.FullReads), h.Final
 	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
-	units := len(final.Seats)
-	// Take the initial number of units from the layout, because final.Seats includes seats added during the run.
-	if len(h.Layout) > 0 {
-		units = 0
-		for _, b := range h.Layout {
-			units += b.Count
-		}
-	}
-	eventModel := model.NewEventModel(Rules(&h.Head), units, h.Layout)
+	event := model.NewReplayer(specOf(h))
 	for _, o := range run {
 		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
-			found = append(found, replayFullRead(eventModel, &fullReads[0])...)
+			found = append(found, replayFullRead(event, &fullReads[0])...)
 		}
 		if o.Kind == history.Read {
-			found = append(found, replayRead(eventModel, o)...)
+			found = append(found, replayRead(event, o)...)
 			continue
 		}
-		found = append(found, replayCommand(eventModel, o)...)
+		found = append(found, replayCommand(event, o)...)
 	}
 	for i := range fullReads {
-		found = append(found, replayFullRead(eventModel, &fullReads[i])...)
+		found = append(found, replayFullRead(event, &fullReads[i])...)
 	}
-	if want := eventModel.States(final.Clock); !slices.Equal(want, final.Seats) {
+	event.SetClock(final.Clock)
+	if want := event.States(); !slices.Equal(want, final.Seats) {
 		found = append(found, Violation{"replay", "final state: " + difference(final.Seats, want)})
 	}
 	return found
@@ -85,8 +78,9 @@ func difference(got, want []holdfast.SeatState) string {
 }
 
 // replayFullRead checks a read of all seats, linearizable or stale, against the state at its log position.
-func replayFullRead(eventModel *model.EventModel, s *history.FullRead) []Violation {
-	if want := eventModel.States(s.LogPosition.Clock); !slices.Equal(want, s.States) {
+func replayFullRead(event *model.Replayer, s *history.FullRead) []Violation {
+	event.SetClock(s.LogPosition.Clock)
+	if want := event.States(); !slices.Equal(want, s.States) {
 		return []Violation{{"replay", fmt.Sprintf("read of client %d at index %d (stale: %v): %s", s.Client, s.LogPosition.Index, s.Stale, difference(s.States, want))}}
 	}
 	return nil
@@ -100,26 +94,24 @@ func indexOf(o *history.Operation) uint64 {
 	return o.Committed.Index
 }
 
-func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []Violation) {
-	if o.Selection != nil && o.Unknown() && o.Seats == nil {
-		// The client got no answer, but the final state shows that the command took no seats. There is nothing to
-		// replay.
-		return nil
-	}
-	want := eventModel.Apply(o.Committed.Clock, o)
+func replayCommand(event *model.Replayer, o *history.Operation) (found []Violation) {
+	event.SetClock(o.Committed.Clock)
+	want := event.Apply(commandOf(event, o))
 	differs := func(what string, got, want any) {
 		found = append(found, Violation{"replay", fmt.Sprintf("%s at index %d was answered %s %v, the model says %v", name(o), o.Committed.Index, what, got, want)})
 	}
 	if o.Unknown() {
 		return nil
 	}
-	if want.Wrong != "" {
-		differs("seats", o.Seats, want.Wrong)
-	}
 	if o.Outcome != want.Outcome {
 		differs("outcome", o.Outcome, want.Outcome)
 	}
-	// For a retry, only the outcome can be compared. The other fields describe the state at the time of the retry.
+	// The answer to a retry has the chosen seats too, unless the hold has ended since.
+	chosen := o.Selection != nil && o.Outcome == holdfast.OK && (o.Seats != nil || !o.Repeated)
+	if chosen && !slices.Equal(o.Seats, want.Seats) {
+		differs("seats", o.Seats, want.Seats)
+	}
+	// For a retry, nothing else can be compared. The other fields describe the state at the time of the retry.
 	if o.Repeated {
 		return found
 	}
@@ -129,21 +121,21 @@ func replayCommand(eventModel *model.EventModel, o *history.Operation) (found []
 	if !history.SameSeats(o.Unavailable, want.Unavailable) {
 		differs("taken", o.Unavailable, want.Unavailable)
 	}
-	if want.Deadline != 0 && o.Deadline != want.Deadline {
+	if want.Outcome == holdfast.OK && o.Deadline != want.Deadline {
 		differs("deadline", o.Deadline, want.Deadline)
 	}
-	if want.Amount != 0 && o.Amount != want.Amount {
-		differs("amount", o.Amount, want.Amount)
+	if want.Outcome == holdfast.OK && o.Amount != want.Amount.AmountMinor {
+		differs("amount", o.Amount, want.Amount.AmountMinor)
 	}
 	return found
 }
 
-func replayRead(eventModel *model.EventModel, o *history.Operation) (found []Violation) {
-	states := eventModel.SeatStates(o.LogPosition.Clock, o.Seats)
+func replayRead(event *model.Replayer, o *history.Operation) (found []Violation) {
+	event.SetClock(o.LogPosition.Clock)
 	for i, s := range o.Seats {
-		if o.States[i] != states[i] {
+		if want := event.State(s); o.States[i] != want {
 			found = append(found, Violation{"replay", fmt.Sprintf("read of client %d at index %d: seat %d is %s, the model says %s",
-				o.Client, o.LogPosition.Index, s, o.States[i], states[i])})
+				o.Client, o.LogPosition.Index, s, o.States[i], want)})
 		}
 	}
 	return found

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
 type Kind uint8
@@ -99,12 +100,32 @@ func (o *Operation) Units() (n int) {
 	return n
 }
 
+// SeatSelections converts what a hold or a swap asks for to the selections of its command.
+func (o *Operation) SeatSelections() (all []command.SeatSelection) {
+	if o.Selection == nil {
+		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: o.Seats}}
+	}
+	for _, b := range append([]Selection{*o.Selection}, o.MoreSelections...) {
+		s := command.SeatSelection{Section: b.Section, Count: uint8(b.Count)}
+		switch {
+		case b.Seats != nil:
+			s = command.SeatSelection{Kind: command.SelectSeats, Seats: b.Seats}
+		case b.General:
+			s.Kind = command.SelectGeneral
+		default:
+			s.Kind, s.Tier, s.Adjacent = command.SelectBest, b.Tier, b.Adjacent
+		}
+		all = append(all, s)
+	}
+	return all
+}
+
 // Unknown reports whether the client never learned the outcome.
 func (o *Operation) Unknown() bool { return o.Outcome == 0 }
 
 // SameSeats reports whether two lists have the same seats, in any order.
 func SameSeats(a, b []holdfast.SeatIndex) bool {
-	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+	return slices.Equal(a, b) || slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 // Recorder collects operations. It is safe for concurrent use.
@@ -156,7 +177,7 @@ type Head struct {
 	// CoolDown is how long a buyer must wait for a new hold after one has expired.
 	HoldTTL, PayWindow, CoolDown time.Duration
 	Extension                    time.Duration `json:",omitempty"` // time added when a hold is extended
-	Price                        int64         `json:",omitempty"` // price per ticket; if 0, amounts are not checked
+	Price                        int64         `json:",omitempty"` // price per ticket, in every tier
 	SeatsPerBuyer                int           // purchase limit; 0 means no limit
 	ManyHolds                    bool          // a buyer may have several open holds
 	// AwaitedSettlement is true if the workload gave payments time to settle before it read the final state.

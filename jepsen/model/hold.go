@@ -33,7 +33,7 @@ type holdState struct {
 func (l holdState) none() bool { return l == holdState{} }
 
 // HoldModel models one hold for the Porcupine linearizability checker. It has no clock: if mayExpire is set, the hold
-// may expire at any moment. EventModel checks the exact expiry time.
+// may expire at any moment. check.Replay checks the exact expiry time.
 func HoldModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdState{}} },

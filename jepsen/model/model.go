@@ -1,30 +1,16 @@
-// Package model has reference models of a seat, a hold, a counter, a register and a whole event. They are independent
-// of package fsm and small enough to be verified by reading. EventModel replays commands in log order. The other models
-// are for linearizability checks, which use neither log positions nor the hold clock.
+// Package model specifies a seat, a hold, a counter, a register and the state of a sale for linearizability checks,
+// which use neither log positions nor the hold clock. The specifications are independent of package fsm and small
+// enough to be verified by reading. The model of the whole state machine is package fsm/model.
 package model
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
-
-// Rules are the sales rules of the modelled event. Only EventModel uses the last four fields.
-type Rules struct {
-	HoldTTL   time.Duration // 0 means that holds never expire, which EventModel does not support
-	PayWindow time.Duration
-	Grace     time.Duration // how long a hold is kept after PayWindow has ended
-	CoolDown  time.Duration // how long a buyer must wait for a new hold after one has expired
-
-	SeatsPerBuyer int           // limit on a buyer's held plus sold seats; 0: no limit
-	ManyHolds     bool          // whether a buyer may have several holds at once
-	Extension     time.Duration // time added when a hold is extended
-	Price         int64         // price per ticket; if 0, amounts are not checked
-}
 
 // SeatInput is an operation on one seat.
 type SeatInput struct {
@@ -50,7 +36,7 @@ type seat struct {
 }
 
 // SeatModel models one seat, initially free, for the linearizability checker. If mayExpire is set, a held seat may
-// become free at any moment. EventModel checks the exact expiry time.
+// become free at any moment. check.Replay checks the exact expiry time.
 func SeatModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{seat{}} },

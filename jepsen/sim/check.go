@@ -37,7 +37,7 @@ func (w *simulation) openSale() error {
 	spec := command.EventSpec{
 		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: priceMinor}},
 		Rules: command.Rules{
-			HoldTTLMs: ms(w.plan.Rules.HoldTTL), PayWindowMs: ms(w.plan.Rules.PayWindow), CoolDownMs: ms(w.plan.Rules.CoolDown), ExtensionMs: ms(w.plan.Rules.Extension),
+			HoldTTLMs: ms(w.plan.Rules.HoldTTL), PayWindowMs: ms(w.plan.Rules.PayWindow), CoolDownMs: ms(w.plan.Rules.CoolDown),
 		},
 		Sections: []command.Section{{Name: "floor"}},
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/jepsen/history"
-	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
 // These tests check when holds expire. The hold clock runs only while the shard has a leader, so no fault can make a
@@ -32,7 +31,7 @@ type scenario struct {
 func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene func(s *scenario)) {
 	t.Helper()
 	runBubble(t, func(t *testing.T) {
-		p := Plan{Seed: 1, Rules: model.Rules{HoldTTL: ttl, PayWindow: ttl, Grace: holdfast.GraceMax}, Load: Load{Seats: 100}, Sluggish: sluggish}
+		p := Plan{Seed: 1, Rules: Rules{HoldTTL: ttl, PayWindow: ttl}, Load: Load{Seats: 100}, Sluggish: sluggish}
 		w := &simulation{cluster: NewCluster(p, Sabotage{}, logger()), plan: p, recorder: &history.Recorder{}, began: time.Now()}
 		defer w.cluster.Close()
 		must(t, w.openSale())

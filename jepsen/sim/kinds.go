@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/jepsen/model"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -143,9 +142,9 @@ func (d *planBuilder) seats(aSecond int) int { return 100 + int(d.Length.Seconds
 
 // rules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
 func (d *planBuilder) rules(times time.Duration) {
-	d.Rules = model.Rules{
+	d.Rules = Rules{
 		HoldTTL: times * d.between(time.Second, 8*time.Second), PayWindow: times * d.between(time.Second, 6*time.Second),
-		Grace: holdfast.GraceMax, CoolDown: times * d.between(100*time.Millisecond, 3*time.Second),
+		CoolDown: times * d.between(100*time.Millisecond, 3*time.Second),
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/model"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -17,7 +16,7 @@ type Plan struct {
 	Seed   uint64
 	Length time.Duration // how long the clients send requests
 	Load   Load
-	Rules  model.Rules
+	Rules  Rules
 	Timing node.Timing // shared by all members
 	// Sluggish marks members that have long Raft timeouts. If such a member is isolated while it leads, it keeps acting
 	// as leader for several seconds.
@@ -28,6 +27,13 @@ type Plan struct {
 	Faults      []Fault      // ordered by At
 	Workloads   []WorkloadPlan
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
+}
+
+// Rules are the sales rules of the raw clients' event.
+type Rules struct {
+	HoldTTL   time.Duration
+	PayWindow time.Duration
+	CoolDown  time.Duration // how long a buyer must wait for a new hold after one has expired
 }
 
 // Load configures the raw clients, which send commands to the nodes directly: see rawClient.

@@ -5,9 +5,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/jepsen/model"
 )
 
 // This test measures how long no command is answered after a fault that hits the leader. Time is virtual, so the load
@@ -38,7 +35,7 @@ func TestWriteGapAfterFault(t *testing.T) {
 		t.Run(string(c.kind), func(t *testing.T) {
 			p := Plan{
 				Seed: 1, Length: 4*every + lasts, Load: Load{Clients: 4, BatchMax: 2, Seats: 8000, Think: 50 * time.Millisecond, Pulse: 10 * time.Millisecond},
-				Rules: model.Rules{HoldTTL: 5 * time.Second, PayWindow: 5 * time.Second, Grace: holdfast.GraceMax, CoolDown: time.Second},
+				Rules: Rules{HoldTTL: 5 * time.Second, PayWindow: 5 * time.Second, CoolDown: time.Second},
 			}
 			size := cmp.Or(c.size, 100*time.Millisecond)
 			for at := every; at < p.Length-every; at += every {

@@ -17,33 +17,13 @@ type request struct {
 // holdSeats asks for specific seats.
 func holdSeats(buyer holdfast.BuyerID, seats []holdfast.SeatIndex) request {
 	o := history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats}
-	return request{o, &command.Hold{Buyer: buyer, Selections: selectionsOf(&o)}}
+	return request{o, &command.Hold{Buyer: buyer, Selections: o.SeatSelections()}}
 }
 
 // holdSelected asks for seats that the shard chooses.
 func holdSelected(buyer holdfast.BuyerID, first history.Selection, more ...history.Selection) request {
 	o := history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &first, MoreSelections: more}
-	return request{o, &command.Hold{Buyer: buyer, Selections: selectionsOf(&o)}}
-}
-
-// selectionsOf converts what a hold or a swap asks for to the selections of its command.
-func selectionsOf(o *history.Operation) (all []command.SeatSelection) {
-	if o.Selection == nil {
-		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: o.Seats}}
-	}
-	for _, b := range append([]history.Selection{*o.Selection}, o.MoreSelections...) {
-		s := command.SeatSelection{Section: b.Section, Count: uint8(b.Count)}
-		switch {
-		case b.Seats != nil:
-			s = command.SeatSelection{Kind: command.SelectSeats, Seats: b.Seats}
-		case b.General:
-			s.Kind = command.SelectGeneral
-		default:
-			s.Kind, s.Tier, s.Adjacent = command.SelectBest, b.Tier, b.Adjacent
-		}
-		all = append(all, s)
-	}
-	return all
+	return request{o, &command.Hold{Buyer: buyer, Selections: o.SeatSelections()}}
 }
 
 // onHold returns a request about the hold that h created. attempt is 0 unless the buyer pays online.

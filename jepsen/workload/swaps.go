@@ -95,5 +95,5 @@ func (w *loadClient) drawSwap(h history.Operation, other drawOther) request {
 		others := slices.DeleteFunc(o.Seats, func(s holdfast.SeatIndex) bool { return s == h.Seats[0] })
 		o.Seats = slices.Concat(h.Seats[:1], others)
 	}
-	return request{o, &command.Swap{Buyer: h.Buyer, Hold: h.Hold, Selections: selectionsOf(&o)}}
+	return request{o, &command.Swap{Buyer: h.Buyer, Hold: h.Hold, Selections: o.SeatSelections()}}
 }
