@@ -9,11 +9,11 @@
 //     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three.
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units.
-//   - A queue is an event's waiting room. A session is the time in which a visitor who has passed it may shop.
-//   - The waitlist is for sold-out events. Each entry asks for a number of seats, and optionally a section or tier.
-//     Seats that become free are held for the first entry that they satisfy. Such a hold is an offer.
-//   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The entry that causes it
-//     also stores it. A worker in a frontend executes it later, and reports the result by a command.
+//   - A queue is an event's waiting room. A visitor whose turn comes gets a session: a limited time to shop.
+//   - The waitlist is for sold-out events. Each visitor on it asks for a number of seats, and optionally a section or
+//     tier. Seats that become free are held for the first visitor whom they suit. Such a hold is an offer.
+//   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The log entry that causes
+//     it also stores it. A worker in a frontend executes it later, and reports the result by a command.
 //
 // # Two clocks
 //
@@ -100,7 +100,9 @@
 // shard stores only a count and the root of a Merkle tree of their keys (draw.JoinBatch).
 //
 // Those who join before the draw, a lottery, get a random position: a hash of their key and the draw's public seed,
-// scaled to the number of participants. So each browser can compute its own. Later visitors follow in order of arrival.
+// scaled to the number of participants. So each browser can compute its own. Visitors who get the same position have
+// their turn together. Later visitors follow in order of arrival.
+//
 // To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to
 // check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
 // defines the hashes.
@@ -129,7 +131,7 @@
 // # Where to start
 //
 // state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
-// rule as commands with their expected results. No two files use each other's declarations.
+// rule as commands with their expected results.
 //
 // Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
 // Normal builds do not contain it.
@@ -183,8 +185,8 @@ type Machine struct {
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLettered    int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
-	// mailsOrRefundsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
-	mailsOrRefundsPending bool
+	// announcementsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
+	announcementsPending bool
 
 	// rulesVersion selects the behaviour for the current entry. Each entry names its version, so that an old log gives
 	// the same result after a rule has changed: see command.RulesVersion.
@@ -207,8 +209,8 @@ type Machine struct {
 	expired          []uint32             // slots of the holds or buyers that expire
 	changedQueues    []*event             // queues to publish at the end of the entry
 	offersDue        []*event             // events with free units to offer to their waitlist
-	unmetSelections  []unmetSelection     // waitlist requests that cannot be met now, and need not be tried again
-	repeatedCommand  []byte               // buffer for answerRepeatedRequest
+	unmetSelections  []unmetSelection     // waitlist requests that failed in this round of offers: equal ones are skipped
+	repeatedCommand  []byte               // a retried request, rewritten with the command id of its first try
 	activatedEffects []uint32             // slots of the effects that became due
 }
 
@@ -406,7 +408,7 @@ func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.sale == holdfast.SalePaused:
 		return holdfast.EventPaused
-	// SaleDraft means that the sale has never opened, even if the event is published. After the last phase it never will.
+	// SaleDraft means that the sale has not opened yet. It can still open, unless the last phase is over.
 	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
 		return holdfast.EventNotOpen
 	}

@@ -93,7 +93,7 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 	}
 	e.announcement = announcement{}
 	if e.isCancelledOrPostponed() && e.orders > 0 {
-		e.announcement, m.mailsOrRefundsPending = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
+		e.announcement, m.announcementsPending = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
@@ -113,10 +113,10 @@ func (e *event) canAnnounce() bool {
 // continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
 // and, if the event is cancelled, refunds them.
 func (m *Machine) continueAnnouncements() {
-	if !m.mailsOrRefundsPending {
+	if !m.announcementsPending {
 		return
 	}
-	m.mailsOrRefundsPending = false
+	m.announcementsPending = false
 	orders, visits := 0, 0
 	for _, e := range m.state.events {
 		for a := &e.announcement; e.canAnnounce() && orders < announceOrdersMax && visits < announceVisitsMax; a.next++ {
@@ -124,7 +124,7 @@ func (m *Machine) continueAnnouncements() {
 				orders++
 			}
 		}
-		m.mailsOrRefundsPending = m.mailsOrRefundsPending || e.announcement.running()
+		m.announcementsPending = m.announcementsPending || e.announcement.running()
 	}
 }
 

@@ -361,7 +361,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holds, e.orders = uint16(index), 0, 0
-		e.dueEffects, m.mailsOrRefundsPending = 0, m.mailsOrRefundsPending || e.announcement.running()
+		e.dueEffects, m.announcementsPending = 0, m.announcementsPending || e.announcement.running()
 		e.phase = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {

@@ -32,7 +32,7 @@ type state struct {
 	events   []*event    // in order of creation; each record's Event field is an index into this slice
 	holds    container.Slab[holdRecord]
 	orders   container.Slab[orderRecord]
-	totals   container.Slab[orderTotals] // only for orders with fees, a contact address or refunds: see defaultTotals
+	totals   container.Slab[orderTotals] // the orders' optional fields, such as fees and refunds
 	buyers   container.Slab[buyerRecord]
 	waitlist container.Slab[waitlistEntry]
 
@@ -41,7 +41,7 @@ type state struct {
 
 	// The fields below store payments and effects. They are used by events whose spec has payment rules.
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
-	pausedAfterRestore bool                  // then holds and payments wait until the records are compared with the provider's
+	pausedAfterRestore bool                  // after such a restore, sales pause until payments are reconciled
 	payments           container.Slab[paymentRecord]
 	effects            container.Slab[effectRecord]
 	promos             container.Slab[promoRecord] // promotion codes in use
@@ -123,8 +123,8 @@ type orderRecord struct {
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
 	State    holdfast.OrderState
-	// Each use of a promotion code is counted by one record: by the payment, or by the order if it has no payment
-	// record. CountsPromo is true in the second case.
+	// CountsPromo is true if cancelling this order must give a use of its promotion code back. If the order has a payment
+	// record, that record has the flag instead.
 	CountsPromo bool
 
 	Ref [holdfast.PaymentRefBytesMax]byte

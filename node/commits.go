@@ -45,10 +45,10 @@ func (p *proposer) removeInFlight(i int) {
 // updateTimers caches facts about the state machine after each entry.
 // nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
 // table of recent command ids is.
-func (p *proposer) updateTimers(holdOrSessionWillExpire bool, nextScheduledMs int64, dedupUsage usage) {
+func (p *proposer) updateTimers(timerRunning bool, nextScheduledMs int64, dedupUsage usage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.holdOrSessionWillExpire, p.nextScheduledMs, p.dedup = holdOrSessionWillExpire, nextScheduledMs, dedupUsage
+	p.timerRunning, p.nextScheduledMs, p.dedup = timerRunning, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the

@@ -56,7 +56,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour
 	}
 	until := time.Hour
-	if p.holdOrSessionWillExpire {
+	if p.timerRunning {
 		until = p.tick - p.holdClock.Since(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
@@ -88,7 +88,7 @@ func (p *proposer) needsEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.readers) > 0
-	tickDue := p.holdOrSessionWillExpire && p.holdClock.Since(now) >= p.tick
+	tickDue := p.timerRunning && p.holdClock.Since(now) >= p.tick
 	return readsWaiting || tickDue || p.scheduledChangeDue()
 }
 
@@ -153,7 +153,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// The entry carries the cluster version, so that all replicas apply it with the same logic.
+	// The entry says which version of the state machine's logic applies to it, so that old and new builds agree.
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.version.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""

@@ -83,9 +83,9 @@ type proposer struct {
 	commitStats   commitStats     // throughput and latency, by which the waiting room slows its admissions
 
 	// updateTimers copies these from the state machine after each entry.
-	holdOrSessionWillExpire bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
-	nextScheduledMs         int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
-	dedup                   usage // how full the deduplication table is
+	timerRunning    bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	nextScheduledMs int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
+	dedup           usage // how full the deduplication table is
 
 	transferSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
 	retryAt       time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one

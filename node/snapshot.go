@@ -85,7 +85,7 @@ func (r *applier) Restore(from io.ReadCloser) error {
 		return err
 	}
 	// Read these values now, before other goroutines can access the machine.
-	index, holdOrSessionWillExpire, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
+	index, timerRunning, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
 	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint from which
 	// the archive can continue.
 	if index > r.archive.Last() {
@@ -101,7 +101,7 @@ func (r *applier) Restore(from io.ReadCloser) error {
 	r.machine, r.term = m, newest.Term
 	r.mu.Unlock()
 	r.feed.reset()
-	r.proposer.updateTimers(holdOrSessionWillExpire, nextScheduledMs, dedupUsage)
+	r.proposer.updateTimers(timerRunning, nextScheduledMs, dedupUsage)
 	r.schedule.snapshotWritten(index, newest.Size, r.schedule.appliedCounts())
 	if r.opened.Load() {
 		r.onRestore(index)

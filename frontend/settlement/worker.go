@@ -83,7 +83,7 @@ type Worker struct {
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	account     atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	identityByShard sync.Map // ShardID → ClusterIdentity: the cluster name and restore epoch for payment keys
+	identityByShard sync.Map // ShardID → ClusterIdentity: the part of a payment key that names the cluster
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
