@@ -139,8 +139,8 @@ type result struct {
 	FaultS     float64      `json:"fault_seconds"`
 	Violations int          `json:"violations"`
 	Unknown    int          `json:"unknown_checks"`
-	// LongestGapMs is the longest period in which the cluster answered no command. It counts only faults that affected
-	// a single member.
+	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
+	// affected only one member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
 	// LongestAnyGapMs is like LongestGapMs, but covers all faults, including simultaneous ones.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`

@@ -48,8 +48,9 @@ type task struct {
 // shard, and the archives would take too long to verify.
 const roundsMax = 10
 
-// runCluster starts a cluster and runs up to roundsMax rounds on it. It returns the total time under load so far, and
-// whether the cluster recovered from every fault. If it did not, the whole run ends.
+// runCluster starts a cluster and runs up to roundsMax rounds on it. done is the time that earlier clusters
+// spent under load, and the result adds this cluster's time. healthy is false if the cluster did not recover from a
+// fault, which ends the whole run.
 func (r *runner) runCluster(ctx context.Context, done time.Duration) (_ time.Duration, healthy bool, err error) {
 	r.clusters++
 	l := &clusterRun{runner: r}
@@ -209,7 +210,10 @@ func (l *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 		for i, h := range seen {
 			h.Final.Logged = logged && h.Final.Position.Index != 0
 			for i := range h.Operations {
-				h.Operations[i].Committed = at[h.Operations[i].Command]
+				// A command without an answer may be committed after this history's final read. It is then left out.
+				if committed := at[h.Operations[i].Command]; !h.Final.Logged || committed.Index <= h.Final.Position.Index {
+					h.Operations[i].Committed = committed
+				}
 			}
 			l.checkHistory(now[i].env, h)
 		}

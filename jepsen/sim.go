@@ -98,8 +98,8 @@ type simResult struct {
 	Commits     uint64         `json:"commits"` // log entries that contain commands
 	CommitsRate float64        `json:"commits_per_virtual_second"`
 	Speed       float64        `json:"virtual_seconds_per_second"`
-	// LongestGapMs is the longest period in which the cluster answered no command. It counts only faults that affected
-	// a single member, in plans that set Load.Pulse. GapsMs has the same figure for each kind of fault.
+	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
+	// affected only one member. Only plans that set Load.Pulse measure it. GapsMs has it for each kind of fault.
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`

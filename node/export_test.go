@@ -35,7 +35,7 @@ func (n *Node) Propose(shard holdfast.ShardID, entry []byte) {
 	n.shards()[shard].currentGroup().raft.Apply(entry, 0)
 }
 
-// TakeSnapshot takes a snapshot of a shard now, and keeps only a few log entries before it.
+// TakeSnapshot takes a snapshot of a shard now, and truncates the log as a scheduled snapshot would.
 func (n *Node) TakeSnapshot(shard holdfast.ShardID) error {
 	g := n.shards()[shard].currentGroup()
 	return g.takeSnapshot()

@@ -34,7 +34,7 @@ func (r *Replayer) SetClock(now holdfast.Clock) {
 // slices must not be changed.
 //
 // The model remembers how every hold ended, whereas a shard answers HoldUnknown once dedup.EndedHoldsMax further holds
-// have ended.
+// have ended. It also never answers DedupTableFull or CommandIDInFuture.
 func (r *Replayer) Apply(c command.Command) command.Result {
 	if c.Head().ID.ValidUntil() < r.model.clock {
 		return command.Result{Outcome: holdfast.CommandExpired}

@@ -13,6 +13,7 @@ import (
 // This file rebuilds from a history what Replay gives to the reference model: the event and the commands.
 
 // specOf returns the event's spec at the start of the run. It leaves out names and labels, which decide no answer.
+// A workload that sets further rules, such as NoOrphans, must record them in history.Head and add them here.
 func specOf(h *history.History) command.EventSpec {
 	spec := command.EventSpec{Currency: "eur", Rules: command.Rules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),

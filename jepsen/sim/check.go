@@ -38,6 +38,7 @@ func (w *simulation) openSale() error {
 		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: priceMinor}},
 		Rules: command.Rules{
 			HoldTTLMs: ms(w.plan.Rules.HoldTTL), PayWindowMs: ms(w.plan.Rules.PayWindow), CoolDownMs: ms(w.plan.Rules.CoolDown),
+			SkipCoolDown: w.plan.Rules.CoolDown == 0,
 		},
 		Sections: []command.Section{{Name: "floor"}},
 	}

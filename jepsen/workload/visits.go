@@ -26,8 +26,8 @@ type Shop struct {
 	Provider  string            // base URL
 	Account   string            // id of the merchant's account at the provider
 	Transport http.RoundTripper // if nil, the workload creates its own
-	// Beacon supplies public randomness for the waiting room's lottery. If it is nil, the workload starts the lottery
-	// itself.
+	// Beacon supplies public randomness for the waiting room's lottery, which is then drawn at a set time. If Beacon is
+	// nil or the seed is odd, the workload requests the draw itself.
 	Beacon *Beacon
 	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
 	Act func(payment, act string) error

@@ -251,6 +251,8 @@ func (w *loadClient) do(requests ...request) []history.Operation {
 		results, err := w.Client.Do(ctx, w.event, cmds, w.results)
 		cancel()
 		switch {
+		case err == nil && reached && results[0].Outcome == holdfast.CommandExpired:
+			// This does not say whether the earlier try took effect, so the outcome stays unknown.
 		case err == nil:
 			w.results = results
 			for i := range operations {

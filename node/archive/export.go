@@ -97,7 +97,8 @@ func (e *Export) WriteTar(w io.Writer) error {
 	return out.Close()
 }
 
-// checkSegment reads a whole segment of the given size. It must continue the previous one or a checkpoint.
+// checkSegment checks that a segment is complete, and that it starts where the previous one ended or at a checkpoint.
+// Pass its result as previous for the next segment.
 func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentReader) (*segmentReader, error) {
 	r, err := newSegmentReader(content)
 	for err == nil {
