@@ -184,7 +184,7 @@ func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID outcomes endedHolds moves buyerSweepCursor paymentSweepCursor effectSweepCursor
 		pictures events holds orders totals buyers waitlist payments effects promos codes persons manualRefunds chunks
-		requests audit rules`)
+		requests audit rulesVersion`)
 	for field := range reflect.TypeFor[state]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)

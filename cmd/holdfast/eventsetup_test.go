@@ -348,7 +348,9 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 
 	list := tempFile(t, "ABC123\nDEF456\nGHI789\n")
 	s.must("code", "revoke", "gala", "abc123")
-	s.prints(exitOK, "codes that stay revoked: 1", "code", "import", "gala", "-f", list)
+	if code, _, warning := s.run("code", "import", "gala", "-f", list); code != exitOK || !strings.Contains(warning, "stay revoked: 1") {
+		t.Errorf("importing a revoked code: exit code %d, %s", code, warning)
+	}
 	mustContain(t, s.must("code", "export", "gala", "--codes", list), "ABC123,revoked", "DEF456,valid", "GHI789,valid")
 }
 
