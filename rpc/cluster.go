@@ -119,8 +119,8 @@ func (s *members) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer
 	defer files.Close()
 	out := bufio.NewWriterSize(partWriter{stream}, backupPartBytes)
 	if err := files.WriteTar(out); errors.Is(err, disk.ErrDamaged) {
-		return &holdfast.Error{Kind: holdfast.Internal, Op: "backup", Shard: holdfast.ShardID(q.GetShard()),
-			Message: fmt.Sprintf("this member's archive cannot be backed up: %v", err)}
+		return &holdfast.Error{Kind: holdfast.Internal, Shard: holdfast.ShardID(q.GetShard()),
+			Message: fmt.Sprintf("this member's archive of shard %d cannot be used: %v", q.GetShard(), err)}
 	} else if err != nil {
 		return err
 	}
