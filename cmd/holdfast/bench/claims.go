@@ -11,19 +11,24 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
+	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/tracing"
 )
 
 func Command(out *console.Console) *cobra.Command {
@@ -41,6 +46,7 @@ type claimsFlags struct {
 	pay       bool
 	noCeiling bool
 	tls       bool
+	monitored bool
 	dir       string
 }
 
@@ -63,6 +69,8 @@ that is the ceiling.`,
 				return console.Usage(cmd, "--batch must be 1 to %d", holdfast.BatchCommandsMax)
 			case f.nodes < 1 || f.callers < 1 || f.contend < 1 || f.duration <= 0:
 				return console.Usage(cmd, "--nodes, --callers, --contend and --duration must be positive")
+			case f.tls && f.monitored:
+				return console.Usage(cmd, "--tls and --monitored are measured separately")
 			}
 			return benchClaims(cmd.Context(), out, f)
 		},
@@ -74,6 +82,7 @@ that is the ceiling.`,
 	c.Flags().IntVar(&f.contend, "contend", 2, "how many buyers want each seat")
 	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
 	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
+	c.Flags().BoolVar(&f.monitored, "monitored", false, "follow each event's change feed, and have the nodes export traces of 1 % of the calls")
 	c.Flags().BoolVar(&f.noCeiling, "no-ceiling", false, "do not measure plain Raft")
 	c.Flags().StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
 	return c
@@ -162,16 +171,23 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 // measure runs the load on a new cluster and checks what was sold.
 func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport, err error) {
 	var cluster *localcluster.Cluster
-	if f.tls {
+	var options []client.Option
+	switch {
+	case f.tls:
 		cluster, err = localcluster.StartWithTLS(dir, f.nodes)
-	} else {
+	case f.monitored:
+		collector := httptest.NewServer(http.HandlerFunc(discardSpans))
+		defer collector.Close()
+		options = append(options, client.WithTracer(tracing.New(noop.NewTracerProvider(), 0)))
+		cluster, err = localcluster.Start(dir, f.nodes, "--otlp-endpoint", collector.URL)
+	default:
 		cluster, err = localcluster.Start(dir, f.nodes)
 	}
 	if err != nil {
 		return out, err
 	}
 	defer func() { err = errors.Join(err, cluster.Stop()) }()
-	c, err := cluster.Connect(ctx)
+	c, err := cluster.Connect(ctx, options...)
 	if err != nil {
 		return out, err
 	}
@@ -181,6 +197,9 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 		idleMs = measureIdle(ctx, cluster)
 	}
 	b := &claimsLoad{claimsFlags: f, client: c, rng: rand.New(rand.NewPCG(1, 1))}
+	ctx, cancel := context.WithCancel(ctx)
+	defer b.watchers.Wait()
+	defer cancel()
 	if err := b.nextEvent(ctx); err != nil {
 		return out, err
 	}

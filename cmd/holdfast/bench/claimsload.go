@@ -66,7 +66,8 @@ type claimsLoad struct {
 	buyer     uint32        // the most recently assigned buyer number
 	failed    error         // set if creating the next event failed
 
-	results []callerResult
+	results  []callerResult
+	watchers sync.WaitGroup
 }
 
 // callerResult holds the counters of one caller.
@@ -86,6 +87,9 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 		return err
 	}
 	b.events = append(b.events, &benchEvent{ref: applied.EventRef, owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax)})
+	if b.monitored {
+		b.watchers.Go(func() { b.watch(ctx, applied.EventRef) })
+	}
 	b.seats = shuffledSeats(holdfast.UnitsPerEventMax, b.rng)
 	return nil
 }
@@ -171,7 +175,7 @@ func (c *caller) run(ctx context.Context) {
 		event, seats, buyer, err := c.nextBatch(ctx, c.seats)
 		if err == nil {
 			c.seats = seats
-			err = c.claim(ctx, event, buyer)
+			err = c.claim(c.sample(ctx), event, buyer)
 		}
 		if err != nil {
 			c.errors++

@@ -1,0 +1,44 @@
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	mathrand "math/rand/v2"
+	"net/http"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/client"
+)
+
+// This file adds the load of "bench claims --monitored": a change feed and traces.
+
+// watch follows an event's changes until ctx ends. Like a frontend, it starts again if it has fallen too far behind.
+func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
+	var err error = holdfast.Compacted
+	for errors.Is(err, holdfast.Compacted) {
+		for _, err = range b.client.Watch(ctx, event, 0) {
+		}
+	}
+	if ctx.Err() == nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.failed = err
+	}
+}
+
+// sample returns the context for a call. With --monitored, one in a hundred is traced, which is a frontend's default.
+func (b *claimsLoad) sample(ctx context.Context) context.Context {
+	if !b.monitored || mathrand.IntN(100) != 0 {
+		return ctx
+	}
+	parent := trace.SpanContextConfig{TraceFlags: trace.FlagsSampled, SpanID: trace.SpanID{1}}
+	rand.Read(parent.TraceID[:])
+	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(parent))
+}
+
+// discardSpans is the trace collector.
+func discardSpans(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }
