@@ -154,7 +154,8 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 	return holdfast.OK
 }
 
-func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
+// checkQueueOpen returns OK if the event has a queue that is open, or else the reason for a refusal.
+func (e *modelEvent) checkQueueOpen() holdfast.Outcome {
 	l := e.queue
 	switch {
 	case e.sale == holdfast.SaleClosed:
@@ -163,6 +164,14 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 		return holdfast.QueueNotOpen
 	case l.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
+	}
+	return holdfast.OK
+}
+
+func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
+	l := e.queue
+	if o := e.checkQueueOpen(); o != holdfast.OK {
+		return o
 	}
 	b := modelJoinBatch{base: l.issued, count: uint32(c.Count), root: c.Root}
 	for _, leaf := range c.Leaves {
@@ -245,13 +254,8 @@ func (l *modelQueue) chain(event holdfast.EventID) draw.Hash {
 
 func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 	l := e.queue
-	switch {
-	case e.sale == holdfast.SaleClosed:
-		return holdfast.EventClosed
-	case l == nil || l.state == holdfast.QueueClosed:
-		return holdfast.QueueNotOpen
-	case l.state == holdfast.QueueOver:
-		return holdfast.QueueEnded
+	if o := e.checkQueueOpen(); o != holdfast.OK {
+		return o
 	}
 	rules := e.queueRules()
 	alone := rules.Beacon.Kind == holdfast.BeaconNone
