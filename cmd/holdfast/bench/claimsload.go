@@ -64,7 +64,7 @@ type claimsLoad struct {
 	handedOut int           // how many seats in `window` have been given to callers in this round
 	round     int           // how many times all seats of the window have been handed out
 	buyer     uint32        // the most recently assigned buyer number
-	failed    error         // set if creating the next event failed
+	failed    error         // set if creating the next event, or watching one, failed
 
 	results  []callerResult
 	watchers sync.WaitGroup

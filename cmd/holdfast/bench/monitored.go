@@ -18,15 +18,15 @@ import (
 
 // watch follows an event's changes until ctx ends. Like a frontend, it starts again if it has fallen too far behind.
 func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
-	var err error = holdfast.Compacted
-	for errors.Is(err, holdfast.Compacted) {
-		for _, err = range b.client.Watch(ctx, event, 0) {
+	for ctx.Err() == nil {
+		for _, err := range b.client.Watch(ctx, event, 0) {
+			if err != nil && !errors.Is(err, holdfast.Compacted) && ctx.Err() == nil {
+				b.mu.Lock()
+				defer b.mu.Unlock()
+				b.failed = err
+				return
+			}
 		}
-	}
-	if ctx.Err() == nil {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.failed = err
 	}
 }
 
