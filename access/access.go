@@ -30,15 +30,15 @@ const (
 	support
 	auditor
 
-	settlements = settlement | operator
-	frontends   = edge | settlements
-	users       = owner | boxOffice | checkIn | viewer | support | auditor
+	settlementOrOperator = settlement | operator
+	frontendOrOperator   = edge | settlementOrOperator
+	anyUser              = owner | boxOffice | checkIn | viewer | support | auditor
 )
 
 // programs and people give the name of each role, in the order in which docs/security.md lists them.
 var (
-	programs = []namedRole{{edge, "edge"}, {settlement, "settlement"}, {operator, "operator"}, {member, "member"}}
-	people   = []namedRole{{owner, "owner"}, {boxOffice, "box-office"}, {checkIn, "check-in"}, {viewer, "viewer"}, {support, "support"}, {auditor, "auditor"}}
+	programRoles = []namedRole{{edge, "edge"}, {settlement, "settlement"}, {operator, "operator"}, {member, "member"}}
+	userRoles    = []namedRole{{owner, "owner"}, {boxOffice, "box-office"}, {checkIn, "check-in"}, {viewer, "viewer"}, {support, "support"}, {auditor, "auditor"}}
 )
 
 type namedRole struct {
@@ -61,9 +61,9 @@ func (c Caller) roleName() string {
 }
 
 func (c Caller) role() roles {
-	name, all := c.roleName(), programs
+	name, all := c.roleName(), programRoles
 	if c.User.Role != holdfast.NoRole {
-		all = people
+		all = userRoles
 	}
 	for _, r := range all {
 		if r.name == name {
@@ -81,91 +81,91 @@ func (c Caller) String() string {
 	return string(c.Program.Role) + "/" + c.Program.Instance
 }
 
-// methods maps each RPC to the roles that may call it.
-var methods = map[string]roles{
-	"/holdfast.v1.Claims/Submit":   frontends | users, // CheckBatch also checks each command in the batch
-	"/holdfast.v1.Claims/Stream":   frontends | users,
-	"/holdfast.v1.Events/List":     frontends | users,
-	"/holdfast.v1.Events/Get":      frontends | users,
-	"/holdfast.v1.Events/Picture":  frontends | users,
-	"/holdfast.v1.Events/Seats":    frontends | users,
-	"/holdfast.v1.Events/GetHold":  frontends | users,
-	"/holdfast.v1.Events/GetOrder": frontends | users,
+// methodRoles maps each RPC to the roles that may call it.
+var methodRoles = map[string]roles{
+	"/holdfast.v1.Claims/Submit":   frontendOrOperator | anyUser, // CheckBatch also checks each command in the batch
+	"/holdfast.v1.Claims/Stream":   frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/List":     frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/Get":      frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/Picture":  frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/Seats":    frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/GetHold":  frontendOrOperator | anyUser,
+	"/holdfast.v1.Events/GetOrder": frontendOrOperator | anyUser,
 	// Edge frontends may list only one buyer's orders, not everyone's: see CheckAllOrders.
-	"/holdfast.v1.Events/Orders": frontends | users&^checkIn,
+	"/holdfast.v1.Events/Orders": frontendOrOperator | anyUser&^checkIn,
 	// Edge frontends may look up a single access code, but not list them all: see CheckAllCodes.
-	"/holdfast.v1.Events/Codes":            frontends | owner | auditor,
-	"/holdfast.v1.Events/Watch":            frontends | users,
+	"/holdfast.v1.Events/Codes":            frontendOrOperator | owner | auditor,
+	"/holdfast.v1.Events/Watch":            frontendOrOperator | anyUser,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
-	"/holdfast.v1.Queue/Get":               frontends | users,
-	"/holdfast.v1.Queue/Entry":             frontends,
-	"/holdfast.v1.Queue/Visitor":           frontends,
-	"/holdfast.v1.Queue/DrawRecord":        frontends | users,
-	"/holdfast.v1.Queue/ReportLatency":     frontends,
-	"/holdfast.v1.Queue/Keys":              frontends | users,
-	"/holdfast.v1.Cluster/Routes":          frontends | users,
-	"/holdfast.v1.Cluster/Status":          settlements,
+	"/holdfast.v1.Queue/Get":               frontendOrOperator | anyUser,
+	"/holdfast.v1.Queue/Entry":             frontendOrOperator,
+	"/holdfast.v1.Queue/Visitor":           frontendOrOperator,
+	"/holdfast.v1.Queue/DrawRecord":        frontendOrOperator | anyUser,
+	"/holdfast.v1.Queue/ReportLatency":     frontendOrOperator,
+	"/holdfast.v1.Queue/Keys":              frontendOrOperator | anyUser,
+	"/holdfast.v1.Cluster/Routes":          frontendOrOperator | anyUser,
+	"/holdfast.v1.Cluster/Status":          settlementOrOperator,
 	"/holdfast.v1.Cluster/Backup":          operator,
 	"/holdfast.v1.Cluster/Digest":          operator,
-	"/holdfast.v1.Cluster/Users":           settlements | owner,
+	"/holdfast.v1.Cluster/Users":           settlementOrOperator | owner,
 	"/holdfast.v1.Cluster/ChangeMember":    operator,
 	"/holdfast.v1.Cluster/FinalizeUpgrade": operator,
 	"/holdfast.v1.Cluster/Drain":           operator,
 	"/holdfast.v1.Cluster/Leave":           operator,
 	"/holdfast.v1.Cluster/Transfer":        operator,
 	"/holdfast.v1.Moves/Get":               operator,
-	"/holdfast.v1.Persons/Put":             frontends,
-	"/holdfast.v1.Persons/Get":             settlements,
-	"/holdfast.v1.Persons/Erase":           settlements,
+	"/holdfast.v1.Persons/Put":             frontendOrOperator,
+	"/holdfast.v1.Persons/Get":             settlementOrOperator,
+	"/holdfast.v1.Persons/Erase":           settlementOrOperator,
 	"/holdfast.v1.Persons/Export":          operator,
-	"/holdfast.v1.Persons/Holds":           settlements,
-	"/holdfast.v1.Persons/Find":            settlements,
-	"/holdfast.v1.Persons/Summary":         settlements,
-	"/holdfast.v1.Reports/Sales":           settlements | users&^checkIn,
+	"/holdfast.v1.Persons/Holds":           settlementOrOperator,
+	"/holdfast.v1.Persons/Find":            settlementOrOperator,
+	"/holdfast.v1.Persons/Summary":         settlementOrOperator,
+	"/holdfast.v1.Reports/Sales":           settlementOrOperator | anyUser&^checkIn,
 	// To see the buyers' personal data in this report, the caller also needs access to Persons/Find.
-	"/holdfast.v1.Reports/Orders":      settlements | users&^checkIn,
-	"/holdfast.v1.Reports/Keys":        settlements,
-	"/holdfast.v1.Settlement/Lease":    settlements,
-	"/holdfast.v1.Settlement/Grant":    settlements,
-	"/holdfast.v1.Settlement/Effects":  settlements,
-	"/holdfast.v1.Settlement/Payments": settlements | owner | support | auditor,
-	"/holdfast.v1.Settlement/Progress": settlements | users&^checkIn,
-	"/holdfast.v1.Settlement/Quote":    frontends | boxOffice | owner,
-	"/grpc.health.v1.Health/Check":     member | frontends,
-	"/grpc.health.v1.Health/List":      member | frontends,
-	"/grpc.health.v1.Health/Watch":     member | frontends,
+	"/holdfast.v1.Reports/Orders":      settlementOrOperator | anyUser&^checkIn,
+	"/holdfast.v1.Reports/Keys":        settlementOrOperator,
+	"/holdfast.v1.Settlement/Lease":    settlementOrOperator,
+	"/holdfast.v1.Settlement/Grant":    settlementOrOperator,
+	"/holdfast.v1.Settlement/Effects":  settlementOrOperator,
+	"/holdfast.v1.Settlement/Payments": settlementOrOperator | owner | support | auditor,
+	"/holdfast.v1.Settlement/Progress": settlementOrOperator | anyUser&^checkIn,
+	"/holdfast.v1.Settlement/Quote":    frontendOrOperator | boxOffice | owner,
+	"/grpc.health.v1.Health/Check":     member | frontendOrOperator,
+	"/grpc.health.v1.Health/List":      member | frontendOrOperator,
+	"/grpc.health.v1.Health/Watch":     member | frontendOrOperator,
 }
 
-// commands lists the roles that may send each kind of command. checkSale restricts Sell commands further.
-var commands = [256]roles{
-	command.KindHold:                   frontends | owner | boxOffice,
-	command.KindSwap:                   frontends | owner | boxOffice,
-	command.KindExtend:                 frontends | owner | boxOffice,
-	command.KindRelease:                frontends | owner | boxOffice,
-	command.KindBeginPayment:           frontends,
-	command.KindCancelPayment:          frontends | owner | boxOffice,
-	command.KindSetPriceTypes:          frontends | owner | boxOffice,
-	command.KindSell:                   frontends | owner | boxOffice,
-	command.KindJoinBatch:              frontends,
-	command.KindDraw:                   frontends,
-	command.KindStartSession:           frontends,
-	command.KindLeaveQueue:             frontends,
-	command.KindJoinWaitlist:           frontends,
-	command.KindLeaveWaitlist:          frontends,
-	command.KindPutKey:                 frontends,
+// commandRoles lists the roles that may send each kind of command. checkSale restricts Sell commands further.
+var commandRoles = [256]roles{
+	command.KindHold:                   frontendOrOperator | owner | boxOffice,
+	command.KindSwap:                   frontendOrOperator | owner | boxOffice,
+	command.KindExtend:                 frontendOrOperator | owner | boxOffice,
+	command.KindRelease:                frontendOrOperator | owner | boxOffice,
+	command.KindBeginPayment:           frontendOrOperator,
+	command.KindCancelPayment:          frontendOrOperator | owner | boxOffice,
+	command.KindSetPriceTypes:          frontendOrOperator | owner | boxOffice,
+	command.KindSell:                   frontendOrOperator | owner | boxOffice,
+	command.KindJoinBatch:              frontendOrOperator,
+	command.KindDraw:                   frontendOrOperator,
+	command.KindStartSession:           frontendOrOperator,
+	command.KindLeaveQueue:             frontendOrOperator,
+	command.KindJoinWaitlist:           frontendOrOperator,
+	command.KindLeaveWaitlist:          frontendOrOperator,
+	command.KindPutKey:                 frontendOrOperator,
 	command.KindPutUser:                operator | owner,
-	command.KindPutPerson:              frontends,
-	command.KindMailOrder:              frontends | owner | boxOffice | support,
+	command.KindPutPerson:              frontendOrOperator,
+	command.KindMailOrder:              frontendOrOperator | owner | boxOffice | support,
 	command.KindReseatOrder:            operator | owner | boxOffice | support,
-	command.KindReturnOrder:            frontends,
-	command.KindClaimOffer:             frontends,
-	command.KindAttachPayment:          settlements,
-	command.KindFailPayment:            settlements,
-	command.KindAckEffect:              settlements,
-	command.KindReportUnmatchedPayment: settlements,
-	command.KindDispute:                settlements,
-	command.KindReportRefunds:          settlements,
-	command.KindErasePerson:            settlements,
+	command.KindReturnOrder:            frontendOrOperator,
+	command.KindClaimOffer:             frontendOrOperator,
+	command.KindAttachPayment:          settlementOrOperator,
+	command.KindFailPayment:            settlementOrOperator,
+	command.KindAckEffect:              settlementOrOperator,
+	command.KindReportUnmatchedPayment: settlementOrOperator,
+	command.KindDispute:                settlementOrOperator,
+	command.KindReportRefunds:          settlementOrOperator,
+	command.KindErasePerson:            settlementOrOperator,
 	command.KindPutEvent:               operator | owner,
 	command.KindCorrectEvent:           operator | owner,
 	command.KindPutPicture:             operator | owner,
@@ -188,7 +188,7 @@ var commands = [256]roles{
 
 // CheckMethod returns an error if a caller may not use an RPC. method has the form /package.Service/Method.
 func CheckMethod(caller Caller, method string) error {
-	if methods[method]&caller.role() != 0 {
+	if methodRoles[method]&caller.role() != 0 {
 		return nil
 	}
 	return denied(caller, "call "+method)
@@ -214,7 +214,7 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 		}
 		batch = rest
 		kind := command.KindOf(cmd)
-		if commands[kind]&role == 0 {
+		if commandRoles[kind]&role == 0 {
 			return denied(caller, "send "+kind.String()+" commands")
 		}
 		if kind == command.KindSell {
@@ -236,7 +236,7 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 // sell by invoice.
 func checkSale(caller Caller, kind command.SaleKind) error {
 	switch role := caller.role(); {
-	case kind == command.SoldByPayment && role&settlements == 0:
+	case kind == command.SoldByPayment && role&settlementOrOperator == 0:
 		return denied(caller, "sell against a payment")
 	case kind == command.SoldByInvoice && role&(operator|owner|boxOffice) == 0:
 		return denied(caller, "sell by invoice")
@@ -290,11 +290,11 @@ func CheckAllCodes(caller Caller) error {
 // IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
 // commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
-	return commands[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
+	return commandRoles[command.KindOf(cmd)]&edge != 0 && command.SaleKindOf(cmd) != command.SoldByInvoice
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
-func (c Caller) IsStaff() bool { return c.role()&(users|operator) != 0 }
+func (c Caller) IsStaff() bool { return c.role()&(anyUser|operator) != 0 }
 
 // LocalAuthor is recorded in the audit log as the author of a change when the cluster runs without certificates. Such a
 // cluster accepts only local callers and cannot identify them.
@@ -306,22 +306,22 @@ func denied(caller Caller, what string) error {
 
 // Row is one row of the permission table, exported for documentation and tests.
 type Row struct {
-	Name     string   // an RPC, or a kind of command
-	Programs []string // names of the allowed program roles
-	People   []string
+	Name         string   // an RPC, or a kind of command
+	ProgramRoles []string // names of the allowed program roles
+	UserRoles    []string
 }
 
 // Methods returns the permissions of all RPCs, sorted by name.
 func Methods() (rows []Row) {
-	for _, name := range slices.Sorted(maps.Keys(methods)) {
-		rows = append(rows, row(name, methods[name]))
+	for _, name := range slices.Sorted(maps.Keys(methodRoles)) {
+		rows = append(rows, row(name, methodRoles[name]))
 	}
 	return rows
 }
 
 // Commands returns the permissions of all command kinds, sorted by the kind's number.
 func Commands() (rows []Row) {
-	for kind, allowed := range commands {
+	for kind, allowed := range commandRoles {
 		if allowed != 0 {
 			rows = append(rows, row(command.Kind(kind).String(), allowed))
 		}
@@ -338,5 +338,5 @@ func row(name string, allowed roles) Row {
 		}
 		return names
 	}
-	return Row{name, list(programs), list(people)}
+	return Row{name, list(programRoles), list(userRoles)}
 }

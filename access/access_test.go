@@ -47,8 +47,8 @@ func ownedBy(organization string) func(holdfast.EventID) (string, error) {
 func TestEveryCommandHasARow(t *testing.T) {
 	for kind := range 256 {
 		known := !strings.HasPrefix(command.Kind(kind).String(), "kind_")
-		if known != (commands[kind] != 0) {
-			t.Errorf("%s: known %v, roles %v", command.Kind(kind), known, commands[kind])
+		if known != (commandRoles[kind] != 0) {
+			t.Errorf("%s: known %v, roles %v", command.Kind(kind), known, commandRoles[kind])
 		}
 	}
 }
@@ -72,11 +72,11 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 		}
 		for _, caller := range everybody() {
 			batch := bare(kind)
-			if caller.role()&frontends != 0 {
+			if caller.role()&frontendOrOperator != 0 {
 				batch = append(bare(command.KindHold), batch...)
 			}
 			err := CheckBatch(caller, &d, batch, ownedBy("acme"))
-			allowed := slices.Contains(append(row.Programs, row.People...), caller.roleName())
+			allowed := slices.Contains(append(row.ProgramRoles, row.UserRoles...), caller.roleName())
 			if allowed != (err == nil) || err != nil && !errors.Is(err, holdfast.Denied) {
 				t.Errorf("%s (%s) sends %s: %v", caller, caller.roleName(), row.Name, err)
 			}
@@ -188,7 +188,7 @@ func TestDocumentedTable(t *testing.T) {
 }
 
 func writeTable(b *strings.Builder, title string, rows []Row) {
-	columns := append(programs[:3:3], people...)
+	columns := append(programRoles[:3:3], userRoles...)
 	fmt.Fprintf(b, "\n| %s |", title)
 	for _, c := range columns {
 		fmt.Fprintf(b, " %s |", c.name)
@@ -197,7 +197,7 @@ func writeTable(b *strings.Builder, title string, rows []Row) {
 	for _, row := range rows {
 		fmt.Fprintf(b, "| `%s` |", strings.TrimPrefix(row.Name, "/"))
 		for _, c := range columns {
-			b.WriteString(map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.Programs, row.People...), c.name)])
+			b.WriteString(map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.ProgramRoles, row.UserRoles...), c.name)])
 		}
 		b.WriteString("\n")
 	}

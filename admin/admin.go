@@ -40,13 +40,13 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// connsMax limits the concurrent requests for metrics and profiles. More are refused with status 429.
-const connsMax = 64
+// concurrentRequestsMax limits the concurrent requests for metrics and profiles. More are refused with status 429.
+const concurrentRequestsMax = 64
 
 // Server is a running server.
 type Server struct {
-	http   *http.Server
-	served chan struct{}
+	http    *http.Server
+	stopped chan struct{}
 }
 
 // Serve starts the admin server, which runs until Close is called.
@@ -60,10 +60,10 @@ func Serve(cfg Config) (*Server, error) {
 			Message: cfg.Address + " is reachable from other machines: give the process certificates, or use a loopback address"})
 	}
 	cfg.Metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	s := &Server{served: make(chan struct{}), http: &http.Server{Handler: handler(cfg), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+	s := &Server{stopped: make(chan struct{}), http: &http.Server{Handler: handler(cfg), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
 		ErrorLog: slog.NewLogLogger(cfg.Log.Handler(), slog.LevelDebug)}}
 	go func() {
-		defer close(s.served)
+		defer close(s.stopped)
 		var err error
 		if cfg.Identity != nil {
 			s.http.TLSConfig = cfg.Identity.AdminConfig()
@@ -86,13 +86,13 @@ func (s *Server) Close() error {
 	if err != nil {
 		err = s.http.Close()
 	}
-	<-s.served
+	<-s.stopped
 	return err
 }
 
 func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
-	free := make(chan struct{}, connsMax)
+	free := make(chan struct{}, concurrentRequestsMax)
 	// operators wraps a handler so that it requires an operator's certificate. For /metrics any certificate is enough,
 	// because the TLS handshake accepts only those of operators and monitors. Without TLS nothing is checked, because
 	// the server then listens only on loopback.

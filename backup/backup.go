@@ -48,18 +48,18 @@ type File struct {
 }
 
 const (
-	format      = 1
-	nameFormat  = "20060102T150405Z"
-	backupsDir  = "backups/"
-	personalDir = "personal/"
-	ageSuffix   = ".age"
-	erasedName  = "erased"
+	manifestFormat = 1
+	nameTimeLayout = "20060102T150405Z"
+	backupsDir     = "backups/"
+	personKeysDir  = "personal/"
+	ageSuffix      = ".age"
+	erasedListName = "erased"
 	// manifestBytesMax limits the size of a manifest. A manifest for 64 shards needs less than a tenth of this.
 	manifestBytesMax = 1 << 20
 )
 
-func manifestName(name string) string { return backupsDir + name + "/manifest.json" }
-func shardName(name string, shard holdfast.ShardID) string {
+func manifestPath(name string) string { return backupsDir + name + "/manifest.json" }
+func shardPath(name string, shard holdfast.ShardID) string {
 	return fmt.Sprintf("%s%s/shard-%d%s", backupsDir, name, shard, ageSuffix)
 }
 
@@ -97,7 +97,7 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 		m := Manifest{}
 		err = json.NewDecoder(io.LimitReader(content, manifestBytesMax)).Decode(&m)
 		content.Close()
-		if err != nil || m.Format != format || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
+		if err != nil || m.Format != manifestFormat || m.Name != path.Base(path.Dir(name)) || !m.hasAllShards() {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "backup", Field: "location", Err: err, Message: name + " cannot be read by this version"}
 		}
 		all = append(all, m)
@@ -126,7 +126,7 @@ func unavailable(err error) error {
 
 // readErased returns the ids of the holds whose personal data has been erased, from the list stored with the backups.
 func readErased(ctx context.Context, from Location) (holds []holdfast.HoldID, err error) {
-	content, err := from.Get(ctx, erasedName, 0)
+	content, err := from.Get(ctx, erasedListName, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -159,5 +159,5 @@ func checksum(ctx context.Context, from Location, name string) (bytes int64, sum
 
 // timeOf parses the timestamp in the name of a backup or key file.
 func timeOf(name string) (time.Time, error) {
-	return time.Parse(nameFormat, strings.TrimSuffix(path.Base(name), ageSuffix))
+	return time.Parse(nameTimeLayout, strings.TrimSuffix(path.Base(name), ageSuffix))
 }

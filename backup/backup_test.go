@@ -337,7 +337,7 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		must(t, to.Put(t.Context(), left, strings.NewReader("x")))
 	}
 	for range 3 {
-		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), Keep: 2}); err != nil {
+		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ

@@ -28,15 +28,15 @@ type Options struct {
 	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not
 	// backed up, and names and addresses are unreadable after a restore.
 	PersonalRecipient age.Recipient
-	PersonalKeep      time.Duration // how long to keep personal-data keys; 0 means PersonalKeepDefault
-	Keep              int           // number of backups to keep; 0 keeps all
-	// Skipped is optional. It is called when a member could not send its archive of a shard, for example because it is
+	PersonalRetention time.Duration // how long to keep those keys; 0 means PersonalRetentionDefault
+	KeepCount         int           // number of backups to keep; 0 keeps all
+	// OnMemberSkipped is optional. It is called when a member could not send its archive of a shard, for example because it is
 	// down or the archive is damaged. Create then tries the next member. It may be called from another goroutine.
-	Skipped func(member string, err error)
+	OnMemberSkipped func(member string, err error)
 }
 
-// PersonalKeepDefault is the default retention period for backups of personal-data keys.
-const PersonalKeepDefault = 7 * 24 * time.Hour
+// PersonalRetentionDefault is the default retention period for backups of personal-data keys.
+const PersonalRetentionDefault = 7 * 24 * time.Hour
 
 // Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
 // as complete only after each file has been read back and its checksum verified. Members check their archives while
@@ -51,7 +51,7 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 		return m, err
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	m = Manifest{Format: format, Name: now.Format(nameFormat), Cluster: routes.GetCluster(), Since: now, Time: now}
+	m = Manifest{Format: manifestFormat, Name: now.Format(nameTimeLayout), Cluster: routes.GetCluster(), Since: now, Time: now}
 	since := map[holdfast.ShardID]uint64{}
 	if len(before) > 0 {
 		last := before[len(before)-1]
@@ -81,7 +81,7 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if err != nil {
 		return m, err
 	}
-	if err := to.Put(ctx, manifestName(m.Name), bytes.NewReader(manifest)); err != nil {
+	if err := to.Put(ctx, manifestPath(m.Name), bytes.NewReader(manifest)); err != nil {
 		return m, unavailable(err)
 	}
 	return m, deleteOld(ctx, to, now, o)
@@ -131,10 +131,10 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 		order = append(order, members[i])
 	}
 	for _, m := range order {
-		if f.Bytes, f.SHA256, err = encrypt(ctx, to, shardName(name, f.Shard), o.Recipient, func(w io.Writer) error {
+		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), o.Recipient, func(w io.Writer) error {
 			err := c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
-			if err != nil && !errors.Is(err, io.ErrClosedPipe) && o.Skipped != nil { // a closed pipe: the location failed
-				o.Skipped(m.GetName(), err)
+			if err != nil && !errors.Is(err, io.ErrClosedPipe) && o.OnMemberSkipped != nil { // a closed pipe: the location failed
+				o.OnMemberSkipped(m.GetName(), err)
 			}
 			return err
 		}); err == nil || ctx.Err() != nil {
@@ -144,9 +144,9 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 	return f, fmt.Errorf("shard %d: %w", f.Shard, err)
 }
 
-// encrypt encrypts the output of the write callback and stores it. Then it reads the file back and compares the
+// storeEncrypted encrypts the output of the write callback and stores it. Then it reads the file back and compares the
 // checksum.
-func encrypt(ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error) (size int64, sum string, err error) {
+func storeEncrypted(ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()
 	h, written := sha256.New(), make(chan error, 1)
@@ -185,7 +185,7 @@ func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r
 	if err != nil {
 		return err
 	}
-	_, _, err = encrypt(ctx, to, personalDir+name+ageSuffix, r, func(w io.Writer) error { return binary.Write(w, binary.LittleEndian, all.Keys) })
+	_, _, err = storeEncrypted(ctx, to, personKeysDir+name+ageSuffix, r, func(w io.Writer) error { return binary.Write(w, binary.LittleEndian, all.Keys) })
 	return err
 }
 
@@ -212,7 +212,7 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	for _, hold := range append(known, fresh...) {
 		list.Write(hold[:])
 	}
-	if err := to.Put(ctx, erasedName, &list); err != nil {
+	if err := to.Put(ctx, erasedListName, &list); err != nil {
 		return unavailable(err)
 	}
 	return nil
@@ -224,8 +224,8 @@ func deleteOld(ctx context.Context, to Location, now time.Time, o Options) error
 	if err != nil {
 		return err
 	}
-	if o.Keep > 0 && len(complete) > o.Keep {
-		complete = complete[len(complete)-o.Keep:]
+	if o.KeepCount > 0 && len(complete) > o.KeepCount {
+		complete = complete[len(complete)-o.KeepCount:]
 	}
 	files, err := to.List(ctx, "")
 	if err != nil {
@@ -236,9 +236,9 @@ func deleteOld(ctx context.Context, to Location, now time.Time, o Options) error
 		if rest, ok := strings.CutPrefix(name, backupsDir); ok {
 			backup, _, _ := strings.Cut(rest, "/")
 			old = !slices.ContainsFunc(complete, func(m Manifest) bool { return m.Name == backup })
-		} else if strings.HasPrefix(name, personalDir) {
+		} else if strings.HasPrefix(name, personKeysDir) {
 			made, err := timeOf(name)
-			old = err == nil && now.Sub(made) > cmp.Or(o.PersonalKeep, PersonalKeepDefault)
+			old = err == nil && now.Sub(made) > cmp.Or(o.PersonalRetention, PersonalRetentionDefault)
 		}
 		if old {
 			if err := to.Delete(ctx, name); err != nil {

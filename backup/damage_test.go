@@ -68,7 +68,7 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 		to, err := backup.Open(filepath.Join(dir, location))
 		must(t, err)
 		m, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(),
-			Skipped: func(member string, err error) {
+			OnMemberSkipped: func(member string, err error) {
 				if strings.Contains(err.Error(), "the file is damaged") {
 					skipped = append(skipped, member)
 				}

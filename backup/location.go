@@ -78,7 +78,7 @@ func invalid(field, format string, args ...any) error {
 // folder is a Location in a file system.
 type folder string
 
-const partSuffix = ".part" // marks incomplete files
+const incompleteSuffix = ".part" // marks incomplete files
 
 func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
 
@@ -87,7 +87,7 @@ func (f folder) Put(_ context.Context, name string, content io.Reader) (err erro
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path+partSuffix, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	file, err := os.OpenFile(path+incompleteSuffix, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
@@ -96,9 +96,9 @@ func (f folder) Put(_ context.Context, name string, content io.Reader) (err erro
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err != nil {
-		return errors.Join(err, os.Remove(path+partSuffix))
+		return errors.Join(err, os.Remove(path+incompleteSuffix))
 	}
-	return os.Rename(path+partSuffix, path)
+	return os.Rename(path+incompleteSuffix, path)
 }
 
 func (f folder) Get(_ context.Context, name string, offset int64) (io.ReadCloser, error) {
@@ -114,7 +114,7 @@ func (f folder) Get(_ context.Context, name string, offset int64) (io.ReadCloser
 
 func (f folder) List(_ context.Context, prefix string) (names []string, err error) {
 	err = filepath.WalkDir(string(f), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.HasSuffix(path, partSuffix) {
+		if err != nil || entry.IsDir() || strings.HasSuffix(path, incompleteSuffix) {
 			return err
 		}
 		name, err := filepath.Rel(string(f), path)

@@ -46,9 +46,9 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// directoryLead is how far past the requested time a point-in-time restore replays the event directory. The margin
+// directoryReplayMargin is how far past the requested time a point-in-time restore replays the event directory. The margin
 // ensures that the directory lists every event on the other shards, even if the nodes' clocks differed slightly.
-const directoryLead = 2 * time.Second
+const directoryReplayMargin = 2 * time.Second
 
 // Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is
 // zero, at the end of the backup.
@@ -72,7 +72,7 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 	for _, f := range m.Files {
 		until := at
 		if f.Shard == holdfast.Directory && !at.IsZero() {
-			until = at.Add(directoryLead)
+			until = at.Add(directoryReplayMargin)
 		}
 		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
 			state, err := archive.Replay(dir, until)
@@ -93,7 +93,7 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 }
 
 func readKeys(ctx context.Context, from Location, name string, personal age.Identity) (keys []holdfast.PersonKey, err error) {
-	content, err := from.Get(ctx, personalDir+name+ageSuffix, 0)
+	content, err := from.Get(ctx, personKeysDir+name+ageSuffix, 0)
 	if err != nil {
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Err: err, Message: "the keys to personal data of this backup do not exist any more; without them no name and address can be read"}
 	}
@@ -126,7 +126,7 @@ func withExtracted(ctx context.Context, from Location, m Manifest, f File, key a
 		return errors.Join(invalid("key", "%v", err), d.close())
 	}
 	if err := errors.Join(extract(plain, dir), d.finish()); err != nil {
-		return fmt.Errorf("%s: %w", shardName(m.Name, f.Shard), err)
+		return fmt.Errorf("%s: %w", shardPath(m.Name, f.Shard), err)
 	}
 	return use(dir)
 }
@@ -168,12 +168,12 @@ type download struct {
 }
 
 const (
-	downloadAttempts = 5
+	downloadTriesMax = 5
 	downloadPause    = time.Second // delay before the first retry; doubles with each retry
 )
 
 func newDownload(ctx context.Context, from Location, m Manifest, f File) *download {
-	return &download{ctx: ctx, from: from, name: shardName(m.Name, f.Shard), want: f, hash: sha256.New()}
+	return &download{ctx: ctx, from: from, name: shardPath(m.Name, f.Shard), want: f, hash: sha256.New()}
 }
 
 func (d *download) Read(b []byte) (n int, err error) {
@@ -193,7 +193,7 @@ func (d *download) Read(b []byte) (n int, err error) {
 		if err == nil {
 			continue
 		}
-		if d.failures++; d.failures == downloadAttempts {
+		if d.failures++; d.failures == downloadTriesMax {
 			return 0, unavailable(fmt.Errorf("%s after %d of %d bytes: %w", d.name, d.offset, d.want.Bytes, err))
 		}
 		_ = d.close() // the error does not matter: the next attempt opens a new connection

@@ -44,14 +44,14 @@ type creds struct {
 
 func (c creds) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	// The context needs no timeout, because gRPC has already set a deadline on the connection.
-	return finish(context.Background(), c.identity.server(raw, c.roles))
+	return handshake(context.Background(), c.identity.server(raw, c.roles))
 }
 
 func (c creds) ClientHandshake(ctx context.Context, _ string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return finish(ctx, c.identity.client(raw, c.roles))
+	return handshake(ctx, c.identity.client(raw, c.roles))
 }
 
-func finish(ctx context.Context, conn *tls.Conn) (net.Conn, credentials.AuthInfo, error) {
+func handshake(ctx context.Context, conn *tls.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, nil, err

@@ -98,7 +98,7 @@ func (i *Identity) closeUntrusted(now *files) {
 	open := slices.Collect(maps.Keys(i.conns))
 	i.mu.Unlock()
 	for _, c := range open {
-		if _, err := now.verify(c.peer, c.since); err != nil {
+		if _, err := now.verify(c.peer, c.verifiedAt); err != nil {
 			i.log.Warn("closed a connection whose peer is no longer trusted", "remote", c.RemoteAddr(), "error", err)
 			c.Close()
 		}
@@ -108,9 +108,9 @@ func (i *Identity) closeUntrusted(now *files) {
 // conn is the raw connection underneath TLS. It is tracked so that it can be closed if its peer is no longer trusted.
 type conn struct {
 	net.Conn
-	identity *Identity
-	peer     []*x509.Certificate // the peer's certificate chain, set during the TLS handshake
-	since    time.Time
+	identity   *Identity
+	peer       []*x509.Certificate // the peer's certificate chain, set during the TLS handshake
+	verifiedAt time.Time
 }
 
 func (c *conn) Close() error {
@@ -145,7 +145,7 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 			}
 			i.mu.Lock()
 			defer i.mu.Unlock()
-			c.peer, c.since = state.PeerCertificates, time.Now()
+			c.peer, c.verifiedAt = state.PeerCertificates, time.Now()
 			i.conns[c] = struct{}{}
 			return nil
 		},

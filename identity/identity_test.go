@@ -172,7 +172,7 @@ func TestRotateAuthority(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []authority.Step{authority.Trusted, authority.Signs, authority.Finished} {
+	for _, want := range []authority.RotationStep{authority.NewKeyTrusted, authority.NewKeySigns, authority.OldKeyDeleted} {
 		a, err := authority.Open(site.dir) // reopen the authority for each step, as the CLI does
 		must(t, err)
 		step, err := a.Rotate()
@@ -180,7 +180,7 @@ func TestRotateAuthority(t *testing.T) {
 			t.Fatalf("step %d, %v", step, err)
 		}
 		for i, name := range []string{"n1", "n2"} {
-			if step == authority.Signs {
+			if step == authority.NewKeySigns {
 				if _, err := a.Issue(identity.Member, name, dirs[i], time.Hour); err != nil {
 					t.Fatal(err)
 				}

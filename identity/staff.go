@@ -20,8 +20,8 @@ type staffToken struct {
 // StaffTokenLife is how long VerifyStaffToken accepts a signature, even after its certificate has expired.
 const StaffTokenLife = 24 * time.Hour
 
-// signed returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
-func (s *staffToken) signed() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
+// signingInput returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
+func (s *staffToken) signingInput() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
 
 // SignStaffToken returns a token that contains the payload text, this program's signature, and its certificate chain.
 // It returns an error if the program's key type is not supported.
@@ -30,9 +30,9 @@ func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
 	for _, c := range own.Certificates {
 		s.Chain = append(s.Chain, c.Raw...)
 	}
-	method, err := methodOf(own.Certificates[0])
+	method, err := signingMethodOf(own.Certificates[0])
 	if err == nil {
-		s.Signature, err = method.Sign(s.signed(), own.PrivateKey)
+		s.Signature, err = method.Sign(s.signingInput(), own.PrivateKey)
 	}
 	if err != nil {
 		return nil, err
@@ -49,14 +49,14 @@ func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 		return nil, false
 	}
 	certs, err := x509.ParseCertificates(s.Chain)
-	if err != nil || len(certs) == 0 || len(certs) > chainMax {
+	if err != nil || len(certs) == 0 || len(certs) > chainLengthMax {
 		return nil, false
 	}
 	signer, err := i.current.Load().verify(certs, time.Unix(s.At, 0))
 	if err != nil || signer.Role != Settlement && signer.Role != Operator {
 		return nil, false
 	}
-	if method, err := methodOf(certs[0]); err != nil || method.Verify(s.signed(), s.Signature, certs[0].PublicKey) != nil {
+	if method, err := signingMethodOf(certs[0]); err != nil || method.Verify(s.signingInput(), s.Signature, certs[0].PublicKey) != nil {
 		return nil, false
 	}
 	return s.Text, true

@@ -19,8 +19,8 @@ import (
 // and puts its own certificate in the x5c header (RFC 7515). Nodes therefore need no additional keys to verify the
 // token, and revoking the certificate invalidates all tokens signed with it.
 
-// TokenLife is how long a user token is valid. A user who was removed can keep their access for at most this long.
-const TokenLife = 15 * time.Minute
+// UserTokenLife is how long a user token is valid. A user who was removed can keep their access for at most this long.
+const UserTokenLife = 15 * time.Minute
 
 // userClaims is the JWT payload of a user token. Its audience field is the cluster's name.
 type userClaims struct {
@@ -35,11 +35,11 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 	if own.name.Role != Settlement {
 		return "", expires, fmt.Errorf("%s may not sign in users: only settlement frontends may", own.name)
 	}
-	method, err := methodOf(own.svid.Certificates[0])
+	method, err := signingMethodOf(own.svid.Certificates[0])
 	if err != nil {
 		return "", expires, err
 	}
-	expires = now.Add(TokenLife)
+	expires = now.Add(UserTokenLife)
 	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, Role: u.Role, RegisteredClaims: jwt.RegisteredClaims{
 		Issuer: own.name.String(), Subject: u.Mail, Audience: jwt.ClaimStrings{own.name.Cluster}, IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(expires)}})
 	var chain []string
@@ -80,8 +80,8 @@ func (i *Identity) VerifyUser(token string) (holdfast.User, error) {
 	return holdfast.User{Organization: claims.Organization, Mail: claims.Subject, Role: claims.Role}, nil
 }
 
-// methodOf returns the JWT signing method for a certificate's key type.
-func methodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
+// signingMethodOf returns the JWT signing method for a certificate's key type.
+func signingMethodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
 	switch cert.PublicKey.(type) {
 	case *ecdsa.PublicKey:
 		return jwt.SigningMethodES256, nil
@@ -93,13 +93,13 @@ func methodOf(cert *x509.Certificate) (jwt.SigningMethod, error) {
 	return nil, errors.New("the key of this certificate cannot sign user tokens: use ECDSA P-256, Ed25519 or RSA")
 }
 
-// chainMax is the maximum length of the certificate chain in a token.
-const chainMax = 5
+// chainLengthMax is the maximum length of the certificate chain in a token.
+const chainLengthMax = 5
 
 // certsOf reads the certificate chain in a token's header.
 func certsOf(t *jwt.Token) (certs []*x509.Certificate, err error) {
 	chain, _ := t.Header["x5c"].([]any)
-	if len(chain) == 0 || len(chain) > chainMax {
+	if len(chain) == 0 || len(chain) > chainLengthMax {
 		return nil, errors.New("the token has no certificate")
 	}
 	for _, one := range chain {

@@ -108,7 +108,7 @@ func rpcs() (all []string) {
 func TestEveryRoleCallsEveryRPC(t *testing.T) {
 	rows := map[string][]string{}
 	for _, row := range access.Methods() {
-		rows[row.Name] = row.Programs
+		rows[row.Name] = row.ProgramRoles
 	}
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g := guard(t, s)

@@ -41,9 +41,9 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 	return context.WithValue(ctx, callerKey{}, caller), access.CheckMethod(caller, method)
 }
 
-// checkEvent returns an error if message, a request or a response, is about an event that the caller may not see. Only
+// authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see. Only
 // staff users are restricted to their organization's events. Messages that name no event always pass.
-func (s *Server) checkEvent(ctx context.Context, message any) error {
+func (s *Server) authorizeEvent(ctx context.Context, message any) error {
 	about, ok := message.(interface{ GetEvent() uint32 })
 	caller, known := callerOf(ctx)
 	if !ok || !known || caller.User.Role == holdfast.NoRole {
@@ -88,8 +88,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	}
 	// Assign s.ctx only if it differs. Claims.Stream reads s.ctx from a second goroutine, so even writing the same
 	// value would be a data race. For that stream, the context never differs.
-	if ctx := forEventOf(s.ctx, m); ctx != s.ctx {
+	if ctx := withEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}
-	return s.server.checkEvent(s.ctx, m)
+	return s.server.authorizeEvent(s.ctx, m)
 }

@@ -23,8 +23,8 @@ type claims struct {
 	*Server
 }
 
-// timeoutDefault is how long a batch may wait to be put into a log entry, if the client sets no timeout.
-const timeoutDefault = 10 * time.Second
+// batchTimeoutDefault is how long a batch may wait to be put into a log entry, if the client sets no timeout.
+const batchTimeoutDefault = 10 * time.Second
 
 func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, error) {
 	replies := make(chan node.Reply, 1)
@@ -37,7 +37,7 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 		if r.Err != nil {
 			return nil, r.Err
 		}
-		return convert.Result(b, r.LogPosition, r.Results, nil), nil
+		return convert.BatchResult(b, r.LogPosition, r.Results, nil), nil
 	case <-ctx.Done():
 		return nil, &holdfast.Error{Kind: holdfast.Unknown, Shard: holdfast.ShardID(b.GetShard()), Message: "the server did not answer in time", Err: ctx.Err()}
 	}
@@ -46,7 +46,7 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 // submitToNode checks a batch and passes it to the node. Unless it returns an error, done is called once. done must not
 // block.
 func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Batch, done func(node.Reply)) error {
-	opened, err := convert.OpenBatch(d, b)
+	opened, err := convert.CheckBatch(d, b)
 	if err != nil {
 		return err
 	}
@@ -59,14 +59,14 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 		author = caller.String()
 		// Commands of the kinds that buyers send are logged without an author. But if a staff user sends one that is
 		// audited, such as MailOrder, clear Buyers so that the audit log names the user.
-		opened.Buyers = opened.Buyers && !(opened.Audited && caller.IsStaff())
+		opened.AllFromBuyers = opened.AllFromBuyers && !(opened.AnyAudited && caller.IsStaff())
 	}
-	if opened.Buyers {
+	if opened.AllFromBuyers {
 		author = ""
 	}
-	wait := timeoutDefault
+	wait := batchTimeoutDefault
 	if ms := b.GetTimeoutMs(); ms > 0 {
-		wait = min(time.Duration(ms)*time.Millisecond, callMax)
+		wait = min(time.Duration(ms)*time.Millisecond, callDurationMax)
 	}
 	if c.tracer != nil && len(b.GetTraces()) > 0 {
 		answer, received := done, time.Now()
@@ -75,16 +75,16 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 			answer(r)
 		}
 	}
-	c.node.Submit(node.Batch{Shard: holdfast.ShardID(b.GetShard()), Commands: b.GetCommands(), Count: opened.Count, Priority: opened.Priority, Author: author,
+	c.node.Submit(node.Batch{Shard: holdfast.ShardID(b.GetShard()), Commands: b.GetCommands(), Count: opened.Count, Priority: opened.AllPriority, Author: author,
 		Deadline: time.Now().Add(wait), Done: done})
 	return nil
 }
 
 // Stream receives batches in a second goroutine and sends their results in this one.
 func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResult]) error {
-	f := &batchStream{claims: c, stream: stream, accepted: make(chan struct{}, batchesMax), results: make(chan *api.BatchResult, batchesMax), received: make(chan error, 1)}
-	go func() { f.received <- f.receive() }()
-	received, closing := f.received, c.closing.Done()
+	f := &batchStream{claims: c, stream: stream, unanswered: make(chan struct{}, unansweredBatchesMax), results: make(chan *api.BatchResult, unansweredBatchesMax), receiveErr: make(chan error, 1)}
+	go func() { f.receiveErr <- f.receive() }()
+	received, closing := f.receiveErr, c.closing.Done()
 	var last error
 	for {
 		select {
@@ -92,7 +92,7 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 			if err := stream.Send(r); err != nil {
 				return err
 			}
-			<-f.accepted
+			<-f.unanswered
 		case last = <-received:
 			received = nil
 		case <-closing:
@@ -101,7 +101,7 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 			return stream.Context().Err()
 		}
 		// If the client has finished sending or the server is closing, return once every accepted batch is answered.
-		if (received == nil || closing == nil) && len(f.accepted) == 0 {
+		if (received == nil || closing == nil) && len(f.unanswered) == 0 {
 			return last
 		}
 	}
@@ -110,10 +110,10 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 // batchStream is the state of one stream of batches.
 type batchStream struct {
 	*claims
-	stream   grpc.BidiStreamingServer[api.Batch, api.BatchResult]
-	accepted chan struct{}         // holds one token for each batch that was accepted and not answered
-	results  chan *api.BatchResult // has room for every accepted batch, so that sending to it never blocks
-	received chan error            // capacity 1: the error that receive returned
+	stream     grpc.BidiStreamingServer[api.Batch, api.BatchResult]
+	unanswered chan struct{}         // holds one token for each batch that was accepted and not answered
+	results    chan *api.BatchResult // has room for every accepted batch, so that sending to it never blocks
+	receiveErr chan error            // capacity 1: the error that receive returned
 }
 
 // receive passes batches to the node until the client closes its side or the stream ends.
@@ -127,17 +127,17 @@ func (f *batchStream) receive() error {
 			return err
 		}
 		select {
-		case f.accepted <- struct{}{}:
+		case f.unanswered <- struct{}{}:
 		case <-f.stream.Context().Done():
 			return f.stream.Context().Err()
 		}
 		if f.closing.Err() != nil {
 			err = errClosing
 		} else {
-			err = f.submitToNode(f.stream.Context(), &d, b, func(r node.Reply) { f.results <- convert.Result(b, r.LogPosition, r.Results, r.Err) })
+			err = f.submitToNode(f.stream.Context(), &d, b, func(r node.Reply) { f.results <- convert.BatchResult(b, r.LogPosition, r.Results, r.Err) })
 		}
 		if err != nil {
-			f.results <- convert.Result(b, holdfast.LogPosition{}, nil, err)
+			f.results <- convert.BatchResult(b, holdfast.LogPosition{}, nil, err)
 		}
 	}
 }

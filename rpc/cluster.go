@@ -19,13 +19,13 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// members implements the Cluster service. Routes and Status work without a leader.
-type members struct {
+// clusterService implements the Cluster service. Routes and Status work without a leader.
+type clusterService struct {
 	api.UnimplementedClusterServer
 	*Server
 }
 
-func (s *members) Routes(context.Context, *api.RoutesRequest) (*api.RoutesResponse, error) {
+func (s *clusterService) Routes(context.Context, *api.RoutesRequest) (*api.RoutesResponse, error) {
 	return routesMessage(s.node.Routes()), nil
 }
 
@@ -38,7 +38,7 @@ func routesMessage(r node.Routes) *api.RoutesResponse {
 	return answer
 }
 
-func (s *members) Status(context.Context, *api.StatusRequest) (*api.StatusResponse, error) {
+func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.StatusResponse, error) {
 	return statusMessage(s.node.Status()), nil
 }
 
@@ -58,7 +58,7 @@ func statusMessage(n node.Status) *api.StatusResponse {
 	return answer
 }
 
-func (s *members) Digest(ctx context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
+func (s *clusterService) Digest(ctx context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
 	hash, err := s.node.Digest(ctx, holdfast.ShardID(q.GetShard()), q.GetIndex())
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (s *members) Digest(ctx context.Context, q *api.DigestRequest) (*api.Digest
 	return &api.DigestResponse{Index: q.GetIndex(), Hash: hash[:]}, nil
 }
 
-func (s *members) Users(ctx context.Context, q *api.UsersRequest) (*api.UsersResponse, error) {
+func (s *clusterService) Users(ctx context.Context, q *api.UsersRequest) (*api.UsersResponse, error) {
 	var users []holdfast.User
 	if _, err := s.node.ReadDirectory(ctx, false, func(m *directory.Machine) { users = m.Users() }); err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (s *members) Users(ctx context.Context, q *api.UsersRequest) (*api.UsersRes
 	return convert.Users(users, q), nil
 }
 
-func (s *members) ChangeMember(ctx context.Context, q *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {
+func (s *clusterService) ChangeMember(ctx context.Context, q *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {
 	change := node.MemberChange(q.GetChange())
 	if q.GetId() == "" || change < node.Promote || change > node.Remove {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "change member", Field: "id", Message: "a member's id and a known change are required"}
@@ -85,20 +85,20 @@ func (s *members) ChangeMember(ctx context.Context, q *api.ChangeMemberRequest) 
 	return &api.ChangeMemberResponse{}, s.node.ChangeMember(ctx, holdfast.ShardID(q.GetShard()), change, q.GetId())
 }
 
-func (s *members) Drain(_ context.Context, q *api.DrainRequest) (*api.DrainResponse, error) {
+func (s *clusterService) Drain(_ context.Context, q *api.DrainRequest) (*api.DrainResponse, error) {
 	s.node.Drain(!q.GetEnd())
 	return &api.DrainResponse{}, nil
 }
 
-func (s *members) FinalizeUpgrade(context.Context, *api.FinalizeUpgradeRequest) (*api.FinalizeUpgradeResponse, error) {
+func (s *clusterService) FinalizeUpgrade(context.Context, *api.FinalizeUpgradeRequest) (*api.FinalizeUpgradeResponse, error) {
 	return &api.FinalizeUpgradeResponse{}, s.node.FinalizeUpgrade()
 }
 
-func (s *members) Leave(ctx context.Context, _ *api.LeaveRequest) (*api.LeaveResponse, error) {
+func (s *clusterService) Leave(ctx context.Context, _ *api.LeaveRequest) (*api.LeaveResponse, error) {
 	return &api.LeaveResponse{}, s.node.Leave(ctx)
 }
 
-func (s *members) Transfer(ctx context.Context, q *api.TransferRequest) (*api.TransferResponse, error) {
+func (s *clusterService) Transfer(ctx context.Context, q *api.TransferRequest) (*api.TransferResponse, error) {
 	if q.GetTo() == "" || len(q.GetTo()) > holdfast.NameBytesMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "transfer", Field: "to", Message: "the target member's name is required"}
 	}
@@ -111,7 +111,7 @@ func (s *members) Transfer(ctx context.Context, q *api.TransferRequest) (*api.Tr
 // backupPartBytes is the size of the chunks in which Backup streams its data.
 const backupPartBytes = 256 << 10
 
-func (s *members) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer[api.BackupPart]) error {
+func (s *clusterService) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer[api.BackupPart]) error {
 	files, err := s.node.Backup(stream.Context(), holdfast.ShardID(q.GetShard()), q.GetSince(), q.GetIndex())
 	if err != nil {
 		return err

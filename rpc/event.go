@@ -22,7 +22,7 @@ type events struct {
 	*Server
 }
 
-func stale(c api.Consistency) bool { return c == api.Consistency_STALE }
+func allowsStale(c api.Consistency) bool { return c == api.Consistency_STALE }
 
 // shardRead is a request that reads from one shard.
 type shardRead interface {
@@ -34,24 +34,24 @@ type shardRead interface {
 // until the state includes all earlier commits.
 func readMachine[T any](ctx context.Context, s *Server, q shardRead, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
 	var missing error
-	read, err := s.node.Read(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()), func(m *fsm.Machine) {
+	read, err := s.node.Read(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()), func(m *fsm.Machine) {
 		found, missing = find(m)
 	})
 	return found, convert.LogPosition(read), cmp.Or(err, missing)
 }
 
-// streamPages calls pages with a copy-on-write view of a shard, so the shard is not blocked. After ordersMax,
-// send fails.
+// streamPages serves a call that streams a long list. It passes writePages a copy-on-write view of the shard, so that
+// the shard is not blocked. The send function fails once the call has lasted listDurationMax.
 func streamPages[P any](s *Server, q shardRead, stream grpc.ServerStreamingServer[P],
-	pages func(view *fsm.StateView, at *api.LogPosition, send func(*P) error) error) error {
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
+	writePages func(view *fsm.StateView, at *api.LogPosition, send func(*P) error) error) error {
+	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}
 	defer view.Release()
-	return pages(view, convert.LogPosition(at), func(page *P) error {
+	return writePages(view, convert.LogPosition(at), func(page *P) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func streamPages[P any](s *Server, q shardRead, stream grpc.ServerStreamingServe
 
 func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListEventsResponse, error) {
 	var all []directory.Assignment
-	if _, err := s.node.ReadDirectory(ctx, stale(q.GetConsistency()), func(m *directory.Machine) { all = m.Assignments() }); err != nil {
+	if _, err := s.node.ReadDirectory(ctx, allowsStale(q.GetConsistency()), func(m *directory.Machine) { all = m.Assignments() }); err != nil {
 		return nil, err
 	}
 	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
@@ -141,7 +141,7 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 
 // Seats returns the state of every seat of an event. It reads from a copy-on-write view, so the shard is not blocked.
 func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, 
 // Audit streams a shard's audit log. Except on the directory shard, it reads from a copy-on-write view, so that ticket
 // sales are not blocked.
 func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
+	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
 	if holdfast.ShardID(q.GetShard()) == holdfast.Directory {
 		var records []*auditlog.Record
@@ -171,7 +171,7 @@ func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[ap
 }
 
 func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {
-	ctx, cancel := context.WithTimeout(stream.Context(), ordersMax)
+	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
 	if len(q.GetCode()) > 0 {
 		page, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.CodePage, error) { return convert.FindCode(m, q) })
@@ -186,7 +186,7 @@ func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 			return err
 		}
 	}
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}

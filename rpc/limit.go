@@ -18,60 +18,60 @@ import (
 // Limits of the server, with what happens when they are reached. gRPC's defaults are too high: unlimited streams,
 // messages of 2 GiB, and two minutes for a handshake.
 const (
-	ConnsMaxDefault  = 1024                           // connections; more are closed at once
-	connsPeerShare   = 4                              // one address may use 1/4 of the connections
-	streamsMax       = 256                            // calls on one connection; more wait in the client
-	receiveBytesMax  = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
-	sendBytesMax     = 16 << 20                       // fits the largest answers: event lists and 2 MiB seat maps
-	headerBytesMax   = 16 << 10                       // larger headers fail the call
-	handshakeMax     = 5 * time.Second                // a connection with a slower handshake is closed
-	idleMax          = 5 * time.Minute                // a connection without calls is closed
-	batchesMax       = 32                             // unanswered batches per stream; at the limit, reading pauses
-	callMax          = 30 * time.Second               // duration of a call, even if its client allows more
-	ordersMax        = 2 * time.Minute                // duration of a call that sends a long list, such as all orders
-	windowBytes      = 4 << 20                        // flow-control window of a stream: room for several batches
-	connWindowBytes  = 16 << 20                       // flow-control window of a connection: room for several streams
-	bufferBytes      = 128 << 10                      // read and write buffers; large enough for most batches
-	keepaliveTime    = 30 * time.Second               // idle time before the server pings a client
-	keepaliveTimeout = 10 * time.Second               // time limit for the answer to a ping
-	keepaliveMinTime = 10 * time.Second               // a client that pings more often is disconnected
+	ConnsMaxDefault      = 1024                           // connections; more are closed at once
+	connsPerPeerDivisor  = 4                              // one address may use 1/4 of the connections
+	streamsMax           = 256                            // calls on one connection; more wait in the client
+	receiveBytesMax      = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
+	sendBytesMax         = 16 << 20                       // fits the largest answers: event lists and 2 MiB seat maps
+	headerBytesMax       = 16 << 10                       // larger headers fail the call
+	handshakeTimeout     = 5 * time.Second                // a connection with a slower handshake is closed
+	idleTimeout          = 5 * time.Minute                // a connection without calls is closed
+	unansweredBatchesMax = 32                             // unanswered batches per stream; at the limit, reading pauses
+	callDurationMax      = 30 * time.Second               // duration of a call, even if its client allows more
+	listDurationMax      = 2 * time.Minute                // duration of a call that sends a long list, such as all orders
+	windowBytes          = 4 << 20                        // flow-control window of a stream: room for several batches
+	connWindowBytes      = 16 << 20                       // flow-control window of a connection: room for several streams
+	bufferBytes          = 128 << 10                      // read and write buffers; large enough for most batches
+	keepaliveTime        = 30 * time.Second               // idle time before the server pings a client
+	keepaliveTimeout     = 10 * time.Second               // time limit for the answer to a ping
+	keepaliveMinTime     = 10 * time.Second               // a client that pings more often is disconnected
 )
 
-// limits returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing a busy
+// limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing a busy
 // connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed size,
 // so that gRPC sends no pings to estimate the bandwidth.
-func limits() []grpc.ServerOption {
+func limitOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(streamsMax),
 		grpc.MaxRecvMsgSize(receiveBytesMax),
 		grpc.MaxSendMsgSize(sendBytesMax),
 		grpc.MaxHeaderListSize(headerBytesMax),
-		grpc.ConnectionTimeout(handshakeMax),
+		grpc.ConnectionTimeout(handshakeTimeout),
 		grpc.InitialWindowSize(windowBytes),
 		grpc.InitialConnWindowSize(connWindowBytes),
 		grpc.ReadBufferSize(bufferBytes),
 		grpc.WriteBufferSize(bufferBytes),
-		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleMax, Time: keepaliveTime, Timeout: keepaliveTimeout}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTimeout, Time: keepaliveTime, Timeout: keepaliveTimeout}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: keepaliveMinTime, PermitWithoutStream: true}),
 		grpc.WaitForHandlers(true),
 	}
 }
 
-// unary wraps every unary call: it authorizes the caller, limits the duration, recovers panics and converts errors to
+// interceptUnary wraps every unary call: it authorizes the caller, limits the duration, recovers panics and converts errors to
 // gRPC statuses.
-func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callMax)
+func (s *Server) interceptUnary(ctx context.Context, q any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callDurationMax)
 	defer cancel()
-	defer s.count(info.FullMethod, &err)
+	defer s.countCall(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
 	if ctx, err = s.authorize(ctx, info.FullMethod); err == nil {
-		err = s.checkEvent(ctx, q)
+		err = s.authorizeEvent(ctx, q)
 	}
 	if err == nil {
-		answer, err = handle(forEventOf(ctx, q), q)
+		answer, err = handle(withEventOf(ctx, q), q)
 	}
 	if err == nil {
-		err = s.checkEvent(ctx, answer)
+		err = s.authorizeEvent(ctx, answer)
 	}
 	if err != nil {
 		return nil, convert.Status(err)
@@ -79,9 +79,9 @@ func (s *Server) unary(ctx context.Context, q any, info *grpc.UnaryServerInfo, h
 	return answer, nil
 }
 
-// stream is the interceptor for streaming calls. It does the same as Server.unary, but sets no time limit.
-func (s *Server) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
-	defer s.count(info.FullMethod, &err)
+// interceptStream is the interceptor for streaming calls. It does the same as Server.unary, but sets no time limit.
+func (s *Server) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
+	defer s.countCall(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
 	ctx, err := s.authorize(stream.Context(), info.FullMethod)
 	if err != nil {
@@ -119,8 +119,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if peer := peerOf(conn); l.enter(peer) {
-			return &limitedConn{Conn: conn, leave: sync.OnceFunc(func() { l.leave(peer) })}, nil
+		if peer := peerOf(conn); l.tryAdd(peer) {
+			return &limitedConn{Conn: conn, onClose: sync.OnceFunc(func() { l.remove(peer) })}, nil
 		}
 		_ = conn.Close() // over the limit: reject the connection
 	}
@@ -135,7 +135,7 @@ func peerOf(conn net.Conn) string {
 	return host
 }
 
-func (l *limitedListener) enter(peer string) bool {
+func (l *limitedListener) tryAdd(peer string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.total >= l.max || l.open[peer] >= l.perPeer {
@@ -146,7 +146,7 @@ func (l *limitedListener) enter(peer string) bool {
 	return true
 }
 
-func (l *limitedListener) leave(peer string) {
+func (l *limitedListener) remove(peer string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total--
@@ -157,10 +157,10 @@ func (l *limitedListener) leave(peer string) {
 
 type limitedConn struct {
 	net.Conn
-	leave func()
+	onClose func()
 }
 
 func (c *limitedConn) Close() error {
-	c.leave()
+	c.onClose()
 	return c.Conn.Close()
 }

@@ -27,8 +27,8 @@ func (s *moves) Get(ctx context.Context, q *api.MoveRequest) (state *api.MoveSta
 	return state, err
 }
 
-// forEventOf returns a context that makes reads fail if the request's event has moved to another shard.
-func forEventOf(ctx context.Context, request any) context.Context {
+// withEventOf returns a context that makes reads fail if the request's event has moved to another shard.
+func withEventOf(ctx context.Context, request any) context.Context {
 	if about, ok := request.(interface{ GetEvent() uint32 }); ok {
 		return node.ForEvent(ctx, holdfast.EventID(about.GetEvent()))
 	}

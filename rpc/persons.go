@@ -24,11 +24,11 @@ func personKey(hold, salt []byte) (k holdfast.PersonKey, err error) {
 	if k.Hold, err = convert.ID[holdfast.HoldID]("hold", hold); err != nil {
 		return k, err
 	}
-	return k, fill("salt", k.Salt[:], salt)
+	return k, copyFixedSize("salt", k.Salt[:], salt)
 }
 
-// fill copies a request's bytes into a fixed-size destination. If the lengths differ, the error names the field.
-func fill(field string, to, from []byte) error {
+// copyFixedSize copies a request's bytes into a fixed-size destination. If the lengths differ, the error names the field.
+func copyFixedSize(field string, to, from []byte) error {
 	if copy(to, from) != len(to) || len(from) != len(to) {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: "has the wrong size"}
 	}
@@ -38,7 +38,7 @@ func fill(field string, to, from []byte) error {
 func (s *persons) Put(ctx context.Context, q *api.PutPersonKeyRequest) (*api.PersonKeyResponse, error) {
 	k, err := personKey(q.GetHold(), q.GetSalt())
 	if err == nil {
-		err = fill("wrapped", k.Wrapped[:], q.GetWrapped())
+		err = copyFixedSize("wrapped", k.Wrapped[:], q.GetWrapped())
 	}
 	if k.Event = holdfast.EventID(q.GetEvent()); err == nil {
 		err = s.node.PersonKeys().Put(ctx, k)

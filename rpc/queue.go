@@ -57,7 +57,7 @@ func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamin
 
 func (s *queues) Keys(ctx context.Context, q *api.KeysRequest) (*api.KeysResponse, error) {
 	var keys []holdfast.FrontendKey
-	if _, err := s.node.ReadDirectory(ctx, stale(q.GetConsistency()), func(m *directory.Machine) { keys = m.Keys() }); err != nil {
+	if _, err := s.node.ReadDirectory(ctx, allowsStale(q.GetConsistency()), func(m *directory.Machine) { keys = m.Keys() }); err != nil {
 		return nil, err
 	}
 	return convert.Keys(keys), nil

@@ -19,15 +19,15 @@ type reports struct {
 	*Server
 }
 
-// reportMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts buyers'
+// reportDurationMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts buyers'
 // names and forwards the data to a user's download as it goes.
-const reportMax = 20 * time.Minute
+const reportDurationMax = 20 * time.Minute
 
 func (s *reports) Sales(ctx context.Context, q *api.GetEventRequest) (*api.SalesFigures, error) {
 	var e convert.EventView
 	var missing error
 	shard := holdfast.ShardID(q.GetShard())
-	view, at, err := s.node.ReadWithView(ctx, shard, stale(q.GetConsistency()), func(m *fsm.Machine) {
+	view, at, err := s.node.ReadWithView(ctx, shard, allowsStale(q.GetConsistency()), func(m *fsm.Machine) {
 		e, missing = convert.FindEvent(m, holdfast.EventID(q.GetEvent()))
 	})
 	if err != nil {
@@ -47,9 +47,9 @@ func (s *reports) Orders(q *api.ReportOrdersRequest, stream grpc.ServerStreaming
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(stream.Context(), reportMax)
+	ctx, cancel := context.WithTimeout(stream.Context(), reportDurationMax)
 	defer cancel()
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return err
 	}

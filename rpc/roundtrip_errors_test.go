@@ -70,7 +70,7 @@ func testFailures(t *testing.T, w *wire) {
 		w.checked(t, f, *got, want)
 
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
-			return []proto.Message{convert.Result(q.(*api.Batch), holdfast.LogPosition{}, nil, &e)}, nil
+			return []proto.Message{convert.BatchResult(q.(*api.Batch), holdfast.LogPosition{}, nil, &e)}, nil
 		})
 		_, err = w.client.Hold(t.Context(), in.Q)
 		if !errors.As(err, &got) {
@@ -122,7 +122,7 @@ func testApply(t *testing.T, w *wire) {
 				t.Errorf("the client sent %x, want %+v", b.GetCommands(), step.wants)
 			}
 			w.seen.note(reflect.ValueOf(step.wants))
-			return single(convert.Result(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
+			return single(convert.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
 		got, err := w.client.ApplyEvent(t.Context(), in.Spec)
 		must(t, err)
@@ -150,7 +150,7 @@ func testBatches(t *testing.T, w *wire) {
 				in.First.Event != in.Event.ID {
 				t.Errorf("the client sent %x, want %x", b.GetCommands(), want)
 			}
-			return single(convert.Result(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
+			return single(convert.BatchResult(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
 		})
 		got, err := w.client.Do(t.Context(), in.Event, cmds, nil)
 		must(t, err)

@@ -35,7 +35,7 @@ func testMembers(t *testing.T, w *wire) {
 			return c.UsersByMail(ctx, "a@b")
 		}, func(all []holdfast.User) []holdfast.User { return all })
 	own := newWire(t) // use a separate client, because the fake routes below would break the shared one
-	own.routes, own.seen, own.traced = true, w.seen, w.traced
+	own.customRoutes, own.seen, own.traced = true, w.seen, w.traced
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {
 			m, err := c.Routes(ctx, client.AllowStale())

@@ -48,8 +48,8 @@ type Server struct {
 	once    sync.Once
 }
 
-// drainMax is how long Close waits for unanswered batches.
-const drainMax = 3 * time.Second
+// drainTimeout is how long Close waits for unanswered batches.
+const drainTimeout = 3 * time.Second
 
 // New returns a gRPC server for a node. If cfg.Identity is nil, there is no TLS, so New refuses a listener that other
 // machines can reach.
@@ -68,12 +68,12 @@ func New(cfg Config) (*Server, error) {
 			"give the node certificates, or listen on a loopback address such as 127.0.0.1")
 	}
 	conns := cmp.Or(cfg.ConnsMax, ConnsMaxDefault)
-	s := &Server{node: cfg.Node, identity: cfg.Identity, listener: limitConns(cfg.Listener, conns, conns/connsPeerShare),
+	s := &Server{node: cfg.Node, identity: cfg.Identity, listener: limitConns(cfg.Listener, conns, conns/connsPerPeerDivisor),
 		tracer: cfg.Tracer, calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "holdfast_rpc_calls_total",
 			Help: "gRPC calls that have ended. A stream counts once."}, []string{"method", "code"})}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.closing, s.cancel = context.WithCancel(context.Background())
-	options := append(limits(), grpc.ChainUnaryInterceptor(s.unary), grpc.ChainStreamInterceptor(s.stream))
+	options := append(limitOptions(), grpc.ChainUnaryInterceptor(s.interceptUnary), grpc.ChainStreamInterceptor(s.interceptStream))
 	if cfg.Identity != nil {
 		options = append(options, grpc.Creds(cfg.Identity.ServerCredentials()))
 	}
@@ -84,7 +84,7 @@ func New(cfg Config) (*Server, error) {
 	api.RegisterClaimsServer(s.grpc, &claims{Server: s})
 	api.RegisterEventsServer(s.grpc, &events{Server: s})
 	api.RegisterQueueServer(s.grpc, &queues{Server: s})
-	api.RegisterClusterServer(s.grpc, &members{Server: s})
+	api.RegisterClusterServer(s.grpc, &clusterService{Server: s})
 	api.RegisterMovesServer(s.grpc, &moves{Server: s})
 	api.RegisterPersonsServer(s.grpc, &persons{Server: s})
 	api.RegisterSettlementServer(s.grpc, &settlement{Server: s})
@@ -96,7 +96,7 @@ func New(cfg Config) (*Server, error) {
 // Metrics returns the server's Prometheus collector.
 func (s *Server) Metrics() prometheus.Collector { return s.calls }
 
-func (s *Server) count(method string, err *error) {
+func (s *Server) countCall(method string, err *error) {
 	s.calls.WithLabelValues(strings.TrimPrefix(method, "/holdfast.v1."), status.Code(*err).String()).Inc()
 }
 
@@ -109,12 +109,12 @@ func (s *Server) Serve() error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Op: "serve", Message: "the server stopped accepting clients", Err: err}
 }
 
-// Close refuses new requests, waits up to drainMax for unanswered batches, and closes every connection. It may be
+// Close refuses new requests, waits up to drainTimeout for unanswered batches, and closes every connection. It may be
 // called more than once.
 func (s *Server) Close() error {
 	s.once.Do(func() {
 		s.cancel()
-		timer := time.AfterFunc(drainMax, s.grpc.Stop)
+		timer := time.AfterFunc(drainTimeout, s.grpc.Stop)
 		defer timer.Stop()
 		s.grpc.GracefulStop()
 	})

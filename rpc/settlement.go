@@ -58,7 +58,7 @@ func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRe
 // Effects returns one page of a shard's unfinished tasks, such as captures and refunds. It reads from a copy-on-write
 // view, so the shard is not blocked.
 func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (s *settlement) Quote(ctx context.Context, q *api.QuoteRequest) (*api.Quote
 }
 
 func (s *settlement) Progress(ctx context.Context, q *api.PaymentsRequest) (*api.EventProgress, error) {
-	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), stale(q.GetConsistency()))
+	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}

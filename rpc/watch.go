@@ -29,6 +29,6 @@ func (s *events) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 
 func changesMessage(c node.Changes) *api.Changes {
 	return &api.Changes{LogPosition: convert.LogPosition(c.Position), Revision: uint64(c.Revision), Full: c.Full, States: c.States,
-		Seats: convert.Seats(c.Seats), SeatStates: convert.States(c.SeatStates), Sale: uint32(c.Sale),
+		Seats: convert.Seats(c.Seats), SeatStates: convert.SeatStates(c.SeatStates), Sale: uint32(c.Sale),
 		Queue: convert.QueueSummary(c.Queue)}
 }

@@ -22,17 +22,17 @@ import (
 // wire replaces the network between a client and a node. It encodes and decodes each message, records which fields are
 // set, and replies with the answers that the current test case provides.
 type wire struct {
-	client *client.Client
-	routes bool // if true, the test case answers route requests instead of the built-in stub
+	client       *client.Client
+	customRoutes bool // if true, the test case answers route requests instead of the built-in stub
 
-	mu     sync.Mutex // guards the fields below
-	answer func(proto.Message) ([]proto.Message, error)
-	asked  proto.Message // the client's last request
-	// invented is true while a test case answers with a generated protobuf message instead of one that the server's
+	mu          sync.Mutex // guards the fields below
+	answer      func(proto.Message) ([]proto.Message, error)
+	lastRequest proto.Message // the client's last request
+	// fabricatedAnswer is true while a test case answers with a generated protobuf message instead of one that the server's
 	// code has built. Such a message proves nothing about the server, so its fields are not recorded in seen.
-	invented bool
-	seen     coverage // fields that were set in messages, in commands, and in the client's results
-	traced   coverage // input fields that were shown to affect the resulting message
+	fabricatedAnswer bool
+	seen             coverage // fields that were set in messages, in commands, and in the client's results
+	traced           coverage // input fields that were shown to affect the resulting message
 }
 
 // shardsMax is the number of shards that the fake cluster reports.
@@ -50,7 +50,7 @@ func newWire(t *testing.T) *wire {
 
 // carry plays the server: it returns the responses to request q.
 func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
-	if _, ok := q.(*api.RoutesRequest); ok && !w.routes {
+	if _, ok := q.(*api.RoutesRequest); ok && !w.customRoutes {
 		routes := &api.RoutesResponse{Cluster: "cluster", Members: []*api.Member{{Id: "id", Name: "n1",
 			ClientAddress: "n1"}}}
 		for shard := range uint32(shardsMax + 1) {
@@ -60,11 +60,11 @@ func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.asked, w.invented = q, false
+	w.lastRequest, w.fabricatedAnswer = q, false
 	answers, err := w.answer(q)
 	w.seen.note(reflect.ValueOf(q))
 	for _, m := range answers {
-		if v := reflect.ValueOf(m); !w.invented {
+		if v := reflect.ValueOf(m); !w.fabricatedAnswer {
 			w.seen.note(v)
 		} else {
 			for i := range v.Elem().NumField() {
@@ -145,7 +145,7 @@ func reads[F, A any](t *testing.T, w *wire, serve func(F) []proto.Message,
 	t.Helper()
 	for f, in := range rounds[F] {
 		w.answers(func(proto.Message) ([]proto.Message, error) {
-			w.invented = hasMessage(reflect.TypeFor[F]())
+			w.fabricatedAnswer = hasMessage(reflect.TypeFor[F]())
 			return serve(in), nil
 		})
 		got, err := ask(t.Context(), w.client, in)
@@ -248,9 +248,9 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 	w.answers(func(q proto.Message) ([]proto.Message, error) {
 		b := q.(*api.Batch)
 		var decoder command.Decoder
-		if _, err := convert.OpenBatch(&decoder, b); err != nil {
+		if _, err := convert.CheckBatch(&decoder, b); err != nil {
 			t.Errorf("%T: %v", want, err)
-			return []proto.Message{convert.Result(b, d.LogPosition, nil, err)}, nil
+			return []proto.Message{convert.BatchResult(b, d.LogPosition, nil, err)}, nil
 		}
 		if cmd, _, _ := command.Split(b.GetCommands()); want.Head().ID == (holdfast.CommandID{}) {
 			want.Head().ID = command.IDOf(cmd)
@@ -262,7 +262,7 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 		if shard := holdfast.ShardID(b.GetShard()); shard != d.LogPosition.Shard {
 			t.Errorf("%T: the client asked shard %d, want %d", want, shard, d.LogPosition.Shard)
 		}
-		return []proto.Message{convert.Result(b, d.LogPosition, d.Result.Append(nil), nil)}, nil
+		return []proto.Message{convert.BatchResult(b, d.LogPosition, d.Result.Append(nil), nil)}, nil
 	})
 }
 
@@ -270,5 +270,5 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 func (w *wire) question() proto.Message {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.asked
+	return w.lastRequest
 }

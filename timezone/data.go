@@ -19,19 +19,19 @@ import (
 )
 
 //go:embed zoneinfo.tar.gz
-var archive []byte
+var embeddedArchive []byte
 
 // systemFolders are the places where operating systems keep compiled zone data.
 var systemFolders = []string{"/usr/share/zoneinfo", "/usr/lib/zoneinfo", "/usr/share/lib/zoneinfo", "/etc/zoneinfo"}
 
-// data is one release of the zone rules.
-type data struct {
+// zoneData is one release of the zone rules.
+type zoneData struct {
 	release string // name of the tzdata release, such as 2026f
 	read    func(name string) ([]byte, error)
 }
 
 // current returns the zone data that this process uses. It is chosen on the first call.
-var current = sync.OnceValue(func() *data {
+var current = sync.OnceValue(func() *zoneData {
 	newest := embedded()
 	for _, folder := range systemFolders {
 		if d := system(os.DirFS(folder)); isNewer(d.release, newest.release) {
@@ -42,12 +42,12 @@ var current = sync.OnceValue(func() *data {
 })
 
 // embedded returns the data in the binary.
-var embedded = sync.OnceValue(func() *data {
-	files, err := unpack(archive)
+var embedded = sync.OnceValue(func() *zoneData {
+	files, err := unpack(embeddedArchive)
 	if err != nil {
 		panic(fmt.Sprintf("the zone data in this binary is damaged: %v", err))
 	}
-	return &data{release: strings.TrimSpace(string(files["+VERSION"])), read: func(name string) ([]byte, error) {
+	return &zoneData{release: strings.TrimSpace(string(files["+VERSION"])), read: func(name string) ([]byte, error) {
 		if content, ok := files[name]; ok {
 			return content, nil
 		}
@@ -81,8 +81,8 @@ func unpack(compressed []byte) (map[string][]byte, error) {
 }
 
 // system returns the operating system's zone data in folder. The release is empty if the folder has no version file.
-func system(folder fs.FS) *data {
-	d := &data{read: func(name string) ([]byte, error) { return fs.ReadFile(folder, name) }}
+func system(folder fs.FS) *zoneData {
+	d := &zoneData{read: func(name string) ([]byte, error) { return fs.ReadFile(folder, name) }}
 	if text, err := fs.ReadFile(folder, "tzdata.zi"); err == nil { // Linux names the release in this file's first line
 		line, _, _ := strings.Cut(string(text), "\n")
 		d.release, _ = strings.CutPrefix(line, "# version ")
@@ -138,7 +138,7 @@ func Load(name string) (*time.Location, error) {
 	return loc, nil
 }
 
-func (d *data) load(name string) (*time.Location, error) {
+func (d *zoneData) load(name string) (*time.Location, error) {
 	content, err := d.read(name)
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func unknownZone(name string) error {
 
 // Names returns the names of all zones in alphabetical order.
 func Names() []string {
-	files, _ := unpack(archive)
+	files, _ := unpack(embeddedArchive)
 	delete(files, "+VERSION")
 	return slices.Sorted(maps.Keys(files))
 }

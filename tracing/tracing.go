@@ -25,23 +25,23 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// header is the name of the W3C trace context in HTTP and gRPC.
-const header = "traceparent"
+// traceparentHeader is the name of the W3C trace context in HTTP and gRPC.
+const traceparentHeader = "traceparent"
 
-// requestedPerSecond limits how many traces outside callers can trigger by sending a traceparent header.
-const requestedPerSecond = 20
+// forcedTracesPerSecond limits how many traces outside callers can trigger by sending a traceparent header.
+const forcedTracesPerSecond = 20
 
 // Tracer records spans. It implements client.Tracer, and is safe for concurrent use.
 type Tracer struct {
-	spans     trace.Tracer
-	ratio     float64
-	requested *rate.Limiter
+	spans         trace.Tracer
+	sampleRatio   float64
+	forcedLimiter *rate.Limiter
 }
 
 // New returns a Tracer. ratio is the fraction of HTTP requests to trace, from 0 to 1. It affects only Tracer.Request.
 func New(provider trace.TracerProvider, ratio float64) *Tracer {
 	return &Tracer{provider.Tracer("github.com/holdfast-db/holdfast"), ratio,
-		rate.NewLimiter(requestedPerSecond, requestedPerSecond)}
+		rate.NewLimiter(forcedTracesPerSecond, forcedTracesPerSecond)}
 }
 
 func sampled(ctx context.Context) bool { return trace.SpanContextFromContext(ctx).IsSampled() }
@@ -53,7 +53,7 @@ func Parent(ctx context.Context) string {
 	}
 	carrier := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, carrier)
-	return carrier[header]
+	return carrier[traceparentHeader]
 }
 
 // ID returns the id of the trace of ctx, for logs; empty if ctx has none.
@@ -68,7 +68,7 @@ func withParent(ctx context.Context, parent string) context.Context {
 	if parent == "" {
 		return ctx
 	}
-	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{header: parent})
+	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparentHeader: parent})
 }
 
 // Request decides whether to trace an HTTP request, and if so starts its span. A request is traced if it is picked at
@@ -79,7 +79,7 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 		return r, nil
 	}
 	ctx := withParent(r.Context(), r.Header.Get("Traceparent"))
-	if rand.Float64() >= t.ratio && !(sampled(ctx) && t.requested.Allow()) {
+	if rand.Float64() >= t.sampleRatio && !(sampled(ctx) && t.forcedLimiter.Allow()) {
 		return r, nil
 	}
 	if !sampled(ctx) {
@@ -125,7 +125,7 @@ func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, 
 		var span trace.Span
 		ctx, span = t.spans.Start(ctx, method[1:], trace.WithSpanKind(trace.SpanKindClient))
 		defer func() { finish(span, err) }()
-		ctx = metadata.AppendToOutgoingContext(ctx, header, Parent(ctx))
+		ctx = metadata.AppendToOutgoingContext(ctx, traceparentHeader, Parent(ctx))
 	}
 	return invoke(ctx, method, request, reply, conn, opts...)
 }
@@ -133,7 +133,7 @@ func (t *Tracer) Invoke(ctx context.Context, method string, request, reply any, 
 // Serve is a gRPC server interceptor. It records a span for each unary call that has a traceparent header.
 func (t *Tracer) Serve(ctx context.Context, request any, info *grpc.UnaryServerInfo,
 	handle grpc.UnaryHandler) (_ any, err error) {
-	if parents := metadata.ValueFromIncomingContext(ctx, header); len(parents) > 0 {
+	if parents := metadata.ValueFromIncomingContext(ctx, traceparentHeader); len(parents) > 0 {
 		var span trace.Span
 		ctx, span = t.spans.Start(withParent(ctx, parents[0]), info.FullMethod[1:], trace.WithSpanKind(trace.SpanKindServer))
 		defer func() { finish(span, err) }()

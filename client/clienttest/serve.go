@@ -69,29 +69,29 @@ func (c *Cluster) decide(m *member, d *command.Decoder, b *api.Batch) (*api.Batc
 	if len(c.failures) > 0 {
 		failure := c.failures[0]
 		c.failures = c.failures[1:]
-		return convert.Result(b, holdfast.LogPosition{}, nil, failure), nil
+		return convert.BatchResult(b, holdfast.LogPosition{}, nil, failure), nil
 	}
 	if err := c.notLeader(m, holdfast.ShardID(b.GetShard())); err != nil {
-		return convert.Result(b, holdfast.LogPosition{}, nil, err), nil
+		return convert.BatchResult(b, holdfast.LogPosition{}, nil, err), nil
 	}
-	opened, err := convert.OpenBatch(d, b)
+	opened, err := convert.CheckBatch(d, b)
 	if err != nil {
-		return convert.Result(b, holdfast.LogPosition{}, nil, err), nil
+		return convert.BatchResult(b, holdfast.LogPosition{}, nil, err), nil
 	}
 	logPosition, results := c.apply(holdfast.ShardID(b.GetShard()), b.GetCommands(), opened)
 	if c.drops > 0 {
 		c.drops--
 		return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the test cut the connection"}
 	}
-	return convert.Result(b, logPosition, results, nil), nil
+	return convert.BatchResult(b, logPosition, results, nil), nil
 }
 
 // apply executes the commands as one log entry. The caller must hold c.mu.
-func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.OpenedBatch) (holdfast.LogPosition, []byte) {
+func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.BatchSummary) (holdfast.LogPosition, []byte) {
 	if shard != holdfast.Directory {
 		s := c.shards[shard-1]
 		author := access.LocalAuthor
-		if opened.Buyers {
+		if opened.AllFromBuyers {
 			author = ""
 		}
 		s.apply(commands, opened.Count, author, 0)

@@ -104,7 +104,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 	}))
 	for _, m := range s.local.Processes() {
 		if m.Running() {
-			seen["metrics of "+m.Name] = newDevice(s.t, "http://"+m.Admin).open("/metrics", "holdfast_")
+			seen["metrics of "+m.Name] = newDevice(s.t, "http://"+m.AdminAddress).open("/metrics", "holdfast_")
 		}
 	}
 	event, err := s.client.Event(s.t.Context(), client.Named("gig"))
@@ -139,7 +139,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	must(t, errors.Join(failures...))
 
 	s.exits(exitUsage, "event", "cancel", "gig") // without --yes
-	began, limited := time.Now(), s.Bank.Counts().Limited
+	began, limited := time.Now(), s.Sandbox.Counts().Limited
 	s.must("event", "cancel", "gig", "--yes")
 	var p holdfast.Progress
 	await(t, "the first refunds", patience, func() bool {
@@ -151,9 +151,9 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		t.Fatal("the frontend was killed too late")
 	}
 	out := s.must("event", "cancel", "gig", "--wait") // cancelling again is safe, and waits for the remaining refunds
-	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Bank.Counts().Limited-limited, out)
+	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s", p.Refunded, time.Since(began), s.Sandbox.Counts().Limited-limited, out)
 
-	for _, payment := range s.Bank.Payments() {
+	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
 			t.Fatalf("not refunded once: %+v", payment)
 		}
@@ -165,8 +165,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 			informed[mail.To[0]], ids[header.Get("Message-ID")] = true, true
 		}
 	}
-	if len(s.Bank.Payments()) != orders || len(informed) != orders || len(ids) != orders {
-		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Bank.Payments()), len(informed), len(ids), orders)
+	if len(s.Sandbox.Payments()) != orders || len(informed) != orders || len(ids) != orders {
+		t.Errorf("%d payments, %d informed buyers, %d messages; want %d", len(s.Sandbox.Payments()), len(informed), len(ids), orders)
 	}
 	newDevice(t, s.Addresses[0]).open("/e/gig", "This event is cancelled")
 	s.checkBooksAndPrivacy()
@@ -352,7 +352,7 @@ func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
 	newDevice(t, s.Addresses[1]).open(order, "Your order was refunded")
-	for _, payment := range s.Bank.Payments() {
+	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 {
 			t.Errorf("not refunded once: %+v", payment)
 		}

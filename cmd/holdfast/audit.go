@@ -106,7 +106,7 @@ shard; "holdfast archive verify" replays older ones.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list := auditListOutput{Items: []auditOutput{}}
-			err := a.audit(cmd, args, func(r auditOutput) error {
+			err := a.eachAuditRecord(cmd, args, func(r auditOutput) error {
 				list.Items = append(list.Items, r)
 				return nil
 			})
@@ -132,14 +132,14 @@ func (a *app) auditExport() *cobra.Command {
 		Example: "  holdfast audit export concert > audit.jsonl",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.audit(cmd, args, func(r auditOutput) error { return console.PrintLine(a.Out, r) })
+			return a.eachAuditRecord(cmd, args, func(r auditOutput) error { return console.PrintLine(a.Out, r) })
 		},
 	}
 }
 
-// audit calls `each` for every record in the audit log of the event named by args[0], oldest first. If args is empty,
+// eachAuditRecord calls `each` for every record in the audit log of the event named by args[0], oldest first. If args is empty,
 // it reads the audit log of changes to users' roles instead.
-func (a *app) audit(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
+func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(auditOutput) error) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err

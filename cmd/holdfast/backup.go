@@ -89,11 +89,11 @@ their erasure.`,
 					return console.Usage(cmd, "--personal-recipient: %v", err)
 				}
 			}
-			if days < 1 || o.Keep < 0 || every < 0 || every > 0 && every < time.Minute {
+			if days < 1 || o.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute {
 				return console.Usage(cmd, "--personal-days must be at least 1, --keep not negative, and --every at least 1m")
 			}
-			o.PersonalKeep = time.Duration(days) * 24 * time.Hour
-			o.Skipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
+			o.PersonalRetention = time.Duration(days) * 24 * time.Hour
+			o.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
 			to, err := backup.Open(args[0])
 			if err != nil {
 				return err
@@ -115,7 +115,7 @@ their erasure.`,
 	c.Flags().StringVar(&recipient, "recipient", "", "who can read the backup: printed by holdfast backup key")
 	c.Flags().StringVar(&personal, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
 	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
-	c.Flags().IntVar(&o.Keep, "keep", 0, "number of backups to keep; 0: all")
+	c.Flags().IntVar(&o.KeepCount, "keep", 0, "number of backups to keep; 0: all")
 	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
 	return c
 }
@@ -369,20 +369,20 @@ type verifyOutput struct {
 }
 
 type archiveOutput struct {
-	Path      string           `json:"path"`
-	Shard     holdfast.ShardID `json:"shard"`
-	Files     int              `json:"files"`
-	From      uint64           `json:"from_index"`
-	Index     uint64           `json:"index"`
-	Entries   uint64           `json:"entries"`
-	Commands  uint64           `json:"commands"`
-	Sold      uint64           `json:"sold"`
-	Checks    int              `json:"checks"`
-	Bases     int              `json:"checkpoints_compared"`
-	Gaps      []logGap         `json:"gaps,omitempty"`
-	TornBytes int64            `json:"torn_bytes,omitempty"`
-	Digest    string           `json:"digest"`
-	Error     string           `json:"error,omitempty"`
+	Path        string           `json:"path"`
+	Shard       holdfast.ShardID `json:"shard"`
+	Files       int              `json:"files"`
+	From        uint64           `json:"from_index"`
+	Index       uint64           `json:"index"`
+	Entries     uint64           `json:"entries"`
+	Commands    uint64           `json:"commands"`
+	Sold        uint64           `json:"sold"`
+	Checks      int              `json:"checks"`
+	Checkpoints int              `json:"checkpoints_compared"`
+	Gaps        []logGap         `json:"gaps,omitempty"`
+	TornBytes   int64            `json:"torn_bytes,omitempty"`
+	Digest      string           `json:"digest"`
+	Error       string           `json:"error,omitempty"`
 }
 
 type logGap struct {
@@ -392,7 +392,7 @@ type logGap struct {
 
 func newArchiveOutput(path string, r archive.Report) archiveOutput {
 	out := archiveOutput{Path: path, Shard: r.Shard, Files: r.Segments, From: r.From, Index: r.Index, Entries: r.Entries, Commands: r.Commands,
-		Sold: r.Sold, Checks: r.Checks, Bases: r.Checkpoints, TornBytes: r.TornTail, Digest: hex.EncodeToString(r.Digest[:])}
+		Sold: r.Sold, Checks: r.Checks, Checkpoints: r.Checkpoints, TornBytes: r.TornTail, Digest: hex.EncodeToString(r.Digest[:])}
 	for _, g := range r.Gaps {
 		out.Gaps = append(out.Gaps, logGap{g.After, g.From})
 	}

@@ -206,9 +206,9 @@ stays revoked. Upper and lower case, spaces and dashes do not matter. Codes must
 }
 
 const (
-	codeCharsMin  = 6
-	codeBytesMax  = 128
-	codesBytesMax = holdfast.CodesPerEventMax * codeBytesMax
+	codeCharsMin     = 6
+	codeBytesMax     = 128
+	codeFileBytesMax = holdfast.CodesPerEventMax * codeBytesMax
 )
 
 // codeHeading matches column headings such as "Code", "Voucher code" and "Zugangscode", but no code with a digit.
@@ -229,7 +229,7 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 		defer opened.Close()
 		in = opened
 	}
-	lines := bufio.NewScanner(io.LimitReader(in, codesBytesMax))
+	lines := bufio.NewScanner(io.LimitReader(in, codeFileBytesMax))
 	seen := map[holdfast.AccessCode]int{}
 	for n := 1; lines.Scan(); n++ {
 		// Spreadsheets may start the file with a byte order mark, and separate the columns with semicolons or tabs.

@@ -256,13 +256,13 @@ func TestUnreachableClusterExitCode(t *testing.T) {
 // This test fails if an error kind or outcome is added without a suitable exit code.
 func TestEveryKindAndOutcomeHasAnExitCode(t *testing.T) {
 	for _, k := range holdfast.Kinds() {
-		if code, ok := kindCodes[k]; !ok || exitCode(&holdfast.Error{Kind: k}) != code {
+		if code, ok := exitCodeByKind[k]; !ok || exitCode(&holdfast.Error{Kind: k}) != code {
 			t.Errorf("%s has no exit code", k)
 		}
 	}
 	for _, o := range holdfast.Outcomes() {
 		code := exitCode(&client.Refusal{Outcome: o})
-		if want, special := outcomeCodes[o]; special && code != want || !special && code != exitConflict {
+		if want, special := exitCodeByOutcome[o]; special && code != want || !special && code != exitConflict {
 			t.Errorf("%s: exit code %d", o.String(), code)
 		}
 	}

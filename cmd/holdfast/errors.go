@@ -46,9 +46,9 @@ With -o json an error is one document on stderr: {"error": {"code": …, "messag
 	}
 }
 
-// outcomeCodes maps the reason why the cluster refused a command to an exit code. Reasons that are not listed get
+// exitCodeByOutcome maps the reason why the cluster refused a command to an exit code. Reasons that are not listed get
 // exitConflict.
-var outcomeCodes = map[holdfast.Outcome]int{
+var exitCodeByOutcome = map[holdfast.Outcome]int{
 	holdfast.DedupTableFull:   exitUnavailable,
 	holdfast.EventUnknown:     exitNotFound,
 	holdfast.HoldUnknown:      exitNotFound,
@@ -64,7 +64,7 @@ var outcomeCodes = map[holdfast.Outcome]int{
 	holdfast.CodeUsedUp:       exitDenied,
 }
 
-var kindCodes = map[holdfast.Kind]int{
+var exitCodeByKind = map[holdfast.Kind]int{
 	holdfast.Invalid:     exitUsage,
 	holdfast.NotFound:    exitNotFound,
 	holdfast.Denied:      exitDenied,
@@ -93,14 +93,14 @@ func exitCode(err error) int {
 	case errors.As(err, &failed):
 		return exitUnhealthy
 	case errors.As(err, &refused):
-		if code, ok := outcomeCodes[refused.Outcome]; ok {
+		if code, ok := exitCodeByOutcome[refused.Outcome]; ok {
 			return code
 		}
 		return exitConflict
 	case errors.Is(err, context.Canceled) && !errors.Is(err, holdfast.Unknown):
 		return exitInterrupted
 	case errors.As(err, &failure):
-		if code, ok := kindCodes[failure.Kind]; ok {
+		if code, ok := exitCodeByKind[failure.Kind]; ok {
 			return code
 		}
 	}
@@ -125,8 +125,8 @@ type errorOutput struct {
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`
 }
 
-// describe returns the error's code, message and a hint about what to do next.
-func (a *app) describe(err error) errorOutput {
+// describeError returns the error's code, message and a hint about what to do next.
+func (a *app) describeError(err error) errorOutput {
 	var (
 		wrong   *console.UsageError
 		failed  *console.CheckFailed
@@ -171,7 +171,7 @@ var retryableOutcomes = map[holdfast.Outcome]bool{
 
 // printError prints an error on stderr: as text, or as one JSON document.
 func (a *app) printError(err error) {
-	e := a.describe(err)
+	e := a.describeError(err)
 	if a.Format == console.FormatJSON {
 		_ = console.PrintJSON(a.Err, map[string]errorOutput{"error": e}) // nothing can be done when stderr cannot be written
 		return

@@ -52,18 +52,18 @@ type frontendFlags struct {
 	endpoints      []string // addresses of the cluster's nodes
 	listen         string
 	secretFile     string
-	masterFile     string
+	masterKeysFile string
 	trustedProxies []string
 	tlsCert        string
 	tlsKey         string
 	publishableKey string
 	mailMode       string
-	settlement     []string
+	settlementURLs []string
 	mailConfig     string
 	notifyConfig   string
-	settings       string
+	settingsFile   string
 	reconcileEvery time.Duration
-	drain          time.Duration
+	drainTimeout   time.Duration
 	monitoring     monitoring
 }
 
@@ -100,7 +100,7 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080", "address to listen on; without --tls-cert use loopback or a proxy that encrypts")
 	flags.StringVar(&f.PublicURL, "public-url", "", "URL by which browsers reach the site, such as https://tickets.example.org")
 	flags.StringVar(&f.secretFile, "secret-file", "", "file with the secrets that all frontends share, one a line, the newest last; without it they come from "+frontend.SecretEnv)
-	flags.StringVar(&f.masterFile, "master-keys-file", "", "file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
+	flags.StringVar(&f.masterKeysFile, "master-keys-file", "", "file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
 	flags.StringSliceVar(&f.trustedProxies, "trusted-proxies", nil, "networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8")
 	flags.StringSliceVar(&f.Origins, "origins", nil, "sites that may use the API from a browser and show the pages in a frame")
 	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
@@ -109,13 +109,13 @@ The file of --settings configures sign-in, shops, captcha, codes, limits and the
 	f.provider.Add(c)
 	f.provider.AddMethods(c)
 	flags.StringVar(&f.publishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
-	flags.StringSliceVar(&f.settlement, "settlement", nil, "run without the provider's secret key and delegate payments to these frontends, such as https://settle-1.internal:8443")
+	flags.StringSliceVar(&f.settlementURLs, "settlement", nil, "run without the provider's secret key and delegate payments to these frontends, such as https://settle-1.internal:8443")
 	flags.StringVar(&f.mailMode, "mail", "", "how to send mails: smtp (needs --mail-config), log (only a log message) or none; default: smtp with --mail-config, else none")
 	flags.StringVar(&f.mailConfig, "mail-config", "", "file with the mail server")
 	flags.StringVar(&f.notifyConfig, "notify-config", "", "file with the organizers' webhooks that are notified of orders")
-	flags.StringVar(&f.settings, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
+	flags.StringVar(&f.settingsFile, "settings", "", "file with sign-in, shops, captcha, codes, limits and theme")
 	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settlement.ReconcileEveryDefault, "how often payments are compared with the provider's; negative: never")
-	flags.DurationVar(&f.drain, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
+	flags.DurationVar(&f.drainTimeout, "drain", 20*time.Second, "how long requests in progress may take when the frontend stops")
 	f.monitoring.addFlags(c)
 	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01, "share of requests that are traced, with --otlp-endpoint")
 	return c
@@ -164,7 +164,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	case <-cmd.Context().Done():
 	}
 	f.Logger.Info("stopping")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), f.drain)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), f.drainTimeout)
 	defer cancel()
 	if err := s.Drain(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return err
@@ -190,8 +190,8 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	if err := f.setUpTLS(cmd); err != nil {
 		return err
 	}
-	if f.settings != "" {
-		return f.Config.ReadSettings(f.settings)
+	if f.settingsFile != "" {
+		return f.Config.ReadSettings(f.settingsFile)
 	}
 	return nil
 }
@@ -242,13 +242,13 @@ func isLocal(address string) bool {
 // worker.
 func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop func(), err error) {
 	masters := f.Secret.Set
-	if f.masterFile != "" {
-		if masters, err = secretfile.Open(f.masterFile, "", "master-keys-file", f.Logger); err != nil {
+	if f.masterKeysFile != "" {
+		if masters, err = secretfile.Open(f.masterKeysFile, "", "master-keys-file", f.Logger); err != nil {
 			return nil, err
 		}
 	}
 	f.Persons = person.NewVault(person.NewMasterKeys(masters), c)
-	outbox, err := f.openMailOutbox(cmd)
+	outbox, err := f.openMailSender(cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -261,7 +261,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return nil, err
 	}
-	if len(f.settlement) > 0 {
+	if len(f.settlementURLs) > 0 {
 		return func() {}, f.useSettlementFrontends(cmd)
 	}
 	p, err := f.provider.Open(cmd, true, f.Logger)
@@ -298,7 +298,7 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
 	running.Go(func() { sweeper.Run(ctx) })
 	if p != nil {
-		f.Payments = checkout.NewSettlement(c, p, worker, f.public())
+		f.Payments = checkout.NewSettlement(c, p, worker, f.browserSettings())
 	}
 	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
 	running.Go(func() { watcher.Run(ctx) })
@@ -311,9 +311,9 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	if err := f.provider.CheckNoSecretKey(cmd); err != nil {
 		return err
 	}
-	public := f.public()
+	public := f.browserSettings()
 	public.TestMode = checkout.TestMode(f.publishableKey)
-	settlementClient, err := checkout.NewSettlementClient(f.Secret.SettlementKeys, f.settlement, public)
+	settlementClient, err := checkout.NewSettlementClient(f.Secret.SettlementKeys, f.settlementURLs, public)
 	if err != nil {
 		return console.Usage(cmd, "--settlement: %v", err)
 	}
@@ -321,9 +321,9 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	return nil
 }
 
-// openMailOutbox returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
+// openMailSender returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
 // if that sender really delivers mail.
-func (f *frontendFlags) openMailOutbox(cmd *cobra.Command) (mail.Sender, error) {
+func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
 	way := mail.ByNone
 	if f.mailConfig != "" {
 		way = mail.BySMTP
@@ -373,11 +373,11 @@ func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ 
 	return map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle, holdfast.EffectNotify: hooks.Handle}, hooks.Close, nil
 }
 
-// public returns the payment provider's settings that are sent to browsers, such as the publishable key.
-func (f *frontendFlags) public() checkout.Provider {
+// browserSettings returns the payment provider's settings that are sent to browsers, such as the publishable key.
+func (f *frontendFlags) browserSettings() checkout.Provider {
 	public := checkout.Provider{Name: f.provider.Name, PublishableKey: f.publishableKey, Methods: f.provider.Methods}
 	if f.provider.Name == payments.ProviderSandbox {
-		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxDefault), "/")
+		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxURLDefault), "/")
 		for _, m := range sandbox.Methods() {
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
 				public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})

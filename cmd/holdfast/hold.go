@@ -29,7 +29,7 @@ type selectionFlags struct {
 	general    uint8
 	section    string
 	tier       string
-	apart      bool
+	allowApart bool
 	allocation string
 	extras     map[string]int
 }
@@ -38,7 +38,7 @@ func (f *selectionFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVar(&f.seats, "seat", nil, "a seat as SECTION/ROW/SEAT; can be repeated")
 	c.Flags().Uint8Var(&f.best, "best", 0, "hold this many of the best free adjacent seats")
 	c.Flags().Uint8Var(&f.wheelchair, "wheelchair", 0, "hold a wheelchair space and the seats beside it for companions, this many in all")
-	c.Flags().BoolVar(&f.apart, "allow-apart", false, "with --best: the seats need not be adjacent")
+	c.Flags().BoolVar(&f.allowApart, "allow-apart", false, "with --best: the seats need not be adjacent")
 	c.Flags().Uint8Var(&f.general, "general", 0, "hold this many general-admission tickets; needs --section")
 	c.Flags().StringVar(&f.section, "section", "", "with --best, --wheelchair and --general: only in this section")
 	c.Flags().StringVar(&f.tier, "tier", "", "with --best and --wheelchair: only in this price tier")
@@ -83,7 +83,7 @@ func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants 
 		wants = append(wants, want)
 	}
 	if f.best > 0 {
-		wants = append(wants, command.SeatSelection{Kind: command.SelectBest, Section: section, Tier: tier, Count: f.best, Adjacent: !f.apart})
+		wants = append(wants, command.SeatSelection{Kind: command.SelectBest, Section: section, Tier: tier, Count: f.best, Adjacent: !f.allowApart})
 	}
 	if f.wheelchair > 0 {
 		if allocation = e.Spec.Accessible.Allocation; allocation == holdfast.Public {
@@ -121,7 +121,7 @@ func (a *app) holdCreate() *cobra.Command {
   holdfast hold create evt_1 --buyer ada --general 2 --section Floor`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			commandID, err := cli.ParseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandID(cmd, id)
 			if err != nil {
 				return err
 			}
@@ -143,7 +143,7 @@ func (a *app) holdCreate() *cobra.Command {
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer: buyer_… or any text, which is hashed; random when not given")
 	want.add(c)
-	cli.CommandFlag(c, &id)
+	cli.AddCommandIDFlag(c, &id)
 	return c
 }
 
@@ -189,7 +189,7 @@ the hold change.`,
 			if err != nil {
 				return err
 			}
-			commandID, err := cli.ParseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandID(cmd, id)
 			if err != nil {
 				return err
 			}
@@ -231,7 +231,7 @@ the hold change.`,
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer, as given to hold create")
 	c.Flags().StringArrayVar(&seats, "seat", nil, "a seat as SECTION/ROW/NUMBER; can be repeated")
-	cli.CommandFlag(c, &id)
+	cli.AddCommandIDFlag(c, &id)
 	return c
 }
 
@@ -254,7 +254,7 @@ func (a *app) holdRelease() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			commandID, err := cli.ParseCommandFlag(cmd, id)
+			commandID, err := cli.ParseCommandID(cmd, id)
 			if err != nil {
 				return err
 			}
@@ -277,7 +277,7 @@ func (a *app) holdRelease() *cobra.Command {
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer, as given to hold create")
 	c.Flags().BoolVar(&cancel, "cancel-payment", false, "also if the buyer is paying")
-	cli.CommandFlag(c, &id)
+	cli.AddCommandIDFlag(c, &id)
 	return c
 }
 

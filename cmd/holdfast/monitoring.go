@@ -64,7 +64,7 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 	}
 	m.limits.LimitHeap(m.log)
 	if role == "frontend" {
-		resources.CollectLessOften()
+		resources.ReduceGCFrequency()
 	}
 	if !(m.traceRatio >= 0 && m.traceRatio <= 1) {
 		return console.Usage(cmd, "--trace-ratio is between 0 and 1, not %v", m.traceRatio)

@@ -29,7 +29,7 @@ const eraseBatchSize = 1000
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
 	mail, abandoned, all bool
-	keys                 string
+	masterKeysFile       string
 }
 
 func (a *app) personErase() *cobra.Command {
@@ -61,7 +61,7 @@ they are back. Run the same command again to check.`,
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
-	c.Flags().StringVar(&f.keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
 }
 
@@ -77,7 +77,7 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 	case ways != 1:
 		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
 	case f.mail:
-		masters, err := person.ReadMasterKeys(f.keys)
+		masters, err := person.ReadMasterKeys(f.masterKeysFile)
 		if err != nil {
 			return nil, err
 		}

@@ -31,8 +31,9 @@ func TestDemo(t *testing.T) {
 		t.Errorf("only %d checks", len(checks))
 	}
 	for _, c := range checks {
-		// Ignore GapCheck: it limits the duration of an election, which is unpredictable on a busy test machine.
-		if c, _ := c.(map[string]any); c["ok"] != true && c["name"] != demo.GapCheck {
+		// Ignore the check of the write gap: it limits the duration of an election, which is unpredictable on a busy
+		// test machine.
+		if c, _ := c.(map[string]any); c["ok"] != true && c["name"] != demo.WriteGapCheckName {
 			t.Errorf("%v: %v", c["name"], c["detail"])
 		}
 	}
@@ -77,7 +78,7 @@ func TestBenchMinute(t *testing.T) {
 		write_gap_ms product_cpu_ms_per_buyer product_cpu_ms_per_order generator_cpu_share bytes_per_waiting_visitor`) {
 		mustContain(t, out, `"`+name+`":`)
 	}
-	if got.Answered != 2000 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
+	if got.BuyersAnswered != 2000 || got.Sold != 100 || got.CDNRequests == 0 || got.CommandsPerOrder["sell"] < 1 {
 		t.Error(out)
 	}
 }

@@ -182,9 +182,9 @@ func (a *app) drawRecord(ctx context.Context, event string) (*draw.Record, error
 	return c.DrawRecord(ctx, cli.ParseEventRef(event))
 }
 
-// recordFileMax limits the size of the file that "queue verify-draw" reads. The file lists the batches in which
+// recordFileBytesMax limits the size of the file that "queue verify-draw" reads. The file lists the batches in which
 // visitors joined the queue, so the limit allows 256 bytes per batch, plus 1 MiB.
-const recordFileMax = holdfast.JoinBatchesMax*256 + 1<<20
+const recordFileBytesMax = holdfast.JoinBatchesMax*256 + 1<<20
 
 func (a *app) queueVerifyDraw() *cobra.Command {
 	return &cobra.Command{
@@ -221,9 +221,9 @@ func readRecord(name string) (*draw.Record, error) {
 		return nil, err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, recordFileMax+1))
-	if err == nil && len(text) > recordFileMax {
-		err = fmt.Errorf("it has more than %d bytes", recordFileMax)
+	text, err := io.ReadAll(io.LimitReader(f, recordFileBytesMax+1))
+	if err == nil && len(text) > recordFileBytesMax {
+		err = fmt.Errorf("it has more than %d bytes", recordFileBytesMax)
 	}
 	record := &draw.Record{}
 	if err == nil {
@@ -321,7 +321,7 @@ type pacingOutput struct {
 	OrdersPerMin  uint32  `json:"orders_per_minute,omitempty"`
 	ShowUp        float64 `json:"show_up"`
 	UnitsPerHold  float64 `json:"units_per_hold"`
-	Pays          float64 `json:"pays"`
+	PaidShare     float64 `json:"pays"`
 	SessionMeanMs int64   `json:"session_mean_ms"`
 }
 
@@ -330,7 +330,7 @@ func newQueueOutput(l *client.Queue) queueOutput {
 		Counts: map[string]uint32{}, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called, Ceiling: l.Ceiling, Rate: l.Rate, Waitlisted: l.Waitlisted,
 		Units: console.CountsOf(l.Units), OpenedMs: l.OpenedMs, FrozenMs: l.FrozenMs, DrawnMs: l.DrawnMs,
 		Commitment: hashText(l.Commitment), Chain: hashText(l.Chain), Seed: hashText(l.Seed),
-		Pacing: pacingOutput{LimitedBy: l.LimitedBy.String(), Target: l.Target, Busy: l.Busy, OrdersPerMin: l.ProviderPerMinute, ShowUp: l.ShowUp, UnitsPerHold: l.UnitsPerHold, Pays: l.PaidShare,
+		Pacing: pacingOutput{LimitedBy: l.LimitedBy.String(), Target: l.Target, Busy: l.Busy, OrdersPerMin: l.ProviderPerMinute, ShowUp: l.ShowUp, UnitsPerHold: l.UnitsPerHold, PaidShare: l.PaidShare,
 			SessionMeanMs: l.SessionMean.Milliseconds()}}
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
 		if n := l.Counts[s]; n > 0 {
@@ -369,7 +369,7 @@ func (o queueOutput) Table(w io.Writer) {
 	if o.Rate > 0 {
 		rate = fmt.Sprintf("%d/s", o.Rate)
 	}
-	console.Row(w, o.Pacing.LimitedBy, o.Pacing.Target, percent(o.Pacing.Busy), percent(o.Pacing.ShowUp), fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold), percent(o.Pacing.Pays),
+	console.Row(w, o.Pacing.LimitedBy, o.Pacing.Target, percent(o.Pacing.Busy), percent(o.Pacing.ShowUp), fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold), percent(o.Pacing.PaidShare),
 		time.Duration(o.Pacing.SessionMeanMs)*time.Millisecond, rate)
 	if o.Commitment != "" {
 		console.Row(w)

@@ -26,7 +26,7 @@ The report shows one consistent state. -o is table, csv, xlsx, or json with one 
 explains the columns.`,
 			Example:     "  holdfast report " + kind.Name + " harbour-arena-last-night -o xlsx > " + kind.Name + ".xlsx",
 			Args:        cobra.ExactArgs(1),
-			Annotations: map[string]string{console.SheetOK: "yes"},
+			Annotations: map[string]string{console.SupportsSheets: "yes"},
 			RunE:        func(cmd *cobra.Command, args []string) error { return a.printReport(cmd, kind, args[0], keys) },
 		}
 		if kind.Personal {

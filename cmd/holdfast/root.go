@@ -70,7 +70,7 @@ Exit codes:         holdfast help exit-codes`,
 	root.PersistentFlags().StringVar(&a.IdentityDir, "identity", os.Getenv(identityEnv), "folder with this program's certificate: see holdfast ca; also from "+identityEnv)
 	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout of one call")
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		a.Direct = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" || a.IdentityDir != ""
+		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" || a.IdentityDir != ""
 		return a.CheckFormat(cmd)
 	}
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

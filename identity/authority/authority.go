@@ -36,8 +36,8 @@ const (
 	keyFile   = "ca.key"
 	issuedDir = "issued"
 
-	// validFor is how long the authority itself is valid.
-	validFor = 10 * 365 * 24 * time.Hour
+	// authorityValidFor is how long the authority itself is valid.
+	authorityValidFor = 10 * 365 * 24 * time.Hour
 	// backdate is subtracted from NotBefore, to tolerate clocks that are behind.
 	backdate = 5 * time.Minute
 	// crlValidFor sets the NextUpdate field of revocation lists. holdfast ignores that field, and uses a list until it
@@ -88,7 +88,7 @@ func newSigner(cluster string, after time.Time) (s signer, err error) {
 		URIs:         []*url.URL{{Scheme: "spiffe", Host: cluster}},
 		// Add a full second, because certificates store times in whole seconds.
 		NotBefore:             later(now.Add(-backdate), after.Add(time.Second)),
-		NotAfter:              now.Add(validFor),
+		NotAfter:              now.Add(authorityValidFor),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
 		IsCA:                  true,
@@ -129,18 +129,18 @@ func Open(dir string) (*Authority, error) {
 	return a, nil
 }
 
-// Step is a step in the replacement of an authority's key.
-type Step int
+// RotationStep is a step in the replacement of an authority's key.
+type RotationStep int
 
 const (
-	Trusted  Step = 1 // the new key exists and is trusted; the old one still signs
-	Signs    Step = 2 // the new key signs; the old one is still trusted
-	Finished Step = 3 // the old key is deleted
+	NewKeyTrusted RotationStep = 1 // the new key exists and is trusted; the old one still signs
+	NewKeySigns   RotationStep = 2 // the new key signs; the old one is still trusted
+	OldKeyDeleted RotationStep = 3 // the old key is deleted
 )
 
 // Rotate performs the next step of replacing the authority's key. Distribute the new files to every program before
 // calling it again.
-func (a *Authority) Rotate() (Step, error) {
+func (a *Authority) Rotate() (RotationStep, error) {
 	revoked, err := a.revoked()
 	if err != nil {
 		return 0, err
@@ -151,14 +151,14 @@ func (a *Authority) Rotate() (Step, error) {
 			return 0, err
 		}
 		a.signers = append(a.signers, next)
-		return Trusted, a.write(revoked)
+		return NewKeyTrusted, a.write(revoked)
 	}
 	if a.signers[0].cert.NotBefore.Before(a.signers[1].cert.NotBefore) {
 		a.signers[0], a.signers[1] = a.signers[1], a.signers[0]
-		return Signs, a.write(revoked)
+		return NewKeySigns, a.write(revoked)
 	}
 	a.signers = a.signers[:1]
-	return Finished, a.write(revoked)
+	return OldKeyDeleted, a.write(revoked)
 }
 
 // write saves the authority's keys, certificates and revocation lists to its folder, in that order.

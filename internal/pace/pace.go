@@ -13,8 +13,8 @@ const (
 	pause     = time.Millisecond       // the shortest sleep that Go's timers honour on Linux
 )
 
-// pausing counts the computations of this process that are in a pause.
-var pausing atomic.Int64
+// pausedCount counts the computations of this process that are in a pause.
+var pausedCount atomic.Int64
 
 // Pacer limits one computation, on one goroutine, to about a quarter of a core. Concurrent computations pause longer,
 // so that their combined share is only slightly higher. The zero value is ready to use.
@@ -35,7 +35,7 @@ func (p *Pacer) Step() {
 	if now := time.Since(p.began); now < p.next || p.Limit > 0 && now >= p.Limit {
 		return
 	}
-	time.Sleep(pause * time.Duration(pausing.Add(1)))
-	pausing.Add(-1)
+	time.Sleep(pause * time.Duration(pausedCount.Add(1)))
+	pausedCount.Add(-1)
 	p.next = time.Since(p.began) + burst
 }

@@ -9,29 +9,29 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// OpenedBatch summarizes a batch of commands that OpenBatch has validated.
-type OpenedBatch struct {
-	Count    int  // number of commands
-	Priority bool // all commands are high-priority: see command.Kind.Priority
-	Buyers   bool // all commands are of kinds that buyers send, so no author is logged
-	Audited  bool // at least one command is audited when sent by staff
+// BatchSummary summarizes a batch of commands that CheckBatch has validated.
+type BatchSummary struct {
+	Count         int  // number of commands
+	AllPriority   bool // all commands are high-priority: see command.Kind.Priority
+	AllFromBuyers bool // all commands are of kinds that buyers send, so no author is logged
+	AnyAudited    bool // at least one command is audited when sent by staff
 }
 
-// OpenBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
-func OpenBatch(d *command.Decoder, b *api.Batch) (o OpenedBatch, err error) {
+// CheckBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
+func CheckBatch(d *command.Decoder, b *api.Batch) (o BatchSummary, err error) {
 	if o.Count, err = d.CheckBatch(b.GetCommands()); err != nil {
 		return o, err
 	}
-	o.Priority, o.Buyers = true, true
+	o.AllPriority, o.AllFromBuyers = true, true
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
 		if cmd, rest, err = command.Split(rest); err != nil {
 			return o, err
 		}
 		kind := command.KindOf(cmd)
-		o.Priority = o.Priority && kind.Priority()
-		o.Buyers = o.Buyers && access.IsBuyerCommand(cmd)
-		o.Audited = o.Audited || command.Audited(cmd)
+		o.AllPriority = o.AllPriority && kind.Priority()
+		o.AllFromBuyers = o.AllFromBuyers && access.IsBuyerCommand(cmd)
+		o.AnyAudited = o.AnyAudited || command.Audited(cmd)
 		if directory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != directory && kind != command.KindHashState {
 			return o, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
 				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
@@ -40,8 +40,8 @@ func OpenBatch(d *command.Decoder, b *api.Batch) (o OpenedBatch, err error) {
 	return o, nil
 }
 
-// Result returns the answer to a batch: its results, or an error.
-func Result(b *api.Batch, logPosition holdfast.LogPosition, results []byte, failure error) *api.BatchResult {
+// BatchResult returns the answer to a batch: its results, or an error.
+func BatchResult(b *api.Batch, logPosition holdfast.LogPosition, results []byte, failure error) *api.BatchResult {
 	if failure != nil {
 		return &api.BatchResult{Number: b.GetNumber(), Shard: b.GetShard(), Failure: Failure(failure)}
 	}

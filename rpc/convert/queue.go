@@ -89,7 +89,7 @@ func FindQueueEntry(m *fsm.Machine, q *api.QueueEntryRequest) (*api.QueueEntry, 
 // clock, which is needed to compute the remaining time.
 func QueueEntry(v fsm.QueueEntryView, now holdfast.Clock) *api.QueueEntry {
 	return &api.QueueEntry{Number: uint32(v.Number), State: uint32(v.State), Drawn: v.Drawn, Position: uint32(v.Position), CalledUpTo: uint32(v.CalledUpTo),
-		Ahead: v.Ahead, UntilUs: uint64(v.Until), RemainingMs: remaining(now, v.Until), Requeues: uint32(v.MissedTurns),
+		Ahead: v.Ahead, UntilUs: uint64(v.Until), RemainingMs: remainingMs(now, v.Until), Requeues: uint32(v.MissedTurns),
 		Waitlist: v.Waitlist, WaitlistRank: v.Rank}
 }
 
@@ -110,7 +110,7 @@ func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, erro
 // needed to compute the remaining times.
 func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	a := &api.QueueVisitor{Number: uint32(v.Number), State: uint32(v.State), Position: uint32(v.Position), SessionUs: uint64(v.Session),
-		SessionMs: remaining(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remaining(now, v.Latest),
+		SessionMs: remainingMs(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remainingMs(now, v.Latest),
 		Units: v.Units, Waitlist: v.Waitlist, WaitlistRank: v.Rank}
 	for _, id := range v.Holds {
 		a.Holds = append(a.Holds, id[:])
@@ -118,8 +118,8 @@ func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	return a
 }
 
-// remaining returns the time from now to an instant on the hold clock, in milliseconds.
-func remaining(now, until holdfast.Clock) uint64 {
+// remainingMs returns the time from now to an instant on the hold clock, in milliseconds.
+func remainingMs(now, until holdfast.Clock) uint64 {
 	return uint64(now.Until(until).Milliseconds())
 }
 

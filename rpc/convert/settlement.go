@@ -32,12 +32,12 @@ func Effects(views []fsm.EffectView) []*api.Effect {
 	return all
 }
 
-// effectsMax limits the page size of EffectPage. Each item takes a few hundred bytes.
-const effectsMax = 4096
+// effectsPerPageMax limits the page size of EffectPage. Each item takes a few hundred bytes.
+const effectsPerPageMax = 4096
 
 // EffectPage returns one page of a shard's effects (unfinished tasks such as captures and refunds), ordered by id.
 func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
-	most := int(min(cmp.Or(q.GetMax(), effectsMax), effectsMax))
+	most := int(min(cmp.Or(q.GetMax(), effectsPerPageMax), effectsPerPageMax))
 	views := view.Effects(holdfast.EffectID(q.GetFrom()), most+1)
 	answer := &api.EffectsResponse{LogPosition: logPosition}
 	if len(views) > most {
@@ -48,8 +48,8 @@ func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.Log
 	return answer
 }
 
-// pagePayments is the number of payments per page. It keeps a page well below gRPC's flow-control window.
-const pagePayments = 1000
+// paymentsPerPage is the number of payments per page. It keeps a page well below gRPC's flow-control window.
+const paymentsPerPage = 1000
 
 // Payments sends all payments of an event in pages. It always sends at least one page, so that the client gets the
 // event's ledger (its money totals). It returns an error if the event does not exist, or if send fails.
@@ -66,7 +66,7 @@ func Payments(view *fsm.StateView, id holdfast.EventID, cluster string, logPosit
 	page, sent := fresh(), false
 	for p := range view.Payments(id) {
 		page.Payments = append(page.Payments, Payment(p))
-		if len(page.Payments) == pagePayments {
+		if len(page.Payments) == paymentsPerPage {
 			if err := send(page); err != nil {
 				return err
 			}

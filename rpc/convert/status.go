@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// Domain is the domain of every google.rpc.ErrorInfo that holdfast sends.
-const Domain = "holdfast"
+// ErrorDomain is the domain of every google.rpc.ErrorInfo that holdfast sends.
+const ErrorDomain = "holdfast"
 
 // codesByKind maps each error kind to a gRPC status code, for generic tools such as proxies. Several kinds share a
 // code, so holdfast's client reads the exact kind from the ErrorInfo attached to the status.
@@ -46,7 +46,7 @@ func Status(err error) error {
 		}
 		e = &holdfast.Error{Kind: holdfast.Internal, Err: err}
 	}
-	info := &errdetails.ErrorInfo{Domain: Domain, Reason: e.Kind.String(), Metadata: map[string]string{"shard": e.Shard.String()}}
+	info := &errdetails.ErrorInfo{Domain: ErrorDomain, Reason: e.Kind.String(), Metadata: map[string]string{"shard": e.Shard.String()}}
 	if e.Field != "" {
 		info.Metadata["field"] = e.Field
 	}
@@ -60,7 +60,7 @@ func Status(err error) error {
 	if !ok {
 		code = codes.Internal
 	}
-	s, attached := status.New(code, message(e)).WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
+	s, attached := status.New(code, errorText(e)).WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
 	if attached != nil {
 		return status.Error(codes.Internal, attached.Error())
 	}
@@ -73,11 +73,11 @@ func Failure(err error) *api.Failure {
 	if !errors.As(err, &e) {
 		e = &holdfast.Error{Kind: holdfast.Internal, Err: err}
 	}
-	return &api.Failure{Kind: uint32(e.Kind), Message: message(e), Field: e.Field, Shard: uint32(e.Shard), Leader: e.Leader, RetryAfterMs: millis(e.RetryAfter)}
+	return &api.Failure{Kind: uint32(e.Kind), Message: errorText(e), Field: e.Field, Shard: uint32(e.Shard), Leader: e.Leader, RetryAfterMs: millis(e.RetryAfter)}
 }
 
-// message returns the error's text without e.Kind and e.Field, which are sent separately.
-func message(e *holdfast.Error) string {
+// errorText returns the error's text without e.Kind and e.Field, which are sent separately.
+func errorText(e *holdfast.Error) string {
 	text := e.Message
 	if e.Op != "" {
 		text = e.Op + ": " + text

@@ -50,8 +50,8 @@ func TestBatchPriorityNeedsAllCommands(t *testing.T) {
 		count    int
 		settles  bool
 	}{{release, 1, true}, {both, 2, false}} {
-		o, err := OpenBatch(&d, &api.Batch{Shard: 1, Commands: c.commands})
-		if err != nil || o.Count != c.count || o.Priority != c.settles || !o.Buyers {
+		o, err := CheckBatch(&d, &api.Batch{Shard: 1, Commands: c.commands})
+		if err != nil || o.Count != c.count || o.AllPriority != c.settles || !o.AllFromBuyers {
 			t.Errorf("%+v, %v; want %d commands, priority %v", o, err, c.count, c.settles)
 		}
 	}

@@ -73,7 +73,7 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, er
 func Hold(h fsm.HoldView, now holdfast.Clock) *api.Hold {
 	return &api.Hold{Id: h.ID[:], Event: uint32(h.Event), Buyer: h.Buyer[:], State: uint32(h.State),
 		Seats: Seats(h.Seats), Prices: seatPrices(h.Prices), AmountMinor: h.Amount.AmountMinor, Currency: string(h.Amount.Currency),
-		DeadlineUs: uint64(h.Deadline), RemainingMs: remaining(now, h.Deadline), Attempt: uint32(h.Attempt),
+		DeadlineUs: uint64(h.Deadline), RemainingMs: remainingMs(now, h.Deadline), Attempt: uint32(h.Attempt),
 		Extended: h.Extended}
 }
 
@@ -184,8 +184,8 @@ func Seats(seats []holdfast.SeatIndex) []uint32 {
 	return all
 }
 
-// States converts seat states to one byte each.
-func States(states []holdfast.SeatState) []byte {
+// SeatStates converts seat states to one byte each.
+func SeatStates(states []holdfast.SeatState) []byte {
 	all := make([]byte, len(states))
 	for i, s := range states {
 		all[i] = byte(s)

@@ -25,12 +25,12 @@ import (
 // This file measures the "ceiling": the highest throughput that Raft itself reaches on this machine. It runs plain
 // hashicorp/raft with a no-op state machine, using the same log store and entry size as "bench claims".
 
-// ceilingDepth is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet applied). It
+// ceilingEntriesInFlight is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet applied). It
 // matches the limit in a holdfast node.
-const ceilingDepth = 2
+const ceilingEntriesInFlight = 2
 
-// ceilingMax limits how long the plain Raft benchmark runs.
-const ceilingMax = 5 * time.Second
+// ceilingDurationMax limits how long the plain Raft benchmark runs.
+const ceilingDurationMax = 5 * time.Second
 
 // ceilingReport is the result of the plain Raft benchmark. The leader process writes it to ceilingFile.
 type ceilingReport struct {
@@ -44,10 +44,10 @@ const ceilingFile = "ceiling.json"
 // ceiling benchmarks a plain Raft group, whose throughput is an upper bound for holdfast's on this machine.
 func (f claimsFlags) ceiling(ctx context.Context, dir string, run claimsReport) (out ceilingReport, err error) {
 	dir = filepath.Join(dir, "ceiling")
-	measure := min(f.duration, ceilingMax)
+	measure := min(f.duration, ceilingDurationMax)
 	cluster, err := localcluster.StartProcesses(dir, f.nodes, func(m localcluster.MemberConfig) []string {
 		return []string{"bench", "ceiling-member", "--data-dir", m.Dir, "--listen-raft", m.Raft, "--peers", strings.Join(m.Peers, ","),
-			"--entry-bytes", strconv.Itoa(run.BytesPerEntry), "--depth", strconv.Itoa(min(ceilingDepth, f.callers)), "--duration", measure.String()}
+			"--entry-bytes", strconv.Itoa(run.BytesPerEntry), "--depth", strconv.Itoa(min(ceilingEntriesInFlight, f.callers)), "--duration", measure.String()}
 	})
 	if err != nil {
 		return out, err
@@ -80,11 +80,11 @@ func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
 
 // raftMember is one process of the plain Raft group.
 type raftMember struct {
-	dir, address string
-	peers        []string
-	entryBytes   int
-	depth        int
-	duration     time.Duration
+	dir, address    string
+	peers           []string
+	entryBytes      int
+	entriesInFlight int
+	duration        time.Duration
 }
 
 func ceilingMemberCommand() *cobra.Command {
@@ -99,8 +99,8 @@ func ceilingMemberCommand() *cobra.Command {
 	c.Flags().StringVar(&m.address, "listen-raft", "", "")
 	c.Flags().StringSliceVar(&m.peers, "peers", nil, "")
 	c.Flags().IntVar(&m.entryBytes, "entry-bytes", 1024, "")
-	c.Flags().IntVar(&m.depth, "depth", ceilingDepth, "")
-	c.Flags().DurationVar(&m.duration, "duration", ceilingMax, "")
+	c.Flags().IntVar(&m.entriesInFlight, "depth", ceilingEntriesInFlight, "")
+	c.Flags().DurationVar(&m.duration, "duration", ceilingDurationMax, "")
 	return c
 }
 
@@ -195,7 +195,7 @@ func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
 	var took []time.Duration
 	began := time.Now()
 	for time.Since(began) < m.duration || len(flight) > 0 {
-		if time.Since(began) < m.duration && len(flight) < m.depth {
+		if time.Since(began) < m.duration && len(flight) < m.entriesInFlight {
 			flight = append(flight, proposed{time.Now(), r.Apply(entry, 0)})
 			continue
 		}

@@ -38,16 +38,16 @@ func Command(out *console.Console) *cobra.Command {
 }
 
 type claimsFlags struct {
-	nodes     int
-	duration  time.Duration
-	callers   int
-	batch     int
-	contend   int
-	pay       bool
-	noCeiling bool
-	tls       bool
-	monitored bool
-	dir       string
+	nodes         int
+	duration      time.Duration
+	callers       int
+	batchSize     int
+	buyersPerSeat int
+	pay           bool
+	noCeiling     bool
+	tls           bool
+	monitored     bool
+	dir           string
 }
 
 func claimsCommand(out *console.Console) *cobra.Command {
@@ -65,9 +65,9 @@ that is the ceiling.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
-			case f.batch < 1 || f.batch > holdfast.BatchCommandsMax:
+			case f.batchSize < 1 || f.batchSize > holdfast.BatchCommandsMax:
 				return console.Usage(cmd, "--batch must be 1 to %d", holdfast.BatchCommandsMax)
-			case f.nodes < 1 || f.callers < 1 || f.contend < 1 || f.duration <= 0:
+			case f.nodes < 1 || f.callers < 1 || f.buyersPerSeat < 1 || f.duration <= 0:
 				return console.Usage(cmd, "--nodes, --callers, --contend and --duration must be positive")
 			case f.tls && f.monitored:
 				return console.Usage(cmd, "--tls and --monitored are measured separately")
@@ -78,8 +78,8 @@ that is the ceiling.`,
 	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
 	c.Flags().DurationVar(&f.duration, "duration", 10*time.Second, "how long to measure")
 	c.Flags().IntVar(&f.callers, "callers", 8, "number of concurrent callers; each waits for its reply")
-	c.Flags().IntVar(&f.batch, "batch", 4000, "claims per call")
-	c.Flags().IntVar(&f.contend, "contend", 2, "how many buyers want each seat")
+	c.Flags().IntVar(&f.batchSize, "batch", 4000, "claims per call")
+	c.Flags().IntVar(&f.buyersPerSeat, "contend", 2, "how many buyers want each seat")
 	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
 	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
 	c.Flags().BoolVar(&f.monitored, "monitored", false, "follow each event's change feed, and have the nodes export traces of 1 % of the calls")
@@ -91,26 +91,26 @@ that is the ceiling.`,
 // claimsReport is the result of "bench claims". Keep its JSON field names stable, because results are compared over
 // time.
 type claimsReport struct {
-	OpsPerS        float64 `json:"ops_per_s"`    // counts successful holds, refused holds and sales
-	ClaimsPerS     float64 `json:"claims_per_s"` // counts seats that were held and then sold
-	HoldP50Ms      float64 `json:"hold_p50_ms"`
-	HoldP99Ms      float64 `json:"hold_p99_ms"`
-	DoubleSells    int     `json:"double_sells"`
-	LostSells      int     `json:"lost_sells"` // acknowledged sales that the cluster does not have
-	Sold           int     `json:"sold"`
-	Lost           int     `json:"holds_lost"`
-	Errors         int     `json:"errors"`
-	Nodes          int     `json:"nodes"`
-	Durable        uint64  `json:"durable"` // number of log syncs on all nodes
-	Batch          int     `json:"batch"`
-	Callers        int     `json:"callers"`
-	Contend        int     `json:"contend"`
-	Pay            bool    `json:"pay"`
-	Seconds        float64 `json:"seconds"`
-	Entries        uint64  `json:"entries"`
-	CommandsPerEnt float64 `json:"commands_per_entry"`
-	BytesPerEntry  int     `json:"bytes_per_entry"`
-	Cores          int     `json:"cores"`
+	OpsPerS          float64 `json:"ops_per_s"`    // counts successful holds, refused holds and sales
+	ClaimsPerS       float64 `json:"claims_per_s"` // counts seats that were held and then sold
+	HoldP50Ms        float64 `json:"hold_p50_ms"`
+	HoldP99Ms        float64 `json:"hold_p99_ms"`
+	DoubleSells      int     `json:"double_sells"`
+	LostSells        int     `json:"lost_sells"` // acknowledged sales that the cluster does not have
+	Sold             int     `json:"sold"`
+	HoldsRefused     int     `json:"holds_lost"`
+	Errors           int     `json:"errors"`
+	Nodes            int     `json:"nodes"`
+	LogSyncs         uint64  `json:"durable"` // number of log syncs on all nodes
+	Batch            int     `json:"batch"`
+	Callers          int     `json:"callers"`
+	Contend          int     `json:"contend"`
+	Pay              bool    `json:"pay"`
+	Seconds          float64 `json:"seconds"`
+	Entries          uint64  `json:"entries"`
+	CommandsPerEntry float64 `json:"commands_per_entry"`
+	BytesPerEntry    int     `json:"bytes_per_entry"`
+	Cores            int     `json:"cores"`
 	// CPUClientUs is the CPU time of the load generator and client library, in microseconds per operation. It is 0 if
 	// it could not be measured.
 	CPUClientUs     float64 `json:"cpu_client_us_per_op"`
@@ -133,7 +133,7 @@ func (o claimsReport) Table(w io.Writer) {
 		ceiling, ratio = fmt.Sprintf("%.0f", o.CeilingOps), fmt.Sprintf("%.2f", o.CeilingRatio)
 	}
 	console.Row(w, fmt.Sprintf("%.0f", o.OpsPerS), fmt.Sprintf("%.0f", o.ClaimsPerS), fmt.Sprintf("%.2f ms", o.HoldP50Ms), fmt.Sprintf("%.2f ms", o.HoldP99Ms),
-		o.DoubleSells, o.LostSells, o.Errors, o.Durable, fmt.Sprintf("%.0f", o.CommandsPerEnt), ceiling, ratio)
+		o.DoubleSells, o.LostSells, o.Errors, o.LogSyncs, fmt.Sprintf("%.0f", o.CommandsPerEntry), ceiling, ratio)
 }
 
 func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err error) {
@@ -142,7 +142,7 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	con.Progress("%d nodes in %s, %d callers with %d claims per call, %v", f.nodes, dir, f.callers, f.batch, f.duration)
+	con.Progress("%d nodes in %s, %d callers with %d claims per call, %v", f.nodes, dir, f.callers, f.batchSize, f.duration)
 	out, err := f.measure(ctx, dir)
 	if err != nil {
 		return err
@@ -153,7 +153,7 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 		if err != nil {
 			return err
 		}
-		out.CeilingOps, out.CeilingEntryP50 = c.EntriesPerS*out.CommandsPerEnt, c.EntryP50Ms
+		out.CeilingOps, out.CeilingEntryP50 = c.EntriesPerS*out.CommandsPerEntry, c.EntryP50Ms
 		out.CeilingRatio, out.CeilingIdleMs = out.OpsPerS/out.CeilingOps, c.idleMs
 	}
 	if err := con.Print(out); err != nil {
@@ -213,10 +213,10 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	out.IdleMs = idleMs
 	ops := out.OpsPerS * out.Seconds
 	out.CPUClientUs, out.CPUMembersUs = float64((after.client-before.client).Microseconds())/ops, float64((after.members-before.members).Microseconds())/ops
-	out.Durable = after.syncs - before.syncs
+	out.LogSyncs = after.syncs - before.syncs
 	out.Entries = after.entries - before.entries
-	out.CommandsPerEnt = float64(after.commands-before.commands) / float64(max(out.Entries, 1))
-	out.BytesPerEntry = command.EntryOverheadBytes + int(out.CommandsPerEnt*b.bytesPerCommand())
+	out.CommandsPerEntry = float64(after.commands-before.commands) / float64(max(out.Entries, 1))
+	out.BytesPerEntry = command.EntryOverheadBytes + int(out.CommandsPerEntry*b.bytesPerCommand())
 	return out, b.check(ctx, &out)
 }
 
@@ -248,25 +248,25 @@ func (b *claimsLoad) bytesPerCommand() float64 {
 	}
 	n, bytes := 0, 0
 	for _, r := range b.results {
-		n += r.holds + r.begins + r.sold
-		bytes += r.holds*hold + r.begins*begin + r.sold*sell
+		n += r.holdsTried + r.paymentsBegun + r.sold
+		bytes += r.holdsTried*hold + r.paymentsBegun*begin + r.sold*sell
 	}
 	return float64(bytes) / float64(max(n, 1))
 }
 
 func (b *claimsLoad) report() claimsReport {
 	seconds := b.duration.Seconds() + time.Since(b.end).Seconds()
-	o := claimsReport{Nodes: b.nodes, Batch: b.batch, Callers: b.callers, Contend: b.contend, Pay: b.pay, Seconds: seconds, Cores: runtime.NumCPU()}
+	o := claimsReport{Nodes: b.nodes, Batch: b.batchSize, Callers: b.callers, Contend: b.buyersPerSeat, Pay: b.pay, Seconds: seconds, Cores: runtime.NumCPU()}
 	ops := 0
 	var took []time.Duration
 	for _, r := range b.results {
-		ops += r.holds + r.begins + r.sold
+		ops += r.holdsTried + r.paymentsBegun + r.sold
 		o.Sold += r.sold
-		o.Lost += r.holds - r.won
+		o.HoldsRefused += r.holdsTried - r.holdsWon
 		o.Errors += r.errors
-		o.DoubleSells += r.doubles
+		o.DoubleSells += r.doubleSells
 		o.firstError = cmp.Or(o.firstError, r.firstError)
-		took = append(took, r.took...)
+		took = append(took, r.holdLatencies...)
 	}
 	o.OpsPerS, o.ClaimsPerS = float64(ops)/seconds, float64(o.Sold)/seconds
 	o.HoldP50Ms, o.HoldP99Ms = timing.Percentile(took, 50), timing.Percentile(took, 99)

@@ -56,15 +56,15 @@ type claimsLoad struct {
 	client *client.Client
 	end    time.Time
 
-	mu        sync.Mutex // guards the fields from `rng` to `failed`
-	rng       *rand.Rand
-	events    []*benchEvent // the last one is on sale
-	seats     []uint32      // seats not yet offered to buyers, in random order
-	window    []uint32      // the seats that buyers currently compete for
-	handedOut int           // how many seats in `window` have been given to callers in this round
-	round     int           // how many times all seats of the window have been handed out
-	buyer     uint32        // the most recently assigned buyer number
-	failed    error         // set if creating the next event, or watching one, failed
+	mu             sync.Mutex // guards the fields from `rng` to `failed`
+	rng            *rand.Rand
+	events         []*benchEvent // the last one is on sale
+	seats          []uint32      // seats not yet offered to buyers, in random order
+	contestedSeats []uint32      // the seats that buyers currently compete for
+	handedOut      int           // how many seats in `window` have been given to callers in this round
+	round          int           // how many times all seats of the window have been handed out
+	lastBuyer      uint32        // the most recently assigned buyer number
+	err            error         // set if creating the next event, or watching one, failed
 
 	results  []callerResult
 	watchers sync.WaitGroup
@@ -72,9 +72,9 @@ type claimsLoad struct {
 
 // callerResult holds the counters of one caller.
 type callerResult struct {
-	holds, won, begins, sold, errors, doubles int
-	took                                      []time.Duration
-	firstError                                error
+	holdsTried, holdsWon, paymentsBegun, sold, errors, doubleSells int
+	holdLatencies                                                  []time.Duration
+	firstError                                                     error
 }
 
 // nextEvent creates another event, opens its sale and shuffles its seats.
@@ -115,26 +115,26 @@ func selectSeat(seat uint32) []command.SeatSelection {
 func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.handedOut == len(b.window) {
+	if b.handedOut == len(b.contestedSeats) {
 		b.handedOut = 0
-		if b.round++; b.round >= b.contend || len(b.window) == 0 {
-			size := max(1, b.callers/b.contend) * b.batch
-			if b.round = 0; b.failed == nil && len(b.seats) < size {
-				b.failed = b.nextEvent(ctx)
+		if b.round++; b.round >= b.buyersPerSeat || len(b.contestedSeats) == 0 {
+			size := max(1, b.callers/b.buyersPerSeat) * b.batchSize
+			if b.round = 0; b.err == nil && len(b.seats) < size {
+				b.err = b.nextEvent(ctx)
 			}
-			if b.failed != nil {
-				b.window = nil
-				return nil, nil, 0, b.failed
+			if b.err != nil {
+				b.contestedSeats = nil
+				return nil, nil, 0, b.err
 			}
-			b.window, b.seats = b.seats[:size], b.seats[size:]
+			b.contestedSeats, b.seats = b.seats[:size], b.seats[size:]
 		}
-		b.rng.Shuffle(len(b.window), func(i, j int) { b.window[i], b.window[j] = b.window[j], b.window[i] })
+		b.rng.Shuffle(len(b.contestedSeats), func(i, j int) { b.contestedSeats[i], b.contestedSeats[j] = b.contestedSeats[j], b.contestedSeats[i] })
 	}
-	n := min(b.batch, len(b.window)-b.handedOut)
-	seats = append(to[:0], b.window[b.handedOut:b.handedOut+n]...)
+	n := min(b.batchSize, len(b.contestedSeats)-b.handedOut)
+	seats = append(to[:0], b.contestedSeats[b.handedOut:b.handedOut+n]...)
 	b.handedOut += n
-	buyer = b.buyer + 1
-	b.buyer += uint32(n)
+	buyer = b.lastBuyer + 1
+	b.lastBuyer += uint32(n)
 	return b.events[len(b.events)-1], seats, buyer, nil
 }
 
@@ -153,17 +153,17 @@ func (b *claimsLoad) run(ctx context.Context) {
 type caller struct {
 	*claimsLoad
 	*callerResult
-	seats   []uint32
-	holds   []command.Hold
-	begins  []command.BeginPayment
-	sells   []command.Sell
-	refs    []command.Command
-	results []client.Result
-	won     []int // indexes of the holds that succeeded
+	seats    []uint32
+	holds    []command.Hold
+	begins   []command.BeginPayment
+	sells    []command.Sell
+	commands []command.Command
+	results  []client.Result
+	won      []int // indexes of the holds that succeeded
 }
 
 func newCaller(b *claimsLoad, r *callerResult) *caller {
-	c := &caller{claimsLoad: b, callerResult: r, holds: make([]command.Hold, b.batch), begins: make([]command.BeginPayment, b.batch), sells: make([]command.Sell, b.batch)}
+	c := &caller{claimsLoad: b, callerResult: r, holds: make([]command.Hold, b.batchSize), begins: make([]command.BeginPayment, b.batchSize), sells: make([]command.Sell, b.batchSize)}
 	for i := range c.holds {
 		c.holds[i].Selections = selectSeat(0)
 	}
@@ -175,7 +175,7 @@ func (c *caller) run(ctx context.Context) {
 		event, seats, buyer, err := c.nextBatch(ctx, c.seats)
 		if err == nil {
 			c.seats = seats
-			err = c.claim(c.sample(ctx), event, buyer)
+			err = c.claim(c.maybeTrace(ctx), event, buyer)
 		}
 		if err != nil {
 			c.errors++
@@ -187,24 +187,24 @@ func (c *caller) run(ctx context.Context) {
 
 // claim tries to hold a batch of seats, and then sells those that it got.
 func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) error {
-	c.refs = c.refs[:0]
+	c.commands = c.commands[:0]
 	for i, seat := range c.seats {
 		h := &c.holds[i]
 		h.Header, h.Buyer = command.Header{}, benchBuyer(buyer+uint32(i))
 		h.Selections[0].Seats[0] = holdfast.SeatIndex(seat)
-		c.refs = append(c.refs, h)
+		c.commands = append(c.commands, h)
 	}
 	began := time.Now()
 	if err := c.do(ctx, event); err != nil {
 		return err
 	}
-	c.took = append(c.took, time.Since(began))
-	c.callerResult.holds += len(c.seats)
+	c.holdLatencies = append(c.holdLatencies, time.Since(began))
+	c.callerResult.holdsTried += len(c.seats)
 	c.won = c.won[:0]
 	for i := range c.results {
 		switch r := &c.results[i]; r.Outcome {
 		case holdfast.OK:
-			c.callerResult.won++
+			c.callerResult.holdsWon++
 			c.begins[len(c.won)] = command.BeginPayment{Buyer: c.holds[i].Buyer, Hold: r.Hold, Attempt: 1, Amount: r.Amount}
 			c.sells[len(c.won)] = command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}
 			c.won = append(c.won, i)
@@ -221,9 +221,9 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 			return err
 		}
 	}
-	c.refs = c.refs[:0]
+	c.commands = c.commands[:0]
 	for i := range c.won {
-		c.refs = append(c.refs, &c.sells[i])
+		c.commands = append(c.commands, &c.sells[i])
 	}
 	if err := c.doAll(ctx, event, "sell"); err != nil {
 		return err
@@ -231,7 +231,7 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 	c.sold += len(c.won)
 	for _, i := range c.won {
 		if event.owners[c.seats[i]].Swap(buyer+uint32(i)) != 0 {
-			c.doubles++
+			c.doubleSells++
 		}
 	}
 	return nil
@@ -239,16 +239,16 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 
 // payAll sends BeginPayment for each successful hold, and adds a payment id to the prepared Sell commands.
 func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
-	c.refs = c.refs[:0]
+	c.commands = c.commands[:0]
 	for i, at := range c.won {
-		c.refs = append(c.refs, &c.begins[i])
+		c.commands = append(c.commands, &c.begins[i])
 		c.sells[i].SaleKind, c.sells[i].Attempt = command.SoldByPayment, 1
 		c.sells[i].Payment = strconv.FormatUint(uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])), 36) + "-" + event.ref.Name
 	}
 	if err := c.doAll(ctx, event, "begin payment"); err != nil {
 		return err
 	}
-	c.callerResult.begins += len(c.won)
+	c.callerResult.paymentsBegun += len(c.won)
 	return nil
 }
 
@@ -268,7 +268,7 @@ func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) erro
 // do sends the commands in c.refs. If their outcome is unknown, it retries with the same ids.
 func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	for range 3 {
-		c.results, err = c.client.Do(ctx, event.ref, c.refs, c.results)
+		c.results, err = c.client.Do(ctx, event.ref, c.commands, c.results)
 		if !errors.Is(err, holdfast.Unknown) {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 
 func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
-	b := &claimsLoad{claimsFlags: claimsFlags{callers: 4, batch: 10, contend: 2}, client: cluster.Client(), rng: rand.New(rand.NewPCG(1, 1))}
+	b := &claimsLoad{claimsFlags: claimsFlags{callers: 4, batchSize: 10, buyersPerSeat: 2}, client: cluster.Client(), rng: rand.New(rand.NewPCG(1, 1))}
 	if err := b.nextEvent(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -23,15 +23,15 @@ func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
 			if err != nil && !errors.Is(err, holdfast.Compacted) && ctx.Err() == nil {
 				b.mu.Lock()
 				defer b.mu.Unlock()
-				b.failed = err
+				b.err = err
 				return
 			}
 		}
 	}
 }
 
-// sample returns the context for a call. With --monitored, one in a hundred is traced, which is a frontend's default.
-func (b *claimsLoad) sample(ctx context.Context) context.Context {
+// maybeTrace returns the context for a call. With --monitored, one in a hundred is traced, which is a frontend's default.
+func (b *claimsLoad) maybeTrace(ctx context.Context) context.Context {
 	if !b.monitored || mathrand.IntN(100) != 0 {
 		return ctx
 	}

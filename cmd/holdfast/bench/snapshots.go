@@ -22,13 +22,13 @@ import (
 // slows down new holds, and how long a restart takes.
 
 type snapshotFlags struct {
-	seats    int
-	holds    int
-	callers  int
-	pace     time.Duration
-	duration time.Duration
-	entries  int
-	dir      string
+	seats           int
+	holds           int
+	callers         int
+	pace            time.Duration
+	duration        time.Duration
+	snapshotEntries int
+	dir             string
 }
 
 // snapshotMembers is the number of nodes in the benchmark's cluster.
@@ -55,7 +55,7 @@ after it, are compared with the others. Then one node is killed and restarted, a
 				return console.Usage(cmd, "--seats must be a multiple of %d up to %d", benchRowSeats, holdfast.UnitsPerEventMax)
 			case f.callers < 1 || f.holds < 0 || f.seats-f.holds < f.callers:
 				return console.Usage(cmd, "--holds must leave at least one seat for each of the --callers")
-			case f.pace <= 0 || f.duration <= 0 || f.entries < 2:
+			case f.pace <= 0 || f.duration <= 0 || f.snapshotEntries < 2:
 				return console.Usage(cmd, "--pace and --duration must be positive, --snapshot-entries at least 2")
 			}
 			return benchSnapshots(cmd.Context(), out, f)
@@ -66,7 +66,7 @@ after it, are compared with the others. Then one node is killed and restarted, a
 	c.Flags().IntVar(&f.callers, "callers", 64, "number of callers that hold and release other seats")
 	c.Flags().DurationVar(&f.pace, "pace", 64*time.Millisecond, "interval between the holds of one caller")
 	c.Flags().DurationVar(&f.duration, "duration", time.Minute, "how long to measure")
-	c.Flags().IntVar(&f.entries, "snapshot-entries", 10_000, "take a snapshot after this many log entries")
+	c.Flags().IntVar(&f.snapshotEntries, "snapshot-entries", 10_000, "take a snapshot after this many log entries")
 	c.Flags().StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
 	return c
 }
@@ -109,7 +109,7 @@ func benchSnapshots(ctx context.Context, con *console.Console, f snapshotFlags) 
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := localcluster.Start(dir, snapshotMembers, "--snapshot-entries", strconv.Itoa(f.entries))
+	cluster, err := localcluster.Start(dir, snapshotMembers, "--snapshot-entries", strconv.Itoa(f.snapshotEntries))
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func measureHolds(ctx context.Context, con *console.Console, f snapshotFlags, cl
 	stop := watch.start(ctx, cluster.Endpoints())
 	s.run(ctx)
 	stop()
-	s.report(watch.windows, out)
+	s.report(watch.periods, out)
 	return s.event, s.seats, ctx.Err()
 }
 
@@ -190,7 +190,7 @@ func (r *restartBenchmark) restartFollower(ctx context.Context) (ms float64, ent
 	if m == leader {
 		m = r.cluster.Members[1]
 	}
-	before, err := c.Status(ctx, m.Client)
+	before, err := c.Status(ctx, m.ClientAddress)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -216,7 +216,7 @@ func (r *restartBenchmark) restartAll(ctx context.Context, out *SnapshotsReport)
 		return err
 	}
 	for i, m := range r.cluster.Members {
-		status, err := c.Status(ctx, m.Client)
+		status, err := c.Status(ctx, m.ClientAddress)
 		if err != nil {
 			return errors.Join(err, c.Close())
 		}
@@ -284,13 +284,13 @@ func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Me
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()
 	// Use a new client: an existing one would add its reconnect delay to the measured time.
-	c, err := client.New([]string{m.Client})
+	c, err := client.New([]string{m.ClientAddress})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for timing.Sleep(ctx, statusInterval) {
-		status, err := c.Status(ctx, m.Client)
+		status, err := c.Status(ctx, m.ClientAddress)
 		if err == nil && status.GetReady() && shardStatus(status, r.event.Shard).GetAppliedIndex() >= applied {
 			return nil
 		}

@@ -143,7 +143,7 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 }
 
 // report fills in the latency figures, separately for holds that did and did not overlap a snapshot.
-func (s *steadyLoad) report(windows []window, out *SnapshotsReport) {
+func (s *steadyLoad) report(windows []snapshotPeriod, out *SnapshotsReport) {
 	var calm, during, leaders []time.Duration
 	for _, one := range s.samples {
 		took := one.to.Sub(one.from)
@@ -185,11 +185,11 @@ type snapshotWatch struct {
 	shard  holdfast.ShardID
 
 	mu      sync.Mutex
-	windows []window
+	periods []snapshotPeriod
 }
 
-// window is the time interval during which one node was taking a snapshot.
-type window struct {
+// snapshotPeriod is the time interval during which one node was taking a snapshot.
+type snapshotPeriod struct {
 	from, to time.Time
 	leader   bool
 }
@@ -210,7 +210,7 @@ func (w *snapshotWatch) start(ctx context.Context, endpoints []string) (stop fun
 // watchMember polls one node and records when it takes snapshots. A snapshot that starts and ends between two polls is
 // detected by the change in the node's snapshot index.
 func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
-	var at window
+	var at snapshotPeriod
 	var before *api.ShardStatus
 	last, open := time.Now(), false
 	for timing.Sleep(ctx, statusInterval) {
@@ -223,7 +223,7 @@ func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 		busy := now.GetSnapshotting() || before != nil && now.GetSnapshotIndex() != before.GetSnapshotIndex()
 		switch {
 		case busy && !open:
-			at, open = window{from: last, leader: now.GetRole() == "leader"}, true
+			at, open = snapshotPeriod{from: last, leader: now.GetRole() == "leader"}, true
 		case !busy && open:
 			open = false
 			w.add(at)
@@ -236,10 +236,10 @@ func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 	}
 }
 
-func (w *snapshotWatch) add(one window) {
+func (w *snapshotWatch) add(one snapshotPeriod) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.windows = append(w.windows, one)
+	w.periods = append(w.periods, one)
 }
 
 // shardStatus returns the entry for one shard in a node's status response. If there is none it returns nil, on which

@@ -25,7 +25,7 @@ type evidence struct {
 	blocked        int // seats that the demo took off sale
 	confirmed      []crowd.Sale
 	unconfirmed    map[holdfast.HoldID]bool
-	brokenPromises []string
+	holdViolations []string
 
 	queue            client.Queue
 	drawError        error             // error from verifying the queue's lottery, or nil
@@ -39,7 +39,7 @@ type evidence struct {
 // collectEvidence reads the cluster and the provider after the sale.
 func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Record) (evidence, error) {
 	c := d.client
-	e := evidence{blocked: d.blocked, confirmed: observed.Confirmed, unconfirmed: observed.Unconfirmed, brokenPromises: observed.BrokenPromises,
+	e := evidence{blocked: d.blockedSeats, confirmed: observed.Confirmed, unconfirmed: observed.Unconfirmed, holdViolations: observed.HoldViolations,
 		queueNumbers: observed.QueueNumbers, duplicateNumbers: observed.DuplicateNumbers, lostEntries: observed.EntriesLost()}
 	err := e.read(ctx, c, d.event.EventRef)
 	if err != nil {
@@ -83,28 +83,28 @@ func (e *evidence) read(ctx context.Context, c *client.Client, event client.Even
 
 // auditReport is the result of the audit.
 type auditReport struct {
-	Capacity         int          `json:"capacity"`
-	Sold             int          `json:"sold"`
-	Held             int          `json:"held"`
-	Paying           int          `json:"paying"`
-	Free             int          `json:"free"`
-	Blocked          int          `json:"blocked"`
-	Orders           int          `json:"orders"`
-	DoubleSells      int          `json:"double_sells"`      // seats in two orders, or promised to two buyers
-	Oversold         int          `json:"oversold"`          // seats sold beyond the capacity of their section
-	LostAcknowledged int          `json:"lost_acknowledged"` // confirmed sales that the cluster does not have, and holds that ended early
-	Unexplained      int          `json:"unexplained_orders"`
-	Joined           int          `json:"joined"` // number of queue entries
-	Admitted         int          `json:"admitted"`
-	PlacesLost       int          `json:"places_lost"`
-	DrawVerified     bool         `json:"draw_verified"`
-	CapturedMinor    int64        `json:"captured_minor"`   // charged by the provider, minus refunds
-	SoldMinor        int64        `json:"sold_value_minor"` // total of all orders, minus refunds
-	Differences      int          `json:"payment_differences"`
-	Rescued          int          `json:"rescued"` // orders paid by money that arrived after the hold had expired
-	Voided           int          `json:"voided"`  // payments that were cancelled or failed without taking money
-	Refunded         int          `json:"refunded"`
-	Checks           []auditCheck `json:"checks"`
+	Capacity           int          `json:"capacity"`
+	Sold               int          `json:"sold"`
+	Held               int          `json:"held"`
+	Paying             int          `json:"paying"`
+	Free               int          `json:"free"`
+	Blocked            int          `json:"blocked"`
+	Orders             int          `json:"orders"`
+	DoubleSells        int          `json:"double_sells"`      // seats in two orders, or promised to two buyers
+	Oversold           int          `json:"oversold"`          // seats sold beyond the capacity of their section
+	LostAcknowledged   int          `json:"lost_acknowledged"` // confirmed sales that the cluster does not have, and holds that ended early
+	UnexplainedOrders  int          `json:"unexplained_orders"`
+	Joined             int          `json:"joined"` // number of queue entries
+	Admitted           int          `json:"admitted"`
+	QueueEntriesLost   int          `json:"places_lost"`
+	DrawVerified       bool         `json:"draw_verified"`
+	CapturedMinor      int64        `json:"captured_minor"`   // charged by the provider, minus refunds
+	SoldMinor          int64        `json:"sold_value_minor"` // total of all orders, minus refunds
+	PaymentDifferences int          `json:"payment_differences"`
+	OrdersPaidLate     int          `json:"rescued"` // orders paid by money that arrived after the hold had expired
+	Voided             int          `json:"voided"`  // payments that were cancelled or failed without taking money
+	Refunded           int          `json:"refunded"`
+	Checks             []auditCheck `json:"checks"`
 }
 
 type auditCheck struct {
@@ -143,7 +143,7 @@ func (v *auditReport) checkQueue(e evidence) {
 	for _, n := range e.queue.Counts {
 		sum += int(n)
 	}
-	v.Joined, v.PlacesLost, v.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
+	v.Joined, v.QueueEntriesLost, v.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
 	// Count the visitors who were admitted at some point. The count may be too high, because EntryLeft also includes
 	// visitors who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
@@ -169,21 +169,21 @@ func (v *auditReport) checkMoney(e evidence) {
 		case p.State == holdfast.PaymentVoided || p.State == holdfast.PaymentFailed:
 			v.Voided++
 		case p.UnmatchedPayment && p.Ordered:
-			v.Rescued++
+			v.OrdersPaidLate++
 		}
 		if p.RefundedMinor > 0 {
 			v.Refunded++
 		}
 	}
-	v.CapturedMinor, v.Differences = e.reconciliation.Captured-e.reconciliation.Refunded, len(e.reconciliation.Differences)
+	v.CapturedMinor, v.PaymentDifferences = e.reconciliation.Captured-e.reconciliation.Refunded, len(e.reconciliation.Differences)
 	currency, example := e.event.Spec.Currency, ""
-	if v.Differences > 0 {
+	if v.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
 	v.check("money taken equals the value of seats sold", v.CapturedMinor == v.SoldMinor, "the provider took %s, the orders total %s",
 		console.Minor(v.CapturedMinor, currency), console.Minor(v.SoldMinor, currency))
-	v.check("payments match the provider's records", v.Differences == 0 && e.reconciliation.InProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
-		v.Differences, e.reconciliation.InShard, e.reconciliation.InProgress, v.Voided, example)
+	v.check("payments match the provider's records", v.PaymentDifferences == 0 && e.reconciliation.InProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
+		v.PaymentDifferences, e.reconciliation.InShard, e.reconciliation.InProgress, v.Voided, example)
 }
 
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
@@ -237,13 +237,13 @@ func (v *auditReport) checkConfirmedSales(e evidence) {
 		case known[o.ID]:
 			ordersMinor += o.Amount.AmountMinor
 		case !e.unconfirmed[o.ID.Hold()]:
-			v.Unexplained++
+			v.UnexplainedOrders++
 		}
 	}
-	v.LostAcknowledged = lost + len(e.brokenPromises)
+	v.LostAcknowledged = lost + len(e.holdViolations)
 	v.check("every confirmed sale exists", lost == 0, "%d of %d sales that buyers were told of are missing or different", lost, len(e.confirmed))
-	v.check("no hold ended early", len(e.brokenPromises) == 0, "%d holds ended before their time%s", len(e.brokenPromises), firstExample(e.brokenPromises))
-	v.check("every order belongs to a known buyer", v.Unexplained == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", v.Unexplained, len(e.orders), len(e.unconfirmed))
+	v.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s", len(e.holdViolations), firstExample(e.holdViolations))
+	v.check("every order belongs to a known buyer", v.UnexplainedOrders == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", v.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
 	v.check("order totals match what buyers were told", toldMinor == ordersMinor, "buyers were told %s, their orders total %s",
 		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))

@@ -66,7 +66,7 @@ func TestAuditPassesForCorrectSale(t *testing.T) {
 			t.Errorf("%s: %s", c.Name, c.Detail)
 		}
 	}
-	if v.DoubleSells+v.Oversold+v.LostAcknowledged+v.Unexplained != 0 || v.Sold == 0 {
+	if v.DoubleSells+v.Oversold+v.LostAcknowledged+v.UnexplainedOrders != 0 || v.Sold == 0 {
 		t.Errorf("%+v", v)
 	}
 }
@@ -86,7 +86,7 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"an order has another buyer", func(e *evidence) { e.orders[0].Buyer = stranger }, "no seat was sold twice"},
 		{"a confirmed sale is missing", func(e *evidence) { e.orders = e.orders[1:] }, "every confirmed sale exists"},
 		{"an order lacks a seat", func(e *evidence) { e.orders[0].Seats = e.orders[0].Seats[1:] }, "every confirmed sale exists"},
-		{"a hold ended early", func(e *evidence) { e.brokenPromises = []string{"an example"} }, "no hold ended early"},
+		{"a hold ended early", func(e *evidence) { e.holdViolations = []string{"an example"} }, "no hold ended early"},
 		{"an order without a known buyer", func(e *evidence) { e.confirmed = e.confirmed[1:] }, "every order belongs to a known buyer"},
 		{"an order costs more than the buyer was told", func(e *evidence) { e.orders[0].Amount.AmountMinor++ }, "order totals match what buyers were told"},
 		{"a section has more orders than seats", func(e *evidence) {

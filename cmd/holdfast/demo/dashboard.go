@@ -22,7 +22,7 @@ func (d *demonstration) openDashboard(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.dashboard, err = secrets.DashboardLink(nil, d.shop.Addresses[0], owner.Mail, 24*time.Hour)
-	d.screen.log("dashboard: %s", d.dashboard)
+	d.dashboardLink, err = secrets.DashboardLink(nil, d.shop.Addresses[0], owner.Mail, 24*time.Hour)
+	d.screen.log("dashboard: %s", d.dashboardLink)
 	return err
 }

@@ -30,7 +30,7 @@ const (
 	demoPayWindow = 5 * time.Second
 	demoSession   = 2 * time.Minute
 	demoIdle      = 5 * time.Second
-	demoCall      = 24 * time.Second // time that a buyer has to start a session once it is their turn
+	demoTurn      = 24 * time.Second // time that a buyer has to start a session once it is their turn
 	demoCeiling   = 4000             // limit on concurrent sessions; raised for more than 5000 buyers
 	demoRate      = 200              // buyers admitted per second; raised for more than 6000 buyers
 
@@ -42,13 +42,13 @@ const (
 
 	// writeGapMax is how long the cluster may stop acknowledging writes after its leader is killed. A longer gap fails
 	// the audit.
-	writeGapMax = 2 * time.Second
-	GapCheck    = "claims continued soon after the leader died"
+	writeGapMax       = 2 * time.Second
+	WriteGapCheckName = "claims continued soon after the leader died"
 )
 
 type demoFlags struct {
 	exit, stay    bool
-	file          string
+	eventFile     string
 	buyers        int
 	seats         int
 	arrivalWindow time.Duration
@@ -57,13 +57,13 @@ type demoFlags struct {
 	seed          uint64
 	noKill        bool
 
-	noCrowd    bool
-	prequeue   time.Duration
-	mailConfig string
-	targets    string
+	noCrowd               bool
+	prequeue              time.Duration
+	mailConfig            string
+	prometheusTargetsFile string
 
-	rate          int    // buyers admitted per second; if 0, derived from the number of buyers
-	providerLimit uint32 // the payment provider's requests per second; 0 means localcluster.RaisedLimit
+	admissionRate int    // buyers admitted per second; if 0, derived from the number of buyers
+	providerLimit uint32 // the provider's requests per second; 0 means localcluster.ProviderLimitDefault
 	sellAll       bool   // if true, blockSeats takes no seats off sale
 }
 
@@ -97,7 +97,7 @@ that you kill are restarted.`,
 	c.Flags().BoolVar(&f.exit, "exit", false, "exit after the audit, also on a terminal")
 	c.Flags().BoolVar(&f.stay, "stay", false, "keep the shop and the dashboard running, also without a terminal")
 	c.MarkFlagsMutuallyExclusive("exit", "stay")
-	c.Flags().StringVar(&f.file, "event", "", "sell the event of this file instead of the example arena")
+	c.Flags().StringVar(&f.eventFile, "event", "", "sell the event of this file instead of the example arena")
 	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
 	c.Flags().IntVar(&f.seats, "seats", 0, "number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
 	c.Flags().DurationVar(&f.arrivalWindow, "arrival-window", 10*time.Second, "how long buyers keep arriving after the sale has opened")
@@ -107,7 +107,7 @@ that you kill are restarted.`,
 	c.Flags().BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	c.Flags().BoolVar(&f.noCrowd, "no-crowd", false, "start the shop without simulated buyers and keep it open until Ctrl-C")
 	c.Flags().DurationVar(&f.prequeue, "prequeue", prequeueDefault, "how long buyers can join the queue before the draw")
-	c.Flags().StringVar(&f.targets, "targets", "", "write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
+	c.Flags().StringVar(&f.prometheusTargetsFile, "targets", "", "write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
 	c.Flags().StringVar(&f.mailConfig, "mail-config", "", "file with the mail server that the frontends use; see frontend run")
 	return c
 }
@@ -126,45 +126,45 @@ type faultReport struct {
 type demoReport struct {
 	Event string `json:"event"`
 	auditReport
-	Buyers         int            `json:"buyers"`
-	Answered       int            `json:"answered"`
-	Dropped        int            `json:"dropped"`
-	Endings        map[string]int `json:"endings"`
-	Refused        map[string]int `json:"refused"`
-	RefusedReason  int            `json:"refused_with_reason"` // buyers who could not join the queue and were told why
-	Failed         map[string]int `json:"failed"`              // requests that were repeated because their outcome was unknown
-	Claims         int64          `json:"claims_acknowledged"`
-	ClaimsPerS     float64        `json:"claims_per_s"`
-	HoldP50Ms      float64        `json:"hold_p50_ms"` // excludes holds delayed by a leader election
-	HoldP99Ms      float64        `json:"hold_p99_ms"`
-	HoldP99AllMs   float64        `json:"hold_p99_with_faults_ms"`
-	Faults         []faultReport  `json:"faults"`
-	StateHashEqual bool           `json:"state_hash_equal"`
-	Nodes          int            `json:"nodes"`
-	Seed           uint64         `json:"seed"`
-	SaleMs         int64          `json:"sale_ms"`
-	DurationMs     int64          `json:"duration_ms"`
-	OK             bool           `json:"ok"`
+	Buyers           int            `json:"buyers"`
+	BuyersAnswered   int            `json:"answered"`
+	BuyersUnanswered int            `json:"dropped"`
+	VisitOutcomes    map[string]int `json:"endings"`
+	Refused          map[string]int `json:"refused"`
+	JoinsRefused     int            `json:"refused_with_reason"` // buyers who could not join the queue and were told why
+	Retried          map[string]int `json:"failed"`              // requests that were repeated because their outcome was unknown
+	Claims           int64          `json:"claims_acknowledged"`
+	ClaimsPerS       float64        `json:"claims_per_s"`
+	HoldP50Ms        float64        `json:"hold_p50_ms"` // excludes holds delayed by a leader election
+	HoldP99Ms        float64        `json:"hold_p99_ms"`
+	HoldP99AllMs     float64        `json:"hold_p99_with_faults_ms"`
+	Faults           []faultReport  `json:"faults"`
+	StateHashEqual   bool           `json:"state_hash_equal"`
+	Nodes            int            `json:"nodes"`
+	Seed             uint64         `json:"seed"`
+	SaleMs           int64          `json:"sale_ms"`
+	DurationMs       int64          `json:"duration_ms"`
+	OK               bool           `json:"ok"`
 }
 
 // demonstration is the state of one run.
 type demonstration struct {
 	demoFlags
-	console *console.Console
-	keepDir bool // set when a process fails, so that its log is not deleted
-	cluster *localcluster.Cluster
-	shop    *localcluster.Shop
-	client  *client.Client
-	spec    command.EventSpec
-	event   client.Event
-	crowd   *crowd.Crowd
-	blocked int
-	screen  *screen
-	started time.Time
-	opened  time.Time // when the sale opened
-	report  demoReport
+	console      *console.Console
+	keepDir      bool // set when a process fails, so that its log is not deleted
+	cluster      *localcluster.Cluster
+	shop         *localcluster.Shop
+	client       *client.Client
+	spec         command.EventSpec
+	event        client.Event
+	crowd        *crowd.Crowd
+	blockedSeats int
+	screen       *screen
+	started      time.Time
+	saleOpenedAt time.Time // when the sale opened
+	report       demoReport
 
-	dashboard string // dashboard sign-in link for the event's owner
+	dashboardLink string // dashboard sign-in link for the event's owner
 }
 
 func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error) {
@@ -197,7 +197,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 		if err = out.Print(d.report); err == nil && (f.stay || d.screen.terminal && !f.exit) {
 			d.keepOpen(ctx)
 		} else {
-			out.Progress("\nThe organizer's dashboard stops now; --stay keeps it running:\n\n  %s", d.dashboard)
+			out.Progress("\nThe organizer's dashboard stops now; --stay keeps it running:\n\n  %s", d.dashboardLink)
 		}
 	}
 	if err == nil && !d.report.OK {
@@ -226,15 +226,15 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 		}
 		return spec, nil
 	}
-	if f.file == "" {
+	if f.eventFile == "" {
 		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
 		// spaces.
 		spec.Allocations, spec.Accessible = nil, command.Accessible{}
 	}
 	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
 	spec.Rules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
-	spec.Queue = command.QueueRules{Enabled: true, CeilingMax: uint32(max(demoCeiling, f.buyers/5*4)), RateMax: uint32(cmp.Or(f.rate, max(demoRate, f.buyers/30))),
-		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoCall / time.Millisecond)}
+	spec.Queue = command.QueueRules{Enabled: true, CeilingMax: uint32(max(demoCeiling, f.buyers/5*4)), RateMax: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
+		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoTurn / time.Millisecond)}
 	return spec, nil
 }
 
@@ -284,11 +284,11 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if d.shop, err = localcluster.StartShop(ctx, d.dir, d.cluster, d.spec.Name, localcluster.SandboxConfig(d.seed, d.providerLimit), d.mailConfig); err != nil {
 		return err
 	}
-	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blocked)
+	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blockedSeats)
 	for _, address := range d.shop.Addresses {
 		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
 	}
-	return errors.Join(d.cluster.WriteTargets(d.targets), d.openDashboard(ctx))
+	return errors.Join(d.cluster.WriteTargets(d.prometheusTargetsFile), d.openDashboard(ctx))
 }
 
 // blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.
@@ -304,7 +304,7 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 				seats = append(seats, u)
 			}
 		}
-		d.blocked = len(seats)
+		d.blockedSeats = len(seats)
 		return d.client.Block(ctx, d.event.EventRef, seats...)
 	}
 	return nil

@@ -124,7 +124,7 @@ func (s *faultySale) judge() {
 		}
 	}
 	s.t.Logf("sold %d of %d for %d, captured %d; voided %d, refunded %d, rescued %d; endings %v; refused %v; again %v", s.report.Sold, s.report.Capacity, s.report.SoldMinor,
-		s.report.CapturedMinor, s.report.Voided, s.report.Refunded, s.report.Rescued, s.report.Endings, s.report.Refused, s.report.Failed)
+		s.report.CapturedMinor, s.report.Voided, s.report.Refunded, s.report.OrdersPaidLate, s.report.VisitOutcomes, s.report.Refused, s.report.Retried)
 	if s.report.Orders == 0 {
 		s.t.Error("no buyer bought anything, so the test proves nothing")
 	}
@@ -144,12 +144,12 @@ func TestMoneyMatchesSeatsDuringProviderFaults(t *testing.T) {
 	s.during(func(ctx context.Context) error {
 		timing.Sleep(ctx, outage/2)
 		for _, do := range faults {
-			if err := s.shop.Bank.SetFaults(sandbox.Fault{Kind: do, ForMs: outage.Milliseconds()}); err != nil {
+			if err := s.shop.Sandbox.SetFaults(sandbox.Fault{Kind: do, ForMs: outage.Milliseconds()}); err != nil {
 				return err
 			}
 			timing.Sleep(ctx, outage)
 		}
-		return s.shop.Bank.SetFaults()
+		return s.shop.Sandbox.SetFaults()
 	}, 4*outage+2*time.Minute) // a generous timeout, because retry delays grow during the outages
 }
 
@@ -224,7 +224,7 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	s.shop.Frontends[0].Admin = silent.Addr().String()
+	s.shop.Frontends[0].AdminAddress = silent.Addr().String()
 	err = s.shop.WatchFrontends(t.Context(), time.Millisecond)
 	if !strings.Contains(fmt.Sprint(err), "f1 has not answered") {
 		t.Errorf("with a silent frontend: %v", err)

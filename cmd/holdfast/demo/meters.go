@@ -27,13 +27,13 @@ import (
 // those processes, so it also works with older builds of holdfast.
 
 type measurements struct {
-	start, drawn, opened, end meters
-	busy                      meters // readings taken when 90% of the seats were sold
-	busySold                  int    // seats sold at that point; 0 if it was never reached
-	empty, waiting            memory
-	emptyRequests             crowd.Latencies // latencies of GET /livez until 90% of the seats were sold
-	entries                   int             // entries in the shard's log
-	commands                  map[string]int  // command counts by kind
+	start, atDraw, atOpening, end meters
+	atMostlySold                  meters // readings taken when 90% of the seats were sold
+	mostlySoldSeats               int    // seats sold at that point; 0 if it was never reached
+	memoryAtStart, memoryAtDraw   memory
+	livezLatencies                crowd.Latencies // latencies of GET /livez until 90% of the seats were sold
+	entries                       int             // entries in the shard's log
+	commands                      map[string]int  // command counts by kind
 }
 
 // meters holds the cumulative counters read at one point in time.
@@ -45,30 +45,30 @@ type meters struct {
 	provider         sandbox.Counts
 }
 
-func (m meters) product() time.Duration { return m.nodes + m.frontends }
+func (m meters) serverCPU() time.Duration { return m.nodes + m.frontends }
 
 func (d *demonstration) readMeters() meters {
-	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), provider: d.shop.Bank.Counts(),
+	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), provider: d.shop.Sandbox.Counts(),
 		frontends: localcluster.TotalCPUTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load()}
 }
 
-// watchBusyPart takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
+// measureWhenMostlySold takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
 // abandoned holds expire, and that unpredictable wait would inflate the cost per order.
-func (d *demonstration) watchBusyPart(ctx context.Context, m *measurements) {
+func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measurements) {
 	ctx, stop := context.WithCancel(ctx)
 	var probing sync.WaitGroup
 	defer probing.Wait()
 	defer stop()
 	probing.Go(func() {
-		m.emptyRequests = crowd.Probe(ctx, func() error {
+		m.livezLatencies = crowd.Probe(ctx, func() error {
 			_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
 			return err
 		})
 	})
 	for timing.Sleep(ctx, 250*time.Millisecond) {
 		if e, err := d.client.Event(ctx, d.event.EventRef, client.AllowStale()); err == nil && e.Total.Sold*10 >= d.seats*9 {
-			m.busy, m.busySold = d.readMeters(), e.Total.Sold
+			m.atMostlySold, m.mostlySoldSeats = d.readMeters(), e.Total.Sold
 			return
 		}
 	}
@@ -91,7 +91,7 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
 		// freed.
 		for range 3 {
-			if text, err = localcluster.Download(ctx, "http://"+f.Admin+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
+			if text, err = localcluster.Download(ctx, "http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1"); err != nil {
 				return m, err
 			}
 		}
@@ -138,7 +138,7 @@ func (d *demonstration) readLog() (entries int, commands map[string]int, err err
 	commands = map[string]int{}
 	_, err = archive.Read(d.archiveDir(), 0, func(r archive.Record) error {
 		entry, err := command.OpenEntry(r.Entry)
-		if err != nil || entry.WallMs < d.opened.UnixMilli() {
+		if err != nil || entry.WallMs < d.saleOpenedAt.UnixMilli() {
 			return err
 		}
 		entries++
@@ -153,9 +153,9 @@ func (d *demonstration) readLog() (entries int, commands map[string]int, err err
 	return entries, commands, err
 }
 
-// bareParts holds the CPU cost of the basic operations that make up a purchase. Each is measured separately, while
+// basicCosts holds the CPU cost of the basic operations that make up a purchase. Each is measured separately, while
 // there is no other load.
-type bareParts struct {
+type basicCosts struct {
 	RequestMs   float64 `json:"http_request_cpu_ms"` // frontend CPU for one GET /livez
 	SignatureMs float64 `json:"signature_cpu_ms"`    // CPU for one Ed25519 signature, as on a queue token
 	ReadMs      float64 `json:"rpc_cpu_ms"`          // node CPU for one stale read
@@ -167,7 +167,7 @@ type bareParts struct {
 	RequestP99Ms float64 `json:"http_request_p99_ms"`
 }
 
-func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err error) {
+func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, err error) {
 	each := func(cpu func(meters) time.Duration, do func() error) float64 {
 		const times = 200
 		before := cpu(d.readMeters())
@@ -182,9 +182,9 @@ func (d *demonstration) measureBareParts(ctx context.Context) (b bareParts, err 
 			return err
 		})
 	}
-	idle, began := d.readMeters().product(), time.Now()
+	idle, began := d.readMeters().serverCPU(), time.Now()
 	timing.Sleep(ctx, time.Second)
-	b.IdleMs = per(ms(d.readMeters().product()-idle), time.Since(began).Seconds())
+	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
 	b.RequestMs = each(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
@@ -216,7 +216,7 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 	errs := make([]error, len(d.cluster.Processes()))
 	for i, p := range d.cluster.Processes() {
 		wg.Go(func() {
-			url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.Admin, max(length/time.Second, 1))
+			url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.AdminAddress, max(length/time.Second, 1))
 			data, err := localcluster.Download(ctx, url)
 			if err != nil {
 				d.screen.log("no profile of %s: %v", p.Name, err)

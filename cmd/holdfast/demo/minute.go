@@ -27,12 +27,12 @@ import (
 
 type minuteFlags struct {
 	demoFlags
-	duration time.Duration
-	noCDN    bool
-	short    bool
-	against  string
-	ratioMax float64
-	profiles string
+	duration       time.Duration
+	noCDN          bool
+	short          bool
+	baselineBinary string
+	ratioMax       float64
+	profileDir     string
 }
 
 const (
@@ -68,10 +68,10 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 				return console.Usage(cmd, "--duration must be positive")
 			case f.providerLimit < 10 || f.providerLimit > 100_000:
 				return console.Usage(cmd, "--provider-limit must be 10 to 100000")
-			case f.ratioMax < 0 || f.ratioMax > 0 && f.against == "":
+			case f.ratioMax < 0 || f.ratioMax > 0 && f.baselineBinary == "":
 				return console.Usage(cmd, "--max-ratio must be positive, and needs --against")
 			}
-			if _, err := os.Stat(f.against); f.against != "" && err != nil {
+			if _, err := os.Stat(f.baselineBinary); f.baselineBinary != "" && err != nil {
 				return console.Usage(cmd, "--against: %v", err)
 			}
 			return benchMinute(cmd.Context(), out, f)
@@ -81,33 +81,33 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 	flags.IntVar(&f.buyers, "buyers", 100_000, "number of buyers")
 	flags.IntVar(&f.seats, "seats", 5000, "number of seats")
 	flags.DurationVar(&f.duration, "duration", time.Minute, "how long buyers keep arriving")
-	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.RaisedLimit, "reads and writes per second that the payment provider allows; an ordinary Stripe account has 100")
+	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.ProviderLimitDefault, "reads and writes per second that the payment provider allows; an ordinary Stripe account has 100")
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at nine tenths of the seats")
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
-	flags.StringVar(&f.against, "against", "", "another holdfast binary, which then serves the same crowd")
+	flags.StringVar(&f.baselineBinary, "against", "", "another holdfast binary, which then serves the same crowd")
 	flags.Float64Var(&f.ratioMax, "max-ratio", 0, "fail if an order or a waiting visitor costs more than this many times the CPU of --against")
-	flags.StringVar(&f.profiles, "profiles", "", "folder for a CPU profile of each process, before the draw and during the sale")
+	flags.StringVar(&f.profileDir, "profiles", "", "folder for a CPU profile of each process, before the draw and during the sale")
 	return c
 }
 
 func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error {
 	resources.Read().LimitHeap(slog.Default())
-	resources.CollectLessOften()
+	resources.ReduceGCFrequency()
 	f.prequeue = f.duration * earlyPercent / 100
 	f.arrivalWindow = f.duration - f.prequeue
 	report, err := runMinute(ctx, out, f)
 	if err != nil {
 		return err
 	}
-	if f.against != "" {
+	if f.baselineBinary != "" {
 		defer func(own string) { localcluster.Program = own }(localcluster.Program)
-		if localcluster.Program, err = filepath.Abs(f.against); err != nil {
+		if localcluster.Program, err = filepath.Abs(f.baselineBinary); err != nil {
 			return err
 		}
-		out.Progress("the same with %s", f.against)
-		f.profiles = ""
+		out.Progress("the same with %s", f.baselineBinary)
+		f.profileDir = ""
 		other, err := runMinute(ctx, out, f)
 		if err != nil {
 			return fmt.Errorf("--against: %w", err)
@@ -162,10 +162,10 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	}
 	cfg := d.crowdConfig()
 	cfg.CDN, cfg.PayMin, cfg.PayMax, cfg.AbandonPercent = !f.noCDN, time.Second, 3*time.Second, 10
-	cfg.Eager = false
+	cfg.EagerPolling = false
 	d.crowd = crowd.New(cfg)
 	r = &MinuteReport{CDN: cfg.CDN, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
-	if r.Bare, err = d.measureBareParts(ctx); err != nil {
+	if r.BasicCosts, err = d.measureBasicCosts(ctx); err != nil {
 		return nil, err
 	}
 	var m measurements
@@ -183,7 +183,7 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	r.demoReport, r.HoldsExpiredPaying = d.report, record.PaidTooLate()
 	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(record.Joins).Percentiles()
 	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
-	_, r.Bare.RequestP99Ms = d.outsideFaults(m.emptyRequests).Percentiles()
+	_, r.BasicCosts.RequestP99Ms = d.outsideFaults(m.livezLatencies).Percentiles()
 	r.setCosts(&m)
 	r.checkSale(f.short)
 	return r, nil
@@ -192,27 +192,27 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 // measureSale runs the sale and records resource usage in m: at the start, at the queue's lottery, and when all
 // payments are settled.
 func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
-	if m.empty, err = d.readMemory(ctx); err != nil {
+	if m.memoryAtStart, err = d.readMemory(ctx); err != nil {
 		return err
 	}
 	d.screen.watch(ctx, d)
-	profiled := d.profile(ctx, f.profiles, "waiting", d.prequeue)
+	profiled := d.profile(ctx, f.profileDir, "waiting", d.prequeue)
 	watching, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	defer stop()
 	m.start = d.readMeters()
 	err = d.sendBuyers(ctx, func(ctx context.Context) (err error) {
-		m.drawn = d.readMeters()
+		m.atDraw = d.readMeters()
 		if err := profiled(); err != nil {
 			return err
 		}
-		if m.waiting, err = d.readMemory(ctx); err != nil {
+		if m.memoryAtDraw, err = d.readMemory(ctx); err != nil {
 			return err
 		}
-		m.opened, profiled = d.readMeters(), d.profile(ctx, f.profiles, "sale", max(d.arrivalWindow, 20*time.Second))
+		m.atOpening, profiled = d.readMeters(), d.profile(ctx, f.profileDir, "sale", max(d.arrivalWindow, 20*time.Second))
 		watcher.Go(func() {
-			if d.watchBusyPart(watching, m); f.short && m.busySold > 0 {
+			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldSeats > 0 {
 				// With --short, the run ends once 90% of the seats are sold, so close the queue. If that fails, the
 				// sale simply runs to its end.
 				_ = d.client.SetQueue(watching, d.event.EventRef, command.QueueClose, 0)

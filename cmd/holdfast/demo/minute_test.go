@@ -13,9 +13,9 @@ func TestCostsAreSplitBetweenVisitorsAndOrders(t *testing.T) {
 	}
 	var r MinuteReport
 	r.Orders, r.Sold = 125, 250
-	r.setCosts(&measurements{start: at(70, 0), drawn: at(470, 4000), opened: at(520, 4000),
-		busy: at(1420, 10_000), busySold: 200, end: at(5000, 10_000),
-		empty: memory{frontends: 1e6}, waiting: memory{frontends: 1e6 + 200_000}})
+	r.setCosts(&measurements{start: at(70, 0), atDraw: at(470, 4000), atOpening: at(520, 4000),
+		atMostlySold: at(1420, 10_000), mostlySoldSeats: 200, end: at(5000, 10_000),
+		memoryAtStart: memory{frontends: 1e6}, memoryAtDraw: memory{frontends: 1e6 + 200_000}})
 	if r.CPUPerBuyerMs != 0.1 || r.CPUPerOrderMs != 3 || r.BytesPerVisitor != 50 {
 		t.Errorf("%+v", r)
 	}

@@ -24,12 +24,12 @@ type MinuteReport struct {
 	CheckoutP50Ms float64 `json:"checkout_p50_ms"`
 	CheckoutP99Ms float64 `json:"checkout_p99_ms"`
 
-	CPUPerBuyerMs     float64   `json:"product_cpu_ms_per_buyer"` // CPU time for a visitor who only waits in the queue
-	CPUPerOrderMs     float64   `json:"product_cpu_ms_per_order"`
-	NodeCPUPerOrderMs float64   `json:"node_cpu_ms_per_order"` // the nodes' part of CPUPerOrderMs
-	CPUSeconds        float64   `json:"product_cpu_s"`
-	GeneratorShare    float64   `json:"generator_cpu_share"`
-	Bare              bareParts `json:"bare"`
+	CPUPerBuyerMs     float64    `json:"product_cpu_ms_per_buyer"` // CPU time for a visitor who only waits in the queue
+	CPUPerOrderMs     float64    `json:"product_cpu_ms_per_order"`
+	NodeCPUPerOrderMs float64    `json:"node_cpu_ms_per_order"` // the nodes' part of CPUPerOrderMs
+	CPUSeconds        float64    `json:"product_cpu_s"`
+	GeneratorShare    float64    `json:"generator_cpu_share"`
+	BasicCosts        basicCosts `json:"bare"`
 
 	BytesPerVisitor        float64 `json:"bytes_per_waiting_visitor"`
 	ClusterBytesPerVisitor float64 `json:"cluster_bytes_per_waiting_visitor"`
@@ -62,23 +62,23 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 // usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
 	last, orders := m.end, float64(r.Orders)
-	if m.busySold > 0 {
-		last, orders = m.busy, orders*per(m.busySold, r.Sold)
+	if m.mostlySoldSeats > 0 {
+		last, orders = m.atMostlySold, orders*per(m.mostlySoldSeats, r.Sold)
 	}
-	early, late := m.drawn.joined, float64(last.joined-m.drawn.joined)
+	early, late := m.atDraw.joined, float64(last.joined-m.atDraw.joined)
 	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
-		perVisitor = per(read(m.drawn)-read(m.start), early)
-		return perVisitor, per(read(last)-read(m.opened)-late*perVisitor, orders)
+		perVisitor = per(read(m.atDraw)-read(m.start), early)
+		return perVisitor, per(read(last)-read(m.atOpening)-late*perVisitor, orders)
 	}
-	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.product()) })
+	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.serverCPU()) })
 	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })
 	r.RequestsPerBuyer, r.RequestsPerOrder = split(func(m meters) float64 { return float64(m.requests) })
-	product, generator := ms(m.end.product()-m.start.product()), ms(m.end.generator-m.start.generator)
+	product, generator := ms(m.end.serverCPU()-m.start.serverCPU()), ms(m.end.generator-m.start.generator)
 	r.CPUSeconds, r.GeneratorShare = per(product, 1000), per(generator, product+generator)
-	r.BytesPerVisitor = per(m.waiting.frontends-m.empty.frontends, early)
-	r.ClusterBytesPerVisitor = per(m.waiting.state-m.empty.state, early)
+	r.BytesPerVisitor = per(m.memoryAtDraw.frontends-m.memoryAtStart.frontends, early)
+	r.ClusterBytesPerVisitor = per(m.memoryAtDraw.state-m.memoryAtStart.state, early)
 	r.CDNRequests, r.ProviderLimited = m.end.cdn, m.end.provider.Limited
-	r.ProviderPerOrder = per(m.end.provider.Requests-m.opened.provider.Requests, r.Orders)
+	r.ProviderPerOrder = per(m.end.provider.Requests-m.atOpening.provider.Requests, r.Orders)
 	r.EntriesPerOrder, r.CommandsPerOrder = per(m.entries, r.Orders), map[string]float64{}
 	for kind, n := range m.commands {
 		r.CommandsPerOrder[kind] = per(n, r.Orders)
@@ -93,7 +93,7 @@ func (r *MinuteReport) checkSale(short bool) {
 	if !short && r.Buyers >= 2*r.Capacity {
 		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
 	}
-	if r.ProviderLimit < localcluster.RaisedLimit {
+	if r.ProviderLimit < localcluster.ProviderLimitDefault {
 		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
 			"%d holds expired while their buyers paid; the provider refused %d requests", r.HoldsExpiredPaying, r.ProviderLimited)
 	}
@@ -101,9 +101,9 @@ func (r *MinuteReport) checkSale(short bool) {
 }
 
 type figure struct {
-	name    string
-	value   float64
-	limited bool // --max-ratio applies to this figure
+	name          string
+	value         float64
+	hasRatioLimit bool // --max-ratio applies to this figure
 }
 
 // figures returns the figures that the table shows and that are compared between builds.
@@ -124,7 +124,7 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	r.Against, r.Ratios = other, map[string]float64{}
 	for i, f := range r.figures() {
 		ratio := per(f.value, other.figures()[i].value)
-		if r.Ratios[f.name] = ratio; f.limited && ratioMax > 0 {
+		if r.Ratios[f.name] = ratio; f.hasRatioLimit && ratioMax > 0 {
 			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax, "%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
 		}
 	}

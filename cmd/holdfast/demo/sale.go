@@ -34,7 +34,7 @@ func (d *demonstration) runSale(ctx context.Context) error {
 
 // crowdConfig returns the settings for the demo's simulated buyers, who pay almost immediately.
 func (d *demonstration) crowdConfig() crowd.Config {
-	return crowd.Config{Frontends: d.shop.Addresses, Provider: d.shop.SandboxURL, Event: d.event, Seed: d.seed, CDN: true, Eager: true,
+	return crowd.Config{Frontends: d.shop.Addresses, Provider: d.shop.SandboxURL, Event: d.event, Seed: d.seed, CDN: true, EagerPolling: true,
 		PayMax: 300 * time.Millisecond, AbandonPercent: 4}
 }
 
@@ -67,7 +67,7 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 	d.crowd.Arrive(ctx, d.buyers-d.earlyBuyers(), d.arrivalWindow)
 	d.crowd.Wait(ctx)
 	beside.Wait()
-	d.report.SaleMs = time.Since(d.opened).Milliseconds()
+	d.report.SaleMs = time.Since(d.saleOpenedAt).Milliseconds()
 	return context.Cause(ctx)
 }
 
@@ -79,7 +79,7 @@ func (d *demonstration) openSale(ctx context.Context) error {
 	if err := d.client.OpenSale(ctx, d.event.EventRef); err != nil {
 		return err
 	}
-	d.opened = time.Now()
+	d.saleOpenedAt = time.Now()
 	d.screen.log("the draw has set the order of the queue; the sale is open")
 	return nil
 }
@@ -102,11 +102,11 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 		return err
 	}
 	d.screen.log("killed the leader %s with SIGKILL", leader.Name)
-	d.report.Faults = append(d.report.Faults, faultReport{Kind: "kill_leader", Member: leader.Name, AtMs: at.Sub(d.opened).Milliseconds(), at: at})
+	d.report.Faults = append(d.report.Faults, faultReport{Kind: "kill_leader", Member: leader.Name, AtMs: at.Sub(d.saleOpenedAt).Milliseconds(), at: at})
 	if !timing.Sleep(ctx, restartDelay) {
 		return nil
 	}
-	d.report.Faults[0].RestartedMs = time.Since(d.opened).Milliseconds()
+	d.report.Faults[0].RestartedMs = time.Since(d.saleOpenedAt).Milliseconds()
 	record := d.crowd.Record()
 	if gap := record.WriteGap(at); gap > 0 {
 		d.screen.log("the failover had interrupted sales for %v; restarting %s", gap.Round(time.Millisecond), leader.Name)
@@ -168,14 +168,14 @@ func (d *demonstration) audit(ctx context.Context) error {
 	o := &d.report
 	o.auditReport = auditSale(found)
 	o.Event, o.Nodes, o.Seed, o.Buyers = d.event.ID.String(), d.nodes, d.seed, d.buyers
-	o.Answered, o.Dropped = record.Answered()
-	o.Endings, o.Refused, o.Failed, o.RefusedReason = record.Endings(), record.Refused, record.Retried, record.JoinsRefused()
+	o.BuyersAnswered, o.BuyersUnanswered = record.Answered()
+	o.VisitOutcomes, o.Refused, o.Retried, o.JoinsRefused = record.Outcomes(), record.Refused, record.Retried, record.JoinsRefused()
 	o.Claims = int64(record.Writes())
 	o.ClaimsPerS = float64(o.Claims) / (float64(o.SaleMs) / 1000)
 	o.HoldP50Ms, o.HoldP99Ms = d.outsideFaults(record.Holds).Percentiles()
 	_, o.HoldP99AllMs = record.Holds.Percentiles()
 	o.StateHashEqual = hashes.Equal
-	o.check("every buyer got an answer", o.Dropped == 0 && o.Answered == o.Buyers, "%d of %d buyers were answered", o.Answered, o.Buyers)
+	o.check("every buyer got an answer", o.BuyersUnanswered == 0 && o.BuyersAnswered == o.Buyers, "%d of %d buyers were answered", o.BuyersAnswered, o.Buyers)
 	o.check("all replicas have the same state", hashes.Equal, "state hashes of %d nodes compared", len(status.Members))
 	if o.Faults == nil {
 		o.Faults = []faultReport{}
@@ -184,7 +184,7 @@ func (d *demonstration) audit(ctx context.Context) error {
 		f := &o.Faults[i]
 		gap := record.WriteGap(f.at)
 		f.WriteGapMs = gap.Milliseconds()
-		o.check(GapCheck, gap <= writeGapMax && gap > 0, "%d ms without an acknowledged claim after %s was killed; the limit is %d ms", f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+		o.check(WriteGapCheckName, gap <= writeGapMax && gap > 0, "%d ms without an acknowledged claim after %s was killed; the limit is %d ms", f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
 	}
 	o.OK = o.failedChecks() == ""
 	o.DurationMs = time.Since(d.started).Milliseconds()

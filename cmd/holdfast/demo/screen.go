@@ -38,7 +38,7 @@ type screen struct {
 
 	mu       sync.Mutex
 	messages []string
-	drawn    bool // true once a full-screen frame has been drawn
+	hasFrame bool // true once a full-screen frame has been drawn
 	closed   bool
 }
 
@@ -102,7 +102,7 @@ func (v *screen) log(format string, args ...any) {
 	if v.messages = append(v.messages, line); len(v.messages) > messagesMax {
 		v.messages = v.messages[1:]
 	}
-	if !v.drawn || v.closed {
+	if !v.hasFrame || v.closed {
 		fmt.Fprintln(v.out, line)
 	}
 }
@@ -166,13 +166,13 @@ func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, r
 	for _, line := range v.messages {
 		fmt.Fprintln(&b, line)
 	}
-	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboard)
+	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboardLink)
 	const clear, home, clearQueue, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
 	frame := home + strings.ReplaceAll(b.String(), "\n", clearQueue) + clearBelow
-	if !v.drawn {
+	if !v.hasFrame {
 		frame = clear + frame
 	}
-	v.drawn = true
+	v.hasFrame = true
 	fmt.Fprint(v.out, frame)
 }
 
@@ -215,7 +215,7 @@ func memberLines(ctx context.Context, d *demonstration) (lines []string) {
 				}
 			}
 		}
-		lines = append(lines, fmt.Sprintf("%-4s %s  %s", m.Name, m.Client, role))
+		lines = append(lines, fmt.Sprintf("%-4s %s  %s", m.Name, m.ClientAddress, role))
 	}
 	return lines
 }

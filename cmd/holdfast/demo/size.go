@@ -34,10 +34,10 @@ const (
 
 // readEvent reads the event file, or the built-in example if no file was given.
 func (f *demoFlags) readEvent() (eventfile.File, error) {
-	if f.file == "" {
+	if f.eventFile == "" {
 		return eventfile.ReadIn(nil, "event.yaml", eventfile.Example)
 	}
-	return eventfile.Load(f.file, os.Stdin)
+	return eventfile.Load(f.eventFile, os.Stdin)
 }
 
 // chooseSize sets the number of seats and buyers if the flags do not.
@@ -54,7 +54,7 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 		return err
 	}
 	f.seats, f.buyers = defaultSize(*f, file.Spec.Units(), rate)
-	f.rate = max(f.buyers/saleSeconds, demoRateMin)
+	f.admissionRate = max(f.buyers/saleSeconds, demoRateMin)
 	return nil
 }
 
@@ -65,10 +65,10 @@ func defaultSize(f demoFlags, fileSeats int, requestsPerSecond float64) (seats, 
 	seats, buyers = f.seats, f.buyers
 	if seats == 0 {
 		seats = fileSeats
-		if f.file == "" { // only the built-in event is resized
+		if f.eventFile == "" { // only the built-in event is resized
 			seats = min(seats, max(int(requestsPerSecond/requestsPerSeat), seatsMin))
 		}
-		if f.file == "" && buyers > 0 {
+		if f.eventFile == "" && buyers > 0 {
 			seats = min(seats, max(buyers, seatsMin))
 		}
 	}

@@ -16,7 +16,7 @@ func TestDefaultSizeFollowsTheMachine(t *testing.T) {
 		{"flags win", demoFlags{buyers: 15_000, seats: 12_000}, 900, 12_000, 15_000},
 		{"buyers for the given seats", demoFlags{seats: 5000}, 900, 5000, 5000},
 		{"no more seats than the given buyers buy", demoFlags{buyers: 800}, 30_000, 800, 800},
-		{"another event keeps its seats", demoFlags{file: "hall.yaml"}, 900, arena, arena},
+		{"another event keeps its seats", demoFlags{eventFile: "hall.yaml"}, 900, arena, arena},
 	} {
 		if seats, buyers := defaultSize(c.flags, arena, c.rate); seats != c.seats || buyers != c.buyers {
 			t.Errorf("%s: %d seats and %d buyers, want %d and %d", c.what, seats, buyers, c.seats, c.buyers)

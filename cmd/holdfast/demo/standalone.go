@@ -101,7 +101,7 @@ func (d *demonstration) printAnswer(v console.Answer) error {
 
 func (d *demonstration) describeShop() shopOutput {
 	o := shopOutput{Event: d.spec.Name, Addresses: d.shop.Addresses, Sandbox: d.shop.SandboxURL, Endpoints: d.cluster.Endpoints()}
-	o.Dashboard = d.dashboard
+	o.Dashboard = d.dashboardLink
 	for _, m := range d.cluster.Processes() {
 		o.Processes = append(o.Processes, d.describeProcess(m))
 	}
@@ -109,7 +109,7 @@ func (d *demonstration) describeShop() shopOutput {
 }
 
 func (d *demonstration) describeProcess(m *localcluster.Member) processOutput {
-	p := processOutput{Name: m.Name, Role: "member", Address: m.Client, PID: m.PID()}
+	p := processOutput{Name: m.Name, Role: "member", Address: m.ClientAddress, PID: m.PID()}
 	for i, f := range d.shop.Frontends {
 		if f == m {
 			p.Role, p.Address = "frontend", strings.TrimPrefix(d.shop.Addresses[i], "http://")
@@ -151,5 +151,5 @@ In another terminal:
 The organizer's dashboard:
 
   %[7]s
-`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboard)
+`, console.EndpointsEnv, strings.Join(d.cluster.Endpoints(), ","), self, d.spec.Name, d.shop.Addresses[0], until, d.dashboardLink)
 }

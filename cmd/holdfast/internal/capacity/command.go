@@ -16,10 +16,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// measured holds the default Costs as JSON. docs/capacity.md says how they were measured.
+// defaultCostsJSON holds the default Costs as JSON. docs/capacity.md says how they were measured.
 //
 //go:embed measured.json
-var measured []byte
+var defaultCostsJSON []byte
 
 // Command returns the "holdfast event capacity" command.
 func Command(out *console.Console) *cobra.Command {
@@ -58,7 +58,7 @@ docs/capacity.md.`,
 	f.Float64Var(&s.TicketsPerOrder, "tickets-per-order", 2.5, "average size of an order")
 	f.DurationVar(&s.ArriveWithin, "arrive-within", 10*time.Minute, "time in which the visitors arrive")
 	f.DurationVar(&s.SellWithin, "sell-within", 30*time.Minute, "time in which the tickets should be sold")
-	f.DurationVar(&s.Shopping, "shopping", 4*time.Minute, "how long a buyer needs to choose seats and pay")
+	f.DurationVar(&s.ShoppingTime, "shopping", 4*time.Minute, "how long a buyer needs to choose seats and pay")
 	f.IntVar(&s.ProviderLimit, "provider-limit", 100, "requests per second that the payment provider allows now")
 	f.IntVar(&s.Cores, "cores", 4, "cores of each machine")
 	f.BoolVar(&noCDN, "no-cdn", false, "frontends serve everything themselves")
@@ -78,7 +78,7 @@ func (s *Sale) check() error {
 		{"dates", float64(s.Dates), 500, ""}, {"tickets-per-order", s.TicketsPerOrder, holdfast.UnitsPerHoldMax, ""},
 		{"provider-limit", float64(s.ProviderLimit), 1e5, ""}, {"cores", float64(s.Cores), 1024, ""},
 		{"arrive-within", s.ArriveWithin.Seconds(), month, " seconds"}, {"sell-within", s.SellWithin.Seconds(), month, " seconds"},
-		{"shopping", s.Shopping.Seconds(), 3600, " seconds"},
+		{"shopping", s.ShoppingTime.Seconds(), 3600, " seconds"},
 	} {
 		if !(f.value >= 1 && f.value <= f.max) {
 			return fmt.Errorf("--%s must be 1 to %.0f%s", f.name, f.max, f.unit)
@@ -90,13 +90,13 @@ func (s *Sale) check() error {
 // readCosts reads CPU costs from a file with the JSON output of "holdfast bench minute". If path is empty, it returns
 // the default costs.
 func readCosts(path string) (c Costs, err error) {
-	text := measured
+	text := defaultCostsJSON
 	if path != "" {
 		if text, err = os.ReadFile(path); err != nil {
 			return c, err
 		}
 	}
-	if json.Unmarshal(text, &c) != nil || min(c.Visitor, c.NodeOrder, c.Order-c.NodeOrder, c.Bare.Request) <= 0 {
+	if json.Unmarshal(text, &c) != nil || min(c.VisitorMs, c.NodeOrderMs, c.OrderMs-c.NodeOrderMs, c.Bare.Request) <= 0 {
 		return c, errors.New(`the file does not have the CPU times of "holdfast bench minute -o json"`)
 	}
 	return c, nil

@@ -17,11 +17,11 @@ import (
 
 // Costs are measured CPU times in milliseconds. The JSON names match the output of "bench minute".
 type Costs struct {
-	// Visitor is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
-	Visitor   float64 `json:"product_cpu_ms_per_buyer"`
-	Order     float64 `json:"product_cpu_ms_per_order"`
-	NodeOrder float64 `json:"node_cpu_ms_per_order"` // the part of Order that the three nodes use together
-	Bare      struct {
+	// VisitorMs is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
+	VisitorMs   float64 `json:"product_cpu_ms_per_buyer"`
+	OrderMs     float64 `json:"product_cpu_ms_per_order"`
+	NodeOrderMs float64 `json:"node_cpu_ms_per_order"` // the part of Order that the three nodes use together
+	Bare        struct {
 		Request float64 `json:"http_request_cpu_ms"`
 	} `json:"bare"`
 }
@@ -33,7 +33,7 @@ type Sale struct {
 	TicketsPerOrder float64
 	ArriveWithin    time.Duration
 	SellWithin      time.Duration // the organizer's target time to sell out
-	Shopping        time.Duration // time from a visitor's admission to the order
+	ShoppingTime    time.Duration // time from a visitor's admission to the order
 	Queue           command.QueueRules
 	ProviderLimit   int // the payment account's current limit, in requests per second
 	Cores           int // CPU cores per machine
@@ -56,22 +56,22 @@ type Plan struct {
 	Ceiling         int `json:"ceiling"`
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
-	ProviderLimit int   `json:"provider_limit"`
-	PaymentWrites int   `json:"payments_writes"`
-	SaleNowMs     int64 `json:"sale_with_current_limits_ms"`
+	ProviderLimit           int   `json:"provider_limit"`
+	PaymentWrites           int   `json:"payments_writes"`
+	SaleWithCurrentLimitsMs int64 `json:"sale_with_current_limits_ms"`
 
 	Warnings []string `json:"warnings"`
 }
 
 const (
-	cpuShare      = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
-	providerShare = 0.8 // share of the provider's rate limit given to the frontends
-	orderShare    = 0.8 // share of admitted visitors who buy
-	leaderShare   = 0.5 // the leader's share of the nodes' CPU time per order
-	filesPerVisit = 10  // shared pages, scripts and pictures that a new visitor loads
-	inFlightMin   = 2048
-	inFlightJoins = 0.5 // share of in-flight requests that may be requests to join the queue
-	nodesMin      = 3
+	cpuShare          = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
+	providerShare     = 0.8 // share of the provider's rate limit given to the frontends
+	orderShare        = 0.8 // share of admitted visitors who buy
+	leaderShare       = 0.5 // the leader's share of the nodes' CPU time per order
+	filesPerVisit     = 10  // shared pages, scripts and pictures that a new visitor loads
+	inFlightMin       = 2048
+	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
+	nodesMin          = 3
 )
 
 func ceil(x float64) int { return int(math.Ceil(x - 1e-9)) }
@@ -94,7 +94,7 @@ func New(s Sale, c Costs) Plan {
 	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
 	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.FrontPollsMax) // the back gets half of the budget
 	shared := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
-	frontendMs := p.JoinsPerS*c.Visitor + p.OrdersPerS*(c.Order-c.NodeOrder)
+	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
 	if s.CDN {
 		p.CDNRequestsPerS = ceil(shared)
 	} else {
@@ -105,7 +105,7 @@ func New(s Sale, c Costs) Plan {
 
 	// Use enough shards that each shard's leader needs at most one core. After a failure, one node may lead all shards,
 	// so warn if their total load exceeds one machine.
-	leaderMs := p.OrdersPerS * c.NodeOrder * leaderShare
+	leaderMs := p.OrdersPerS * c.NodeOrderMs * leaderShare
 	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
 	if leaderMs > machineMs {
 		p.warn("nodes need %d cores, because every node applies every order", ceil(leaderMs/1000/cpuShare))
@@ -124,7 +124,7 @@ func (p *Plan) planJoins(s *Sale) {
 	if !ok {
 		p.warn("a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends", holdfast.JoinBatchesMax)
 	}
-	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoins), inFlightMin)
+	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoinShare), inFlightMin)
 }
 
 // planAdmission computes the payment and queue limits needed to sell out within s.SellWithin. It also estimates how
@@ -133,14 +133,14 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
 	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
 	calls := p.OrdersPerS / orderShare / float64(s.Dates)
-	p.Ceiling = ceil(calls * s.Shopping.Seconds()) // Little's law: sessions = admission rate × session length
+	p.Ceiling = ceil(calls * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
 	speed := math.Inf(1)
 	for _, limit := range []struct {
 		name       string
 		have, need float64
 	}{
 		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
-		{"queue.ceiling", float64(s.Queue.CeilingMax), calls * s.Shopping.Seconds()},
+		{"queue.ceiling", float64(s.Queue.CeilingMax), calls * s.ShoppingTime.Seconds()},
 		{"queue.rate", float64(s.Queue.RateMax), calls},
 	} {
 		if limit.have == 0 { // 0 means unlimited
@@ -150,7 +150,7 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 			p.warn("%s is %.0f, too low to sell within %v", limit.name, limit.have, s.SellWithin)
 		}
 	}
-	p.SaleNowMs = int64(math.Round(orders / (p.OrdersPerS * speed) * 1000))
+	p.SaleWithCurrentLimitsMs = int64(math.Round(orders / (p.OrdersPerS * speed) * 1000))
 }
 
 func (p *Plan) warn(format string, args ...any) {
@@ -169,7 +169,7 @@ func (p Plan) Table(w io.Writer) {
 	}
 	row("provider", "at least %d requests per second; --payments-writes and --payments-reads at least %d", p.ProviderLimit, p.PaymentWrites)
 	row("queue", "a ceiling of at least %d", p.Ceiling)
-	row("current limits", "admit all buyers within %v", (time.Duration(p.SaleNowMs) * time.Millisecond).Round(time.Second))
+	row("current limits", "admit all buyers within %v", (time.Duration(p.SaleWithCurrentLimitsMs) * time.Millisecond).Round(time.Second))
 	for _, text := range p.Warnings {
 		row("warning", "%s", text)
 	}

@@ -14,10 +14,10 @@ import (
 // tour returns a test sale of 2.4 million tickets to 14 million visitors. The costs are round numbers for easy
 // arithmetic.
 func tour() (Sale, Costs) {
-	c := Costs{Visitor: 0.3, Order: 20, NodeOrder: 10}
+	c := Costs{VisitorMs: 0.3, OrderMs: 20, NodeOrderMs: 10}
 	c.Bare.Request = 0.05
 	return Sale{Tickets: 48_000, Dates: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
-		SellWithin: 24_000 * time.Second, Shopping: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
+		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
 		Queue: command.QueueRules{Enabled: true, CeilingMax: 2000, CallMs: 160_000}}, c
 }
 
@@ -25,7 +25,7 @@ func TestPlanOfATour(t *testing.T) {
 	// The expected number of frontends is 5: 20,000 joins/s need 6 cores, and 40 orders/s need 0.4. That takes four
 	// 4-core machines at half load, plus one spare.
 	want := Plan{JoinsPerS: 20_000, OrdersPerS: 40, Nodes: 3, Shards: 1, Frontends: 5, Cores: 4, PollBudget: 350_000, InFlight: 10_000,
-		Ceiling: 240, CDNRequestsPerS: 550_000, ProviderLimit: 175, PaymentWrites: 140, SaleNowMs: 42_000_000,
+		Ceiling: 240, CDNRequestsPerS: 550_000, ProviderLimit: 175, PaymentWrites: 140, SaleWithCurrentLimitsMs: 42_000_000,
 		Warnings: []string{"the provider's rate limit is 100, too low to sell within 6h40m0s"}}
 	s, c := tour()
 	if got := New(s, c); fmt.Sprint(got) != fmt.Sprint(want) {

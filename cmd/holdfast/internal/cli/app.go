@@ -22,14 +22,14 @@ type App struct {
 	*console.Console
 
 	Endpoints []string
-	// Direct is true if the user specified node addresses or a certificate. Commands then connect directly to the
+	// ConnectDirectly is true if the user specified node addresses or a certificate. Commands then connect directly to the
 	// nodes, and ignore any session saved by "holdfast login".
-	Direct      bool
-	Timeout     time.Duration
-	IdentityDir string             // folder with the TLS certificate and key, or empty for no TLS
-	Identity    *identity.Identity // opened by OpenIdentity
-	Client      *client.Client     // created by Connect
-	Tracer      *tracing.Tracer    // set for frontends; nil means no tracing
+	ConnectDirectly bool
+	Timeout         time.Duration
+	IdentityDir     string             // folder with the TLS certificate and key, or empty for no TLS
+	Identity        *identity.Identity // opened by OpenIdentity
+	Client          *client.Client     // created by Connect
+	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
 
 	Layout *command.Layout // the current event's layout, if known; used to name seats in errors
 }

@@ -73,13 +73,13 @@ func FindName(cmd *cobra.Command, noun, name string, n int, at func(int) string)
 	return 0, console.Usage(cmd, "the event has no %s %q%s", noun, name, suggest.DidYouMean(name, names))
 }
 
-// CommandFlag adds the --command-id flag to c. With it, a user can safely retry a command that got no answer: the
+// AddCommandIDFlag adds the --command-id flag to c. With it, a user can safely retry a command that got no answer: the
 // cluster executes each id only once.
-func CommandFlag(c *cobra.Command, to *string) {
+func AddCommandIDFlag(c *cobra.Command, to *string) {
 	c.Flags().StringVar(to, "command-id", "", "repeat the command with this id after an unknown outcome")
 }
 
-func ParseCommandFlag(cmd *cobra.Command, text string) (id holdfast.CommandID, err error) {
+func ParseCommandID(cmd *cobra.Command, text string) (id holdfast.CommandID, err error) {
 	if text != "" {
 		if id, err = holdfast.ParseCommandID(text); err != nil {
 			return id, console.Usage(cmd, "--command-id: %v", err)

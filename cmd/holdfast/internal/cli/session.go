@@ -64,7 +64,7 @@ func (a *App) SessionOptions() (endpoints []string, options []client.Option, err
 // Session returns the session saved by "holdfast login". It returns nil if there is none, or if a.Direct is set.
 func (a *App) Session() (*SavedSession, error) {
 	path, err := SessionFile()
-	if a.Direct || err != nil { // an error means that there is no home folder, and so no saved session
+	if a.ConnectDirectly || err != nil { // an error means that there is no home folder, and so no saved session
 		return nil, nil
 	}
 	text, err := os.ReadFile(path)

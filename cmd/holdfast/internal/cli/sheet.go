@@ -24,7 +24,7 @@ func (a *App) CheckBinaryOutput(cmd *cobra.Command) error {
 	return nil
 }
 
-// PrintSheet prints t in the selected output format. To allow CSV and XLSX, cmd must have console.SheetOK in its
+// PrintSheet prints t in the selected output format. To allow CSV and XLSX, cmd must have console.SupportsSheets in its
 // Annotations.
 func (a *App) PrintSheet(cmd *cobra.Command, t sheet.Table) error {
 	if err := a.CheckBinaryOutput(cmd); err != nil {

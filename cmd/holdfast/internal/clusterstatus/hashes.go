@@ -58,8 +58,8 @@ func CompareStates(ctx context.Context, c *client.Client, status Status, timeout
 	return out, nil
 }
 
-// hashRetry is the time between two requests to a node that has not computed the hash yet.
-const hashRetry = 50 * time.Millisecond
+// hashRetryInterval is the time between two requests to a node that has not computed the hash yet.
+const hashRetryInterval = 50 * time.Millisecond
 
 func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfast.LogPosition) memberHash {
 	out := memberHash{Member: m.Name}
@@ -77,7 +77,7 @@ func fetchHash(ctx context.Context, c *client.Client, m memberOutput, at holdfas
 		if kind := holdfast.KindOf(err); kind != holdfast.Unavailable && kind != holdfast.Overloaded {
 			return out
 		}
-		if !timing.Sleep(ctx, hashRetry) {
+		if !timing.Sleep(ctx, hashRetryInterval) {
 			return out
 		}
 	}

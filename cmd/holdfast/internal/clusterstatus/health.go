@@ -13,13 +13,13 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// behindMax is the number of log entries by which a replica may lag and still count as healthy. Under full load, that
+// lagEntriesMax is the number of log entries by which a replica may lag and still count as healthy. Under full load, that
 // is less than one second's worth.
-const behindMax = 500
+const lagEntriesMax = 500
 
-// appendMax is the longest that a log write may take before the disk is reported as slow. It equals the time after
+// appendDurationMax is the longest that a log write may take before the disk is reported as slow. It equals the time after
 // which a leader with a stalled disk steps down: two election timeouts.
-const appendMax = 600 * time.Millisecond
+const appendDurationMax = 600 * time.Millisecond
 
 type Health struct {
 	Healthy bool `json:"healthy"`
@@ -56,7 +56,7 @@ func NewHealth(s Status) Health {
 		if m.DiskLow {
 			problem("%s has little free disk space", name)
 		}
-		if m.lastAppend() > appendMax {
+		if m.lastAppend() > appendDurationMax {
 			problem("%s has a slow disk: its last write to the log took %v", name, m.lastAppend().Round(time.Millisecond))
 		}
 		out.Reachable++
@@ -65,13 +65,13 @@ func NewHealth(s Status) Health {
 	// For each zone, count the shards that tolerate a node failure but not the loss of that whole zone.
 	zones := map[string]int{}
 	for i, shard := range s.Shards {
-		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.Healthy)}
+		one := shardHealth{Shard: shard.Shard, Leader: shard.Leader, Voters: shard.Voters, HealthyVoters: len(shard.HealthyVoters)}
 		for _, r := range shard.Replicas {
 			switch {
 			case r.Halted != "":
 				problem("shard %s is halted on %s: %s", shard.Shard, r.Member, r.Halted)
 				one.HealthyVoters--
-			case r.Behind > behindMax:
+			case r.Behind > lagEntriesMax:
 				problem("shard %s on %s is %d entries behind", shard.Shard, r.Member, r.Behind)
 			}
 		}
@@ -108,12 +108,12 @@ func NewHealth(s Status) Health {
 func (s Status) zonesWithMajority(shard shardOutput) (zones []string) {
 	inZone := map[string]int{}
 	for _, m := range s.Members {
-		if m.Zone != "" && slices.Contains(shard.Healthy, m.ID) {
+		if m.Zone != "" && slices.Contains(shard.HealthyVoters, m.ID) {
 			inZone[m.Zone]++
 		}
 	}
 	for zone, voters := range inZone {
-		if len(shard.Healthy)-voters < shard.Voters/2+1 {
+		if len(shard.HealthyVoters)-voters < shard.Voters/2+1 {
 			zones = append(zones, zone)
 		}
 	}
@@ -133,7 +133,7 @@ func advice(s Status) (steps []string) {
 		for _, id := range shard.voterIDs {
 			name := nameOf(id)
 			switch returned := slices.ContainsFunc(shard.learnerIDs, func(learner string) bool { return nameOf(learner) == name }); {
-			case slices.Contains(shard.Healthy, id):
+			case slices.Contains(shard.HealthyVoters, id):
 			case returned:
 				add("%s came back without its data; let it vote again: holdfast cluster members replace %s", name, name)
 			default:

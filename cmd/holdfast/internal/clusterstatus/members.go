@@ -42,7 +42,7 @@ func MembersOf(s Status) MemberList {
 	for i, shard := range s.Shards {
 		for _, id := range slices.Concat(shard.voterIDs, shard.learnerIDs) {
 			m := add(Member{ID: id, Name: nameOf(id)})
-			voter, healthy := slices.Contains(shard.voterIDs, id), slices.Contains(shard.Healthy, id)
+			voter, healthy := slices.Contains(shard.voterIDs, id), slices.Contains(shard.HealthyVoters, id)
 			m.Voter, m.CaughtUp = voter && (i == 0 || m.Voter), healthy && (i == 0 || m.CaughtUp)
 		}
 	}

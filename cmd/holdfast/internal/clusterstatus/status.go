@@ -140,15 +140,15 @@ func (m memberOutput) lastAppend() time.Duration {
 }
 
 type shardOutput struct {
-	Shard    holdfast.ShardID `json:"shard"`
-	Leader   string           `json:"leader"` // the leader's name, or empty if there is none
-	Term     uint64           `json:"term"`
-	Commit   uint64           `json:"commit_index"`
-	Voters   int              `json:"voters"`
-	Learners int              `json:"learners"`
-	Healthy  []string         `json:"healthy_voters"` // ids of voters that follow the leader and have caught up
-	Holds    uint64           `json:"holds"`
-	Replicas []replicaOutput  `json:"replicas"`
+	Shard         holdfast.ShardID `json:"shard"`
+	Leader        string           `json:"leader"` // the leader's name, or empty if there is none
+	Term          uint64           `json:"term"`
+	Commit        uint64           `json:"commit_index"`
+	Voters        int              `json:"voters"`
+	Learners      int              `json:"learners"`
+	HealthyVoters []string         `json:"healthy_voters"` // ids of voters that follow the leader and have caught up
+	Holds         uint64           `json:"holds"`
+	Replicas      []replicaOutput  `json:"replicas"`
 
 	voterIDs, learnerIDs []string // the shard's membership, as reported by its leader
 }
@@ -215,10 +215,10 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	shard := &o.Shards[i]
 	leads := s.GetRole() == "leader"
 	if s.GetTerm() > shard.Term {
-		shard.Term, shard.Leader, shard.Healthy = s.GetTerm(), "", nil
+		shard.Term, shard.Leader, shard.HealthyVoters = s.GetTerm(), "", nil
 	}
 	if leads && s.GetTerm() == shard.Term {
-		shard.Leader, shard.Holds, shard.Healthy = m.name, s.GetHolds(), s.GetHealthyVoters()
+		shard.Leader, shard.Holds, shard.HealthyVoters = m.name, s.GetHolds(), s.GetHealthyVoters()
 		shard.voterIDs, shard.learnerIDs = s.GetVoters(), s.GetLearners()
 	}
 	shard.Commit = max(shard.Commit, s.GetCommitIndex())

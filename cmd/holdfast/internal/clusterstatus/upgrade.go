@@ -13,7 +13,7 @@ import (
 type Upgrade struct {
 	ClusterVersion uint32          `json:"cluster_version"`
 	Members        []memberUpgrade `json:"members"`
-	Next           string          `json:"next"` // the suggested next step for the operator
+	NextStep       string          `json:"next"` // the suggested next step for the operator
 }
 
 type memberUpgrade struct {
@@ -41,13 +41,13 @@ func NewUpgrade(members []memberStatus) (u Upgrade) {
 	}
 	switch {
 	case oldest.ClusterVersionMax == 0:
-		u.Next = oldest.Name + " does not answer: start it or remove it"
+		u.NextStep = oldest.Name + " does not answer: start it or remove it"
 	case oldest.ClusterVersionMax < newest.ClusterVersionMax:
-		u.Next = "upgrade " + oldest.Name + ", or roll the others back"
+		u.NextStep = "upgrade " + oldest.Name + ", or roll the others back"
 	case u.ClusterVersion < newest.ClusterVersionMax:
-		u.Next = "upgrade the frontends and run holdfast cluster upgrade finalize, or roll back"
+		u.NextStep = "upgrade the frontends and run holdfast cluster upgrade finalize, or roll back"
 	default:
-		u.Next = "no upgrade is in progress"
+		u.NextStep = "no upgrade is in progress"
 	}
 	return u
 }
@@ -57,5 +57,5 @@ func (u Upgrade) Table(w io.Writer) {
 	for _, m := range u.Members {
 		console.Row(w, m.Name, cmp.Or(m.Build, "does not answer"), m.ClusterVersionMax)
 	}
-	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.Next)
+	fmt.Fprintf(w, "\nCluster version %d: %s.\n", u.ClusterVersion, u.NextStep)
 }

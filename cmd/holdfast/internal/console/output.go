@@ -32,25 +32,25 @@ const EndpointsEnv = "HOLDFAST_ENDPOINTS"
 const (
 	FormatTable = "table"
 	FormatJSON  = "json"
-	FormatYAML  = "yaml" // event files; only for commands with the annotation YamlOK
+	FormatYAML  = "yaml" // event files; only for commands with the annotation SupportsYAML
 )
 
-// YamlOK is the key of a cobra annotation that marks a command as supporting YAML output.
-const YamlOK = "holdfast/yaml"
+// SupportsYAML is the key of a cobra annotation that marks a command as supporting YAML output.
+const SupportsYAML = "holdfast/yaml"
 
-// SheetOK is the key of a cobra annotation that marks a command as supporting CSV and XLSX output.
-const SheetOK = "holdfast/sheet"
+// SupportsSheets is the key of a cobra annotation that marks a command as supporting CSV and XLSX output.
+const SupportsSheets = "holdfast/sheet"
 
 func (c *Console) CheckFormat(cmd *cobra.Command) error {
 	switch {
-	case c.Format == FormatTable, c.Format == FormatJSON, c.Format == FormatYAML && cmd.Annotations[YamlOK] != "":
+	case c.Format == FormatTable, c.Format == FormatJSON, c.Format == FormatYAML && cmd.Annotations[SupportsYAML] != "":
 		return nil
-	case (c.Format == "csv" || c.Format == "xlsx") && cmd.Annotations[SheetOK] != "":
+	case (c.Format == "csv" || c.Format == "xlsx") && cmd.Annotations[SupportsSheets] != "":
 		return nil
 	}
 	given := c.Format
 	c.Format = FormatTable
-	if cmd.Annotations[SheetOK] != "" {
+	if cmd.Annotations[SupportsSheets] != "" {
 		return Usage(cmd, "--output is table, csv, xlsx or json, not %q", given)
 	}
 	return Usage(cmd, "--output is table or json, not %q", given)

@@ -20,7 +20,7 @@ import (
 // it.
 type resource struct {
 	visitor.Resource
-	until    time.Time
+	expires  time.Time
 	document func() (*queue.Document, error)
 }
 
@@ -28,10 +28,10 @@ type resource struct {
 type cdn struct{ paths sync.Map }
 
 type cdnEntry struct {
-	last     atomic.Pointer[resource] // nil if the last response was not cacheable
-	updating atomic.Bool
-	private  atomic.Bool // true if the path is not cacheable, so requests must not share a fetch
-	first    sync.Mutex  // held while the first response is fetched
+	last       atomic.Pointer[resource] // nil if the last response was not cacheable
+	updating   atomic.Bool
+	private    atomic.Bool // true if the path is not cacheable, so requests must not share a fetch
+	firstFetch sync.Mutex  // held while the first response is fetched
 }
 
 // get returns the cached response for a path, or calls fetch. If combine is set, concurrent requests wait for the first
@@ -43,11 +43,11 @@ func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r
 	}
 	e := found.(*cdnEntry)
 	if combine && e.last.Load() == nil && !e.private.Load() {
-		e.first.Lock()
-		defer e.first.Unlock()
+		e.firstFetch.Lock()
+		defer e.firstFetch.Unlock()
 	}
 	if r = e.last.Load(); r != nil {
-		if time.Now().Before(r.until) || !e.updating.CompareAndSwap(false, true) {
+		if time.Now().Before(r.expires) || !e.updating.CompareAndSwap(false, true) {
 			return r, true, nil
 		}
 		defer e.updating.Store(false)
@@ -65,7 +65,7 @@ func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r
 func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	r := &resource{}
 	err := b.request(ctx, func(ctx context.Context) (err error) { r.Resource, err = b.Get(ctx, path); return err })
-	r.until = time.Now().Add(r.SharedFor)
+	r.expires = time.Now().Add(r.SharedFor)
 	r.document = sync.OnceValues(func() (*queue.Document, error) {
 		d := &queue.Document{}
 		return d, json.Unmarshal(r.Body, d)
@@ -132,8 +132,8 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	return b.FollowSeats(ctx), nil
 }
 
-// orderReload is the delay after which the order page reloads to show the tickets of a captured payment.
-const orderReload = 2 * time.Second
+// orderReloadDelay is the delay after which the order page reloads to show the tickets of a captured payment.
+const orderReloadDelay = 2 * time.Second
 
 // openOrder loads the order page with the tickets. The sale has already been recorded, so errors are ignored.
 func (b *buyer) openOrder(ctx context.Context, order string) {
@@ -142,7 +142,7 @@ func (b *buyer) openOrder(ctx context.Context, order string) {
 		return
 	}
 	b.loadFiles(ctx, "order", page, scripts)
-	if bytes.Contains(page.Body, []byte(`id="capturing"`)) && timing.Sleep(ctx, orderReload) {
+	if bytes.Contains(page.Body, []byte(`id="capturing"`)) && timing.Sleep(ctx, orderReloadDelay) {
 		_, _ = b.fetch(ctx, "/o/"+order)
 	}
 }

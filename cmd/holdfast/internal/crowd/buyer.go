@@ -32,9 +32,9 @@ const (
 	retryDelayMax         = 500 * time.Millisecond
 	searchRoundsMax       = 3               // attempts to find seats before a buyer gives up
 	impatientShare        = 5               // buyers who leave the queue if a seat is unlikely
-	hopelessWaitMin       = 3 * time.Second // minimum time before an impatient buyer leaves
-	hopelessWaitMax       = 8 * time.Second
-	firstPoll             = time.Second
+	impatientWaitMin      = 3 * time.Second // minimum time before an impatient buyer leaves
+	impatientWaitMax      = 8 * time.Second
+	firstPollDelay        = time.Second
 	// With Config.Eager, a buyer polls every eagerPoll once fewer than eagerAhead people are ahead in the queue.
 	eagerAhead     = 10
 	eagerPoll      = 200 * time.Millisecond
@@ -47,7 +47,7 @@ const (
 // time stated in the response.
 type buyerHold struct {
 	visitor.Hold
-	until time.Time
+	earliestExpiry time.Time
 }
 
 // buyer is one simulated buyer.
@@ -56,14 +56,14 @@ type buyer struct {
 	*visitor.Visitor
 	waiter
 	rng *rand.Rand
-	// meant is the time at which the buyer planned to send the next request; latency is measured from it. It is zero if
+	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is zero if
 	// that request is sent without a pause.
-	meant time.Time
+	plannedClick time.Time
 }
 
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
 func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
-	b, n := &buyer{Crowd: w, waiter: state}, state.number
+	b, n := &buyer{Crowd: w, waiter: state}, state.buyerNumber
 	b.rng = rand.New(&b.random)
 	b.Visitor = visitor.New(visitor.Config{Frontends: w.frontends[n%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
 		HTTP: w.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: w.recordRetry,
@@ -73,7 +73,7 @@ func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
 
 // end records the outcome of the visit.
 func (b *buyer) end(how outcome) {
-	b.note(func(r *Record) { r.outcomes[how]++ })
+	b.updateRecord(func(r *Record) { r.outcomes[how]++ })
 	b.visits.Done()
 }
 
@@ -83,7 +83,7 @@ func (w *Crowd) recordRetry(err error) {
 	if p, ok := errors.AsType[*visitor.APIError](err); ok {
 		code = p.Code
 	}
-	w.note(func(r *Record) { r.Retried[code]++ })
+	w.updateRecord(func(r *Record) { r.Retried[code]++ })
 }
 
 func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }
@@ -95,14 +95,14 @@ func (b *buyer) between(shortest, longest time.Duration) time.Duration {
 // think simulates the buyer's pause before a click. It saves the planned end of the pause, so that any oversleeping is
 // included in the next request's latency.
 func (b *buyer) think(ctx context.Context) {
-	b.meant = time.Now().Add(b.between(0, thinkMax))
-	timing.Sleep(ctx, time.Until(b.meant))
+	b.plannedClick = time.Now().Add(b.between(0, thinkMax))
+	timing.Sleep(ctx, time.Until(b.plannedClick))
 }
 
-// clicked returns the start time for measuring the next request's latency: the planned click time if set, otherwise
+// takeClickTime returns the start time for measuring the next request's latency: the planned click time if set, otherwise
 // now.
-func (b *buyer) clicked() (at time.Time) {
-	at, b.meant = cmp.Or(b.meant, time.Now()), time.Time{}
+func (b *buyer) takeClickTime() (at time.Time) {
+	at, b.plannedClick = cmp.Or(b.plannedClick, time.Now()), time.Time{}
 	return at
 }
 
@@ -142,14 +142,14 @@ func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
 }
 
 func (b *buyer) hold(ctx context.Context, want visitor.SeatSelection) (hold buyerHold, err error) {
-	asked, key := b.clicked(), visitor.NewKey()
+	asked, key := b.takeClickTime(), visitor.NewKey()
 	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
 		sent := time.Now()
 		hold.Hold, err = b.Hold(ctx, key, want)
-		hold.until = sent.Add(time.Duration(hold.RemainingMs) * time.Millisecond)
+		hold.earliestExpiry = sent.Add(time.Duration(hold.RemainingMs) * time.Millisecond)
 		return err
 	})
-	b.note(func(r *Record) { r.Holds = append(r.Holds, sampleSince(asked)) })
+	b.updateRecord(func(r *Record) { r.Holds = append(r.Holds, sampleSince(asked)) })
 	return hold, err
 }
 
@@ -160,8 +160,8 @@ func (b *buyer) releaseHold(ctx context.Context, hold buyerHold) outcome {
 	return releasedHold
 }
 
-func (b *buyer) reportBrokenPromise(format string, args ...any) {
-	b.note(func(r *Record) { r.BrokenPromises = append(r.BrokenPromises, fmt.Sprintf(format, args...)) })
+func (b *buyer) recordHoldViolation(format string, args ...any) {
+	b.updateRecord(func(r *Record) { r.HoldViolations = append(r.HoldViolations, fmt.Sprintf(format, args...)) })
 }
 
 // request sends a request, with retries, and counts its answer.
@@ -173,7 +173,7 @@ func (b *buyer) request(ctx context.Context, send func(context.Context) error) e
 		b.Live.Answers.Add(1)
 	case errors.As(err, &p):
 		b.Live.Answers.Add(1)
-		b.note(func(r *Record) { r.Refused[p.Code]++ })
+		b.updateRecord(func(r *Record) { r.Refused[p.Code]++ })
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func (b *buyer) requestWrite(ctx context.Context, send func(context.Context) err
 	sent := time.Now()
 	err := b.request(ctx, send)
 	if err == nil {
-		b.note(func(r *Record) { r.acks = append(r.acks, sampleSince(sent)) })
+		b.updateRecord(func(r *Record) { r.acks = append(r.acks, sampleSince(sent)) })
 	}
 	return err
 }

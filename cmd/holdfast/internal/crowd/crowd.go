@@ -31,8 +31,8 @@ type Config struct {
 	Seed      uint64
 	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
 	CDN bool
-	// Eager makes buyers near the front of the queue poll several times a second, so that the last seats sell sooner.
-	Eager bool
+	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell sooner.
+	EagerPolling bool
 	// Each payment attempt takes a buyer between PayMin and PayMax. AbandonPercent is the percentage of payments that
 	// are never finished.
 	PayMin, PayMax time.Duration
@@ -45,20 +45,20 @@ type Crowd struct {
 
 	cfg Config
 	// frontends[i] is cfg.Frontends rotated by i. Buyers get different rotations, which spreads the load evenly.
-	frontends [][]string
-	rows      []frontRow              // front rows of all sections, best first
-	general   []holdfast.SectionIndex // sections with general admission
-	http      *http.Client
-	cdn       cdn
-	files     sync.Map    // caches the asset paths for each kind of page
-	noShared  atomic.Bool // set if the frontends are too old to serve the shared queue status
+	frontends      [][]string
+	rows           []frontRow              // front rows of all sections, best first
+	general        []holdfast.SectionIndex // sections with general admission
+	http           *http.Client
+	cdn            cdn
+	files          sync.Map    // caches the asset paths for each kind of page
+	noSharedStatus atomic.Bool // set if the frontends are too old to serve the shared queue status
 
 	visits sync.WaitGroup
 
-	mu      sync.Mutex
-	record  Record
-	numbers map[uint32]struct{}         // queue numbers that buyers received
-	asleep  map[time.Duration]*pollSlot // waiting buyers, keyed by the time of their next poll
+	mu           sync.Mutex
+	record       Record
+	queueNumbers map[uint32]struct{}         // queue numbers that buyers received
+	pollSlots    map[time.Duration]*pollSlot // waiting buyers, keyed by the time of their next poll
 }
 
 // Counters holds live statistics, which are safe to read during the sale.
@@ -96,7 +96,7 @@ func (p pools) CloseIdleConnections() {
 
 // New returns a crowd without buyers.
 func New(cfg Config) *Crowd {
-	w := &Crowd{cfg: cfg, numbers: map[uint32]struct{}{}, asleep: map[time.Duration]*pollSlot{},
+	w := &Crowd{cfg: cfg, queueNumbers: map[uint32]struct{}{}, pollSlots: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
 		http:   &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
 	for i := range cfg.Frontends {
@@ -118,7 +118,7 @@ func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 			return
 		}
 		n := w.Live.Arrived.Add(1)
-		b := w.newBuyer(waiter{number: int(n), random: *rand.NewPCG(w.cfg.Seed, uint64(n))}, "")
+		b := w.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(w.cfg.Seed, uint64(n))}, "")
 		w.visits.Add(1)
 		joining.Go(func() { b.arrive(ctx, due) })
 	}
@@ -156,15 +156,15 @@ func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
 func (w *Crowd) Reload() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, slot := range w.asleep {
+	for _, slot := range w.pollSlots {
 		if slot.timer.Stop() {
 			slot.timer.Reset(0)
 		}
 	}
 }
 
-// note calls change on the crowd's Record while holding w.mu.
-func (w *Crowd) note(change func(r *Record)) {
+// updateRecord calls change on the crowd's Record while holding w.mu.
+func (w *Crowd) updateRecord(change func(r *Record)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	change(&w.record)
@@ -176,6 +176,6 @@ func (w *Crowd) Record() Record {
 	defer w.mu.Unlock()
 	r := w.record
 	r.Unconfirmed, r.Refused, r.Retried = maps.Clone(r.Unconfirmed), maps.Clone(r.Refused), maps.Clone(r.Retried)
-	r.QueueNumbers = len(w.numbers)
+	r.QueueNumbers = len(w.queueNumbers)
 	return r
 }

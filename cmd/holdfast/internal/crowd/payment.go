@@ -17,17 +17,17 @@ import (
 
 // Test cards of the payment sandbox.
 const (
-	cardSound    = "pm_card_visa"
-	cardDeclined = "pm_card_visa_chargeDeclined"
-	cardAction   = "pm_card_authenticationRequired"
-	cardLate     = "pm_sandbox_late"
+	cardAccepted            = "pm_card_visa"
+	cardDeclined            = "pm_card_visa_chargeDeclined"
+	cardNeedsAuthentication = "pm_card_authenticationRequired"
+	cardLate                = "pm_sandbox_late"
 )
 
 // pay begins a payment, pays at the provider, and waits for the frontend's confirmation.
 func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	var c visitor.Checkout
-	who := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", b.number), Name: fmt.Sprintf("Buyer %d", b.number)}
-	asked, sent, err := b.clicked(), time.Now(), error(nil)
+	who := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", b.buyerNumber), Name: fmt.Sprintf("Buyer %d", b.buyerNumber)}
+	asked, sent, err := b.takeClickTime(), time.Now(), error(nil)
 	for again := true; again; {
 		key := visitor.NewKey() // each click on the pay button gets a new idempotency key
 		err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
@@ -38,11 +38,11 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 		var no *visitor.APIError
 		again = errors.As(err, &no) && no.Code == "payment_over" && timing.Sleep(ctx, retryDelayMin)
 	}
-	b.note(func(r *Record) { r.Checkouts = append(r.Checkouts, sampleSince(asked)) })
+	b.updateRecord(func(r *Record) { r.Checkouts = append(r.Checkouts, sampleSince(asked)) })
 	if err != nil {
 		return b.checkRefusal("begin payment", hold, err)
 	}
-	hold.until = sent.Add(time.Duration(c.RemainingMs) * time.Millisecond)
+	hold.earliestExpiry = sent.Add(time.Duration(c.RemainingMs) * time.Millisecond)
 	if b.chance(b.cfg.AbandonPercent) {
 		return abandonedPayment
 	}
@@ -52,12 +52,12 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 			b.recordRetry(err)
 		}
 		switch {
-		case card == cardAction:
+		case card == cardNeedsAuthentication:
 			if b.answerBankChallenge(ctx, c) {
 				return b.leaveUnconfirmed(hold, abandonedPayment)
 			}
-		case card == cardSound && b.chance(skipConfirmationShare):
-			return b.leaveUnconfirmed(hold, paidUnseen)
+		case card == cardAccepted && b.chance(skipConfirmationShare):
+			return b.leaveUnconfirmed(hold, paidUnconfirmed)
 		}
 		if how := b.awaitConfirmation(ctx, hold, c); how != ongoing {
 			return how
@@ -83,20 +83,20 @@ func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (go
 func (b *buyer) cards() []string {
 	switch kind := b.rng.IntN(100); {
 	case kind < authenticateShare:
-		return []string{cardAction}
+		return []string{cardNeedsAuthentication}
 	case kind < authenticateShare+lateShare:
 		return []string{cardLate}
 	case kind < authenticateShare+lateShare+declineShare:
-		return []string{cardDeclined, cardSound}
+		return []string{cardDeclined, cardAccepted}
 	}
-	return []string{cardSound}
+	return []string{cardAccepted}
 }
 
 // leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The check after the sale
 // then accepts an order for this hold, even though no buyer saw it confirmed.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
-		b.note(func(r *Record) { r.Unconfirmed[id] = true })
+		b.updateRecord(func(r *Record) { r.Unconfirmed[id] = true })
 	}
 	return how
 }
@@ -104,7 +104,7 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
 // awaitConfirmation polls until the payment succeeds or fails. It returns `ongoing` if the buyer may try another card.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
-	for deadline := hold.until.Add(holdfast.GraceMax + patience); ; {
+	for deadline := hold.earliestExpiry.Add(holdfast.GraceMax + patience); ; {
 		var confirmation visitor.Confirmation
 		err := b.request(ctx, func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err })
 		if err != nil {
@@ -134,7 +134,7 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	id, err := parseHoldName(hold.ID)
 	name, _, _ := strings.Cut(order, ".")
 	if err != nil || name != id.Order().String() {
-		b.reportBrokenPromise("%s became %s", hold.ID, order)
+		b.recordHoldViolation("%s became %s", hold.ID, order)
 		return unanswered
 	}
 	t := Sale{Order: id.Order(), Buyer: b.key.Buyer(),
@@ -142,7 +142,7 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	for _, s := range hold.Seats {
 		t.Seats = append(t.Seats, holdfast.SeatIndex(s.Index))
 	}
-	b.note(func(r *Record) { r.Confirmed = append(r.Confirmed, t) })
+	b.updateRecord(func(r *Record) { r.Confirmed = append(r.Confirmed, t) })
 	b.Live.Orders.Add(1)
 	b.Live.PaidMinor.Add(t.Amount.AmountMinor)
 	return bought
@@ -156,14 +156,14 @@ func parseHoldName(name string) (holdfast.HoldID, error) {
 
 // checkRefusal returns how a visit ends after a request about the buyer's hold has failed. A frontend may refuse such a
 // request only because the hold has expired, and not before hold.until. Any other refusal is added to
-// Record.BrokenPromises.
+// Record.HoldViolations.
 func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 	var no *visitor.APIError
 	if !errors.As(err, &no) {
 		return unanswered
 	}
-	if early := time.Until(hold.until); early > 0 || no.Code != holdfast.HoldExpired.String() {
-		b.reportBrokenPromise("%s: %s of %s, %v before it should expire", what, no.Error(), hold.ID, early.Round(time.Millisecond))
+	if early := time.Until(hold.earliestExpiry); early > 0 || no.Code != holdfast.HoldExpired.String() {
+		b.recordHoldViolation("%s: %s of %s, %v before it should expire", what, no.Error(), hold.ID, early.Round(time.Millisecond))
 	}
 	return paidTooLate
 }

@@ -21,17 +21,17 @@ const (
 	releasedHold     // released the hold
 	abandonedHold    // left the hold to expire
 	abandonedPayment // began a payment and did not finish it
-	paidUnseen       // paid, and did not wait for the confirmation
+	paidUnconfirmed  // paid, and did not wait for the confirmation
 	paidTooLate      // the hold expired before the payment finished
 	sessionExpired   // the session expired before the buyer held any seats
 	joinRefused      // could not join the queue, and was told why
 	leftQueue        // left the queue because the chance of a ticket was low
 	entryLost        // was told that the queue entry does not exist
 	unanswered       // got no answer
-	outcomes
+	outcomeCount
 )
 
-var outcomeNames = [outcomes]string{"still_here", "bought", "sold_out", "gave_up", "gave_back", "vanished", "abandoned", "paid_unseen", "late_to_pay", "shown_out",
+var outcomeNames = [outcomeCount]string{"still_here", "bought", "sold_out", "gave_up", "gave_back", "vanished", "abandoned", "paid_unseen", "late_to_pay", "shown_out",
 	"turned_off", "discouraged", "lost_place", "dropped"}
 
 func (e outcome) String() string { return outcomeNames[e] }
@@ -48,7 +48,7 @@ type Sale struct {
 type Record struct {
 	Confirmed        []Sale
 	Unconfirmed      map[holdfast.HoldID]bool // holds that may have been paid without the buyer learning of it
-	BrokenPromises   []string                 // holds that ended before the time that the buyer was told
+	HoldViolations   []string                 // holds that ended before the time that the buyer was told
 	QueueNumbers     int                      // count of distinct queue numbers that buyers received
 	DuplicateNumbers int                      // count of queue numbers that were issued twice
 	Refused          map[string]int           // number of refused requests, by error code
@@ -56,17 +56,17 @@ type Record struct {
 
 	Joins, Holds, Checkouts Latencies
 
-	outcomes [outcomes]int
+	outcomes [outcomeCount]int
 	acks     Latencies // the acknowledged writes
 }
 
 // epoch is the origin of recorded times. They are stored as offsets from it to save memory.
 var epoch = time.Now()
 
-// Endings counts the buyers who have left, by the name of their outcome.
-func (r *Record) Endings() map[string]int {
+// Outcomes counts the buyers who have left, by the name of their outcome.
+func (r *Record) Outcomes() map[string]int {
 	endings := map[string]int{}
-	for how := ongoing + 1; how < outcomes; how++ {
+	for how := ongoing + 1; how < outcomeCount; how++ {
 		endings[how.String()] = r.outcomes[how]
 	}
 	return endings

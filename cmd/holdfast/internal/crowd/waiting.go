@@ -20,15 +20,15 @@ import (
 // waiter is a buyer's state between two polls, except for the cookies. It has no pointers: otherwise the garbage
 // collector of this process would scan every waiting buyer, and delay the requests whose latency is measured.
 type waiter struct {
-	number   int
-	random   rand.PCG
-	key      holdfast.QueueKey
-	entry    holdfast.QueueNumber
-	position holdfast.QueuePosition
-	drawn    bool
-	screen   screen
-	moved    time.Duration // when the buyer last saw the queue move, as an offset from epoch
-	ahead    int64
+	buyerNumber   int
+	random        rand.PCG
+	key           holdfast.QueueKey
+	queueNumber   holdfast.QueueNumber
+	position      holdfast.QueuePosition
+	hasPosition   bool
+	screen        screen
+	queueMovedAt  time.Duration // when the buyer last saw the queue move, as an offset from epoch
+	visitorsAhead int64
 	// leaveAt is the time, as an offset from epoch, after which the buyer leaves the queue if the chance of a ticket is
 	// low. 0 means that the buyer keeps waiting.
 	leaveAt time.Duration
@@ -36,8 +36,8 @@ type waiter struct {
 
 // screen identifies the page that the waiting room shows. When it changes, the browser reloads the page.
 type screen struct {
-	hash                     uint32 // checksum of the page's name and the sale's state
-	over, paused, leaderless bool
+	hash                         uint32 // checksum of the page's name and the sale's state
+	saleOver, paused, leaderless bool
 }
 
 func newScreen(page, sale string, paused, leaderless bool) screen {
@@ -67,23 +67,23 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
 		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
-	if b.moved = time.Since(epoch); b.chance(impatientShare) {
-		b.leaveAt = b.moved + b.between(hopelessWaitMin, hopelessWaitMax)
+	if b.queueMovedAt = time.Since(epoch); b.chance(impatientShare) {
+		b.leaveAt = b.queueMovedAt + b.between(impatientWaitMin, impatientWaitMax)
 	}
 	b.Live.InQueue.Add(1)
-	b.sleep(ctx, b.between(firstPoll/2, firstPoll))
+	b.sleep(ctx, b.between(firstPollDelay/2, firstPollDelay))
 }
 
 func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	// The error is ignored, because the checks after the sale would detect an invalid key.
 	key, _ := hex.DecodeString(entry.Key)
 	copy(b.key[:], key)
-	b.entry = holdfast.QueueNumber(entry.Number)
-	b.note(func(r *Record) {
-		if _, taken := b.numbers[entry.Number]; taken {
+	b.queueNumber = holdfast.QueueNumber(entry.Number)
+	b.updateRecord(func(r *Record) {
+		if _, taken := b.queueNumbers[entry.Number]; taken {
 			r.DuplicateNumbers++
 		}
-		b.numbers[entry.Number] = struct{}{}
+		b.queueNumbers[entry.Number] = struct{}{}
 		r.Joins = append(r.Joins, sampleSince(due))
 	})
 }
@@ -106,18 +106,18 @@ func (b *buyer) sleep(ctx context.Context, d time.Duration) {
 		d = 0
 	}
 	due := (time.Since(epoch) + d).Truncate(slotLength)
-	slot := w.asleep[due]
+	slot := w.pollSlots[due]
 	if slot == nil {
 		slot = &pollSlot{timer: time.AfterFunc(d, func() { w.wakeSlot(ctx, due) })}
-		w.asleep[due] = slot
+		w.pollSlots[due] = slot
 	}
 	slot.waiters, slot.cookies = append(slot.waiters, b.waiter), append(slot.cookies, b.Cookies())
 }
 
 func (w *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
 	w.mu.Lock()
-	slot := w.asleep[due]
-	delete(w.asleep, due)
+	slot := w.pollSlots[due]
+	delete(w.pollSlots, due)
 	w.mu.Unlock()
 	for i, state := range slot.waiters {
 		go w.newBuyer(state, slot.cookies[i]).wake(ctx)
@@ -143,11 +143,11 @@ func (b *buyer) wake(ctx context.Context) {
 
 // poll checks the buyer's progress in the queue. It returns the delay until the next poll, or 0 if the wait is over.
 func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
-	if ctx.Err() != nil || time.Since(epoch)-b.moved > queueTimeout {
+	if ctx.Err() != nil || time.Since(epoch)-b.queueMovedAt > queueTimeout {
 		return 0, unanswered
 	}
 	o, err := b.readDocument(ctx)
-	eager := b.cfg.Eager && o.Ahead >= 0 && o.Ahead < eagerAhead
+	eager := b.cfg.EagerPolling && o.Ahead >= 0 && o.Ahead < eagerAhead
 	if err == nil && (o.Called || eager) {
 		if o, err = b.askFrontend(ctx); eager {
 			o.NextPoll = eagerPoll
@@ -161,13 +161,13 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 		return reconnectDelay, ongoing
 	case o.Called:
 		return 0, ongoing
-	case b.screen.over:
+	case b.screen.saleOver:
 		return 0, soldOut
 	case o.Ahead >= 0 && o.Availability == queue.AvailabilityUnlikely && b.leaveAt > 0 && time.Since(epoch) > b.leaveAt:
 		return 0, b.leaveQueue(ctx, leftQueue)
 	}
-	if o.Ahead != b.ahead || o.Ahead < 0 {
-		b.ahead, b.moved = o.Ahead, time.Since(epoch)
+	if o.Ahead != b.visitorsAhead || o.Ahead < 0 {
+		b.visitorsAhead, b.queueMovedAt = o.Ahead, time.Since(epoch)
 	}
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
@@ -175,12 +175,12 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 // readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If Called
 // is set in the result, the buyer must next ask a frontend directly.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
-	if b.noShared.Load() {
+	if b.noSharedStatus.Load() {
 		return queue.Outlook{Called: true}, nil
 	}
 	r, err := b.load(ctx, b.apiPath("/queue"))
 	if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Status == http.StatusMethodNotAllowed {
-		b.noShared.Store(true)
+		b.noSharedStatus.Store(true)
 		return queue.Outlook{Called: true}, nil
 	} else if err != nil {
 		return queue.Outlook{}, err
@@ -189,8 +189,8 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if err != nil {
 		return queue.Outlook{}, err
 	}
-	if !b.drawn {
-		b.position, b.drawn = d.Position(b.entry, b.key)
+	if !b.hasPosition {
+		b.position, b.hasPosition = d.Position(b.queueNumber, b.key)
 	}
 	o := d.Outlook(b.position)
 	if now := newScreen(d.Page, d.Sale, d.Paused, d.Leaderless); now != b.screen && !o.Called {

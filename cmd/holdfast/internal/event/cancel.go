@@ -71,7 +71,7 @@ func (a *app) eventProgress() *cobra.Command {
 // withProgress makes cmd start a background job on an event's orders, such as refunding them, and report its progress.
 func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *client.Event) error) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
-	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SheetOK: "yes"}
+	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SupportsSheets: "yes"}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 		if err == nil {

@@ -113,7 +113,7 @@ func (a *app) eventShow() *cobra.Command {
 		Short: "Show the sale of an event, and its seats by state, section, tier and allocation",
 		Example: `  holdfast event show harbour-arena-last-night
   holdfast event show evt_1 -o yaml > event.yaml    # the current state as an event file`,
-		Annotations: map[string]string{console.YamlOK: "yes"},
+		Annotations: map[string]string{console.SupportsYAML: "yes"},
 		Args:        cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, e, err := a.ConnectEvent(cmd.Context(), args[0])

@@ -61,10 +61,10 @@ new states; as a table there is one line per second in which something changed.`
 type watchPrinter struct {
 	app *app
 	// states holds the current state of each seat. It is empty if the stream did not start with a full snapshot.
-	states  []holdfast.SeatState
-	counts  [holdfast.SeatStates]int
-	changed int // changed seats since the last printed line
-	printed time.Time
+	states      []holdfast.SeatState
+	counts      [holdfast.SeatStates]int
+	changed     int // changed seats since the last printed line
+	lastPrintAt time.Time
 }
 
 type changesOutput struct {
@@ -105,13 +105,13 @@ func (w *watchPrinter) print(c client.Changes) error {
 	if w.app.Format == console.FormatJSON {
 		return console.PrintLine(w.app.Out, out)
 	}
-	return w.line(out)
+	return w.printLine(out)
 }
 
-// line prints a progress line, at most once per second and only if seats have changed. If o is a full snapshot of the
+// printLine prints a progress line, at most once per second and only if seats have changed. If o is a full snapshot of the
 // seats, it always prints.
-func (w *watchPrinter) line(o changesOutput) error {
-	if !o.Full && (w.changed == 0 || time.Since(w.printed) < time.Second) {
+func (w *watchPrinter) printLine(o changesOutput) error {
+	if !o.Full && (w.changed == 0 || time.Since(w.lastPrintAt) < time.Second) {
 		return nil
 	}
 	var b strings.Builder
@@ -119,7 +119,7 @@ func (w *watchPrinter) line(o changesOutput) error {
 	if n := o.Counts; n != nil {
 		fmt.Fprintf(&b, "  free %d  held %d  paying %d  sold %d  blocked %d", n.Free, n.Held, n.Paying, n.Sold, n.Blocked)
 	}
-	w.changed, w.printed = 0, time.Now()
+	w.changed, w.lastPrintAt = 0, time.Now()
 	_, err := fmt.Fprintln(w.app.Out, b.String())
 	return err
 }

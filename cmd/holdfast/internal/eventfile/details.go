@@ -68,7 +68,7 @@ func (f *reader) readDetails(in *detailsFile) {
 	d := &f.spec.Details
 	d.Show, d.Description, d.Performers = in.Show, in.Description, in.Performers
 	if in.DescriptionFile != "" {
-		text, err := f.file(in.DescriptionFile, command.DescriptionBytesMax)
+		text, err := f.readReferencedFile(in.DescriptionFile, command.DescriptionBytesMax)
 		if err != nil {
 			f.addError("description_file", "%v", err)
 		} else if in.Description != "" {
@@ -114,7 +114,7 @@ func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
 		}
 		return command.Picture{Hash: [32]byte(hash), Width: in.Width, Height: in.Height}, nil
 	}
-	data, err := f.file(in.file, command.PictureBytesMax)
+	data, err := f.readReferencedFile(in.file, command.PictureBytesMax)
 	if err != nil {
 		return p, err
 	}
@@ -132,8 +132,8 @@ func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
 	return command.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
 }
 
-// file reads a file that the event file refers to, such as a picture. name is relative to the event file's folder.
-func (f *reader) file(name string, bytesMax int64) ([]byte, error) {
+// readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event file's folder.
+func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error) {
 	example, missing := exampleFiles.ReadFile(name)
 	if f.folder == nil && missing == nil {
 		return example, nil

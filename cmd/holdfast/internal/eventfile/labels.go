@@ -26,7 +26,7 @@ func expandLabels(text string) ([]string, error) {
 			labels = append(labels, part)
 			continue
 		}
-		more, err := expandRun(strings.TrimSpace(from), strings.TrimSpace(to))
+		more, err := expandLabelRange(strings.TrimSpace(from), strings.TrimSpace(to))
 		if err != nil {
 			return nil, err
 		}
@@ -37,9 +37,9 @@ func expandLabels(text string) ([]string, error) {
 	return labels, nil
 }
 
-// expandRun returns all labels in a range. The range can consist of numbers ("1-20", "01-20"), letters ("A-Z", or
+// expandLabelRange returns all labels in a range. The range can consist of numbers ("1-20", "01-20"), letters ("A-Z", or
 // "Y-AC", where AA follows Z) or Roman numerals ("I-VIII roman").
-func expandRun(from, to string) ([]string, error) {
+func expandLabelRange(from, to string) ([]string, error) {
 	to, word, _ := strings.Cut(to, " ")
 	if word == "" && maybeRoman(from, to) {
 		return nil, fmt.Errorf("%s-%s can be read in two ways: write %s-%s roman, or %s-%s letters", from, to, from, to, from, to)
@@ -137,8 +137,8 @@ func lettersOf(n int, first byte) string {
 	return string(b)
 }
 
-// labelRun returns the length of the longest prefix of labels that forms a range, and the text of that range.
-func labelRun(labels []string) (n int, text string) {
+// leadingLabelRange returns the length of the longest prefix of labels that forms a range, and the text of that range.
+func leadingLabelRange(labels []string) (n int, text string) {
 	for _, s := range labelSequences {
 		first, ok := s.number(labels[0])
 		if !ok {

@@ -72,31 +72,31 @@ func (f *reader) planRow(in *rowFile, field string) command.Row {
 // them.
 func (f *reader) positions(in []point, seats int, field string) []command.Point {
 	if len(in) == 2 && seats > 2 {
-		return straight(in[0].exact(), in[1].exact(), seats)
+		return pointsOnLine(in[0].inTenths(), in[1].inTenths(), seats)
 	}
 	if len(in) != 0 && len(in) != seats {
 		f.addError(field, "%d positions for %d seats: give one for each seat, or those of the first and the last seat", len(in), seats)
 		return nil
 	}
-	return exactPoints(in)
+	return pointsInTenths(in)
 }
 
-func (p point) exact() command.Point {
+func (p point) inTenths() command.Point {
 	tenths := func(v float64) int32 {
 		return int32(math.Round(max(min(v*10, command.CoordinateMax+1), -command.CoordinateMax-1)))
 	}
 	return command.Point{X: tenths(p[0]), Y: tenths(p[1])}
 }
 
-func exactPoints(in []point) (out []command.Point) {
+func pointsInTenths(in []point) (out []command.Point) {
 	for _, p := range in {
-		out = append(out, p.exact())
+		out = append(out, p.inTenths())
 	}
 	return out
 }
 
-// straight returns n evenly spaced points on the line from first to last.
-func straight(first, last command.Point, n int) []command.Point {
+// pointsOnLine returns n evenly spaced points on the line from first to last.
+func pointsOnLine(first, last command.Point, n int) []command.Point {
 	at := func(a, b int32, i int) int32 {
 		return a + int32(math.Round(float64(b-a)*float64(i)/float64(n-1)))
 	}
@@ -108,7 +108,7 @@ func straight(first, last command.Point, n int) []command.Point {
 }
 
 func formatPoints(in []command.Point) (out []point) {
-	if n := len(in); n > 2 && slices.Equal(in, straight(in[0], in[n-1], n)) {
+	if n := len(in); n > 2 && slices.Equal(in, pointsOnLine(in[0], in[n-1], n)) {
 		in = []command.Point{in[0], in[n-1]}
 	}
 	for _, p := range in {
@@ -152,7 +152,7 @@ func arrange(rows []command.Row, at command.Point, turn float64) {
 
 func (f *reader) readShapes(in []shapeFile) {
 	for _, s := range in {
-		points := exactPoints(s.Points)
+		points := pointsInTenths(s.Points)
 		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
 			a, b := points[0], points[1]
 			points = []command.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}

@@ -22,14 +22,14 @@ type Plan struct {
 	Spec command.EventSpec // only the sections, shapes and tier names are set
 	// Pretix is set for a plan imported from the pretix ticketing system. It keeps the fields that holdfast does not
 	// use, so that the plan can be exported again without loss.
-	Pretix map[string]Details
+	Pretix map[string]PretixFields
 }
 
-// Details holds the fields of an imported object that holdfast does not use, so that they can be exported again.
-type Details map[string]any
+// PretixFields holds the fields of an imported object that holdfast does not use, so that they can be exported again.
+type PretixFields map[string]any
 
 // MarshalYAML implements yaml.Marshaler. It writes each object on one line.
-func (d Details) MarshalYAML() (any, error) {
+func (d PretixFields) MarshalYAML() (any, error) {
 	var n yaml.Node
 	err := n.Encode(map[string]any(d))
 	n.Style = yaml.FlowStyle
@@ -38,11 +38,11 @@ func (d Details) MarshalYAML() (any, error) {
 
 // planFile holds the top-level fields of a plan file. Empty fields are omitted, so the file can be written piecemeal.
 type planFile struct {
-	Name     string             `yaml:"name,omitempty"`
-	Sections []sectionFile      `yaml:"sections,omitempty"`
-	Shapes   []shapeFile        `yaml:"shapes,omitempty"`
-	Tiers    []string           `yaml:"tiers,omitempty,flow"`
-	Pretix   map[string]Details `yaml:"pretix,omitempty"`
+	Name     string                  `yaml:"name,omitempty"`
+	Sections []sectionFile           `yaml:"sections,omitempty"`
+	Shapes   []shapeFile             `yaml:"shapes,omitempty"`
+	Tiers    []string                `yaml:"tiers,omitempty,flow"`
+	Pretix   map[string]PretixFields `yaml:"pretix,omitempty"`
 }
 
 const planSchemaURL = schemaURL + "#/$defs/plan"
@@ -87,7 +87,7 @@ func (f *reader) readVenuePlan(in *venueFile) {
 	if in == nil || in.Plan == "" {
 		return
 	}
-	text, err := f.file(in.Plan, PlanBytesMax)
+	text, err := f.readReferencedFile(in.Plan, PlanBytesMax)
 	if err != nil {
 		f.addError("venue.plan", "%v", err)
 		return

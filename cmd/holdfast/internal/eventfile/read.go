@@ -53,14 +53,14 @@ func (f *fieldError) Error() string {
 
 // reader reads one event file.
 type reader struct {
-	name     string
-	root     *yaml.Node
-	values   int // number of values read so far
-	tooLarge bool
-	folder   fs.FS // where referenced files are read from; nil if there is no such folder
-	spec     command.EventSpec
-	picture  []byte
-	errs     []*fieldError
+	name       string
+	root       *yaml.Node
+	valueCount int // number of values read so far
+	tooLarge   bool
+	folder     fs.FS // where referenced files are read from; nil if there is no such folder
+	spec       command.EventSpec
+	picture    []byte
+	errs       []*fieldError
 	// fileFields maps EventSpec field paths to paths in the file, so that errors point to the right line. The paths can
 	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
 	fileFields map[string]string

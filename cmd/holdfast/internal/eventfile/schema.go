@@ -78,7 +78,7 @@ func (f *reader) checkSchema(url string) {
 // keys as errors.
 func (f *reader) value(n *yaml.Node, path []string) any {
 	// Limit size and depth, because YAML aliases can expand exponentially or refer to themselves.
-	if f.values++; f.values > valuesMax || len(path) > nestingMax {
+	if f.valueCount++; f.valueCount > valuesMax || len(path) > nestingMax {
 		f.tooLarge = true
 		return nil
 	}

@@ -29,7 +29,7 @@ type rowList []rowFile
 
 // rowFile is an entry of a section's "rows" list. It describes one or more rows.
 type rowFile struct {
-	short      string               // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
+	shorthand  string               // set if the entry is a shorthand string, such as "A-C x 18, D-F x 5-22"
 	Row        string               `yaml:"row,omitempty"`
 	Rows       string               `yaml:"rows,omitempty"`
 	Seats      labelList            `yaml:"seats"`
@@ -42,7 +42,7 @@ type rowFile struct {
 
 func (l *rowList) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		*l = rowList{{short: n.Value}}
+		*l = rowList{{shorthand: n.Value}}
 		return nil
 	}
 	return n.Decode((*[]rowFile)(l))
@@ -50,7 +50,7 @@ func (l *rowList) UnmarshalYAML(n *yaml.Node) error {
 
 func (r *rowFile) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		r.short = n.Value
+		r.shorthand = n.Value
 		return nil
 	}
 	type fields rowFile // a type without methods, so that Decode does not call UnmarshalYAML again
@@ -73,7 +73,7 @@ func (f *reader) readSections(in []sectionFile) {
 		sec := command.Section{Tier: f.tierNamed(in[i].Tier, field+".tier"), Capacity: in[i].Capacity}
 		for j := range in[i].Rows {
 			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
-			if len(more) != 1 || len(sec.Rows) == 0 || !continueRow(&sec.Rows[len(sec.Rows)-1], &more[0]) {
+			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
 				sec.Rows = append(sec.Rows, more...)
 			}
 		}
@@ -91,16 +91,16 @@ func (f *reader) readSections(in []sectionFile) {
 			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
 			sec.Name, sec.Rows = name, slices.Clone(sec.Rows)
 			if len(in[i].At) == 2 {
-				arrange(sec.Rows, point(in[i].At).exact(), in[i].Turn)
+				arrange(sec.Rows, point(in[i].At).inTenths(), in[i].Turn)
 			}
 			f.spec.Sections = append(f.spec.Sections, sec)
 		}
 	}
 }
 
-// continueRow merges next into row, separated by an aisle, if both have the same label and tier. It reports whether it
+// mergeRows merges next into row, separated by an aisle, if both have the same label and tier. It reports whether it
 // merged them.
-func continueRow(row, next *command.Row) bool {
+func mergeRows(row, next *command.Row) bool {
 	if next.Label != row.Label || next.Tier != row.Tier || next.Seats == 0 ||
 		int(row.Seats)+int(next.Seats) > command.RowSeatsMax {
 		return false
@@ -113,8 +113,8 @@ func continueRow(row, next *command.Row) bool {
 }
 
 func (f *reader) readRows(in *rowFile, field string) []command.Row {
-	if in.short != "" {
-		return f.shortRows(in.short, field)
+	if in.shorthand != "" {
+		return f.shorthandRows(in.shorthand, field)
 	}
 	tier, labels := holdfast.AnyTier, []string{in.Row}
 	if in.Tier != "" {
@@ -126,9 +126,9 @@ func (f *reader) readRows(in *rowFile, field string) []command.Row {
 	return makeRows(labels, f.planRow(in, field), tier)
 }
 
-// shortRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may contain
+// shorthandRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may contain
 // several such groups, separated by commas.
-func (f *reader) shortRows(text, field string) (rows []command.Row) {
+func (f *reader) shorthandRows(text, field string) (rows []command.Row) {
 	for part := range strings.SplitSeq(text, ",") {
 		run, seats, ok := strings.Cut(part, " x ")
 		if !ok {
@@ -201,7 +201,7 @@ func formatRows(s *command.EventSpec, sec *command.Section) (rows rowList) {
 			labels = append(labels, sec.Rows[i].Label)
 		}
 		out := formatRow(s, first)
-		n, text := labelRun(labels)
+		n, text := leadingLabelRange(labels)
 		if n > 1 {
 			out.Rows = text
 		} else {

@@ -35,11 +35,11 @@ type Cluster struct {
 
 // Member is one process of a local cluster: a node or a frontend.
 type Member struct {
-	Name   string
-	Dir    string
-	Client string // client address
-	Admin  string // address for metrics and profiles
-	args   []string
+	Name          string
+	Dir           string
+	ClientAddress string // client address
+	AdminAddress  string // address for metrics and profiles
+	args          []string
 
 	mu      sync.Mutex
 	process *exec.Cmd
@@ -118,7 +118,7 @@ func StartProcesses(dir string, nodes int, args func(MemberConfig) []string) (*C
 	for i := range nodes {
 		f := MemberConfig{name: fmt.Sprintf("n%d", i+1), Raft: peers[i], client: Loopback(ports[nodes+i]), admin: Loopback(ports[2*nodes+i]), Peers: peers}
 		f.Dir = filepath.Join(dir, f.name)
-		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, Client: f.client, Admin: f.admin, args: args(f)})
+		c.Members = append(c.Members, &Member{Name: f.name, Dir: f.Dir, ClientAddress: f.client, AdminAddress: f.admin, args: args(f)})
 	}
 	for _, m := range c.Members {
 		if err := c.Start(m); err != nil {
@@ -165,7 +165,7 @@ func FreePorts(n int) (ports []int, err error) {
 func (c *Cluster) Endpoints() []string {
 	addresses := make([]string, len(c.Members))
 	for i, m := range c.Members {
-		addresses[i] = m.Client
+		addresses[i] = m.ClientAddress
 	}
 	return addresses
 }
@@ -348,7 +348,7 @@ func (c *Cluster) WriteTargets(path string) error {
 	}
 	var groups []string
 	for _, m := range c.Processes() {
-		groups = append(groups, fmt.Sprintf(`{"targets": [%q], "labels": {"instance": %q}}`, m.Admin, m.Name))
+		groups = append(groups, fmt.Sprintf(`{"targets": [%q], "labels": {"instance": %q}}`, m.AdminAddress, m.Name))
 	}
 	return os.WriteFile(path, []byte("["+strings.Join(groups, ",\n")+"]\n"), 0o644)
 }

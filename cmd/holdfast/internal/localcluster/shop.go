@@ -32,10 +32,10 @@ type Shop struct {
 	Addresses  []string // frontend URLs, such as http://127.0.0.1:20001
 	SandboxURL string   // address of the sandbox
 
-	Bank   *sandbox.Server
-	stop   context.CancelFunc
-	served chan error // receives the error with which the sandbox ended
-	client *stripe.Client
+	Sandbox *sandbox.Server
+	stop    context.CancelFunc
+	served  chan error // receives the error with which the sandbox ended
+	client  *stripe.Client
 	// limits are the rate limits for calls to the sandbox: 80% of what it allows, the same margin as for Stripe.
 	limits payment.Limits
 }
@@ -43,9 +43,9 @@ type Shop struct {
 const (
 	shopFrontends = 2
 	ShopAccount   = "acct_demo"
-	// RaisedLimit is the sandbox's default rate limit, in requests per second. It models a payment provider that has
+	// ProviderLimitDefault is the sandbox's default rate limit, in requests per second. It models a payment provider that has
 	// raised a merchant's limit for a large sale.
-	RaisedLimit = 4000
+	ProviderLimitDefault = 4000
 )
 
 // shopSettings is the frontends' settings file. It raises the rate limits, because all simulated buyers run in one
@@ -56,9 +56,9 @@ limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 6
 
 // SandboxConfig makes the sandbox behave like a busy payment provider: some responses are slow, and webhooks can be
 // late, duplicated, reordered or lost. limit is the number of reads, and also of writes, allowed per second; 0 means
-// RaisedLimit.
+// ProviderLimitDefault.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
-	limit = cmp.Or(limit, RaisedLimit)
+	limit = cmp.Or(limit, ProviderLimitDefault)
 	return sandbox.Config{Seed: seed, Account: ShopAccount, ReadsPerSecond: limit, WritesPerSecond: limit,
 		Latency: sandbox.Latency{Base: 5 * time.Millisecond, Mean: 20 * time.Millisecond, Max: time.Second}, LateAfter: 2 * time.Second,
 		RefundAfter: time.Second, Webhooks: sandbox.Webhooks{Spread: 300 * time.Millisecond, DuplicatesPerMille: 50, LostPerMille: 20}}
@@ -103,7 +103,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 		if err != nil {
 			return s, err
 		}
-		m.Admin = Loopback(adminPorts[i])
+		m.AdminAddress = Loopback(adminPorts[i])
 		s.Frontends = append(s.Frontends, m)
 	}
 	return s, s.Ready(ctx, event)
@@ -139,7 +139,7 @@ func (k shopKeys) write(dir string) (flags []string, err error) {
 // startSandbox starts the payment sandbox.
 func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
 	cfg.SecretKey, cfg.PublishableKey = payment.NewSecret(keys.secret), payment.NewSecret(keys.publishable)
-	if s.Bank, err = sandbox.New(cfg); err != nil {
+	if s.Sandbox, err = sandbox.New(cfg); err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", Loopback(0))
@@ -149,7 +149,7 @@ func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
 	s.SandboxURL = "http://" + l.Addr().String()
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop, s.served = stop, make(chan error, 1)
-	go func() { s.served <- s.Bank.Serve(ctx, l) }()
+	go func() { s.served <- s.Sandbox.Serve(ctx, l) }()
 	s.client, err = stripe.New(stripe.Config{Key: cfg.SecretKey, Backend: s.SandboxURL})
 	return err
 }
@@ -182,7 +182,7 @@ func (s *Shop) WatchFrontends(ctx context.Context, silenceMax time.Duration) err
 		}
 		for _, m := range s.Frontends {
 			asking, cancel := context.WithTimeout(ctx, silenceMax)
-			silent := !RespondsOK(asking, "http://"+m.Admin+"/livez") && asking.Err() != nil
+			silent := !RespondsOK(asking, "http://"+m.AdminAddress+"/livez") && asking.Err() != nil
 			if cancel(); silent && ctx.Err() == nil {
 				m.mu.Lock()
 				_ = m.process.Process.Signal(syscall.SIGQUIT) // best effort: SIGQUIT dumps the goroutine stacks

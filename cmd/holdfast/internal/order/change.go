@@ -101,7 +101,7 @@ func (r *orderRun) changeBuyer(fields []string) error {
 	return r.ChangeBuyer(r.cmd.Context(), r.id, form.Get("name"), form.Get("mail"))
 }
 
-func (r *orderRun) ownSeats(names []string) ([]holdfast.SeatIndex, error) {
+func (r *orderRun) findSeatsInOrder(names []string) ([]holdfast.SeatIndex, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -113,7 +113,7 @@ func (r *orderRun) ownSeats(names []string) ([]holdfast.SeatIndex, error) {
 }
 
 func (r *orderRun) reseat(from, to []string, block bool) error {
-	seats, err := r.ownSeats(from)
+	seats, err := r.findSeatsInOrder(from)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 	c.Flags().BoolVar(&keep, "keep-seats", false, "do not put the seats on sale again")
 	c.Flags().StringVar(&reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
 	c.Flags().StringVar(&byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
-	cli.CommandFlag(c, &repeat)
+	cli.AddCommandIDFlag(c, &repeat)
 	return a.orderDesk(c, func(r *orderRun, _ []string) (err error) {
 		q := client.RefundRequest{Event: r.Event.EventRef, Order: r.id, ReturnSeats: !keep, ByHand: byHand}
 		switch reason {
@@ -169,10 +169,10 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 		if c.Flags().Changed("by-hand") && byHand == "" {
 			return console.Usage(c, "--by-hand needs a reference")
 		}
-		if q.CommandID, err = cli.ParseCommandFlag(c, repeat); err != nil {
+		if q.CommandID, err = cli.ParseCommandID(c, repeat); err != nil {
 			return err
 		}
-		if q.Seats, err = r.ownSeats(seats); err == nil {
+		if q.Seats, err = r.findSeatsInOrder(seats); err == nil {
 			slices.Sort(q.Seats)
 			_, err = r.Client.Refund(c.Context(), q)
 		}

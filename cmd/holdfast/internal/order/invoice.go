@@ -48,7 +48,7 @@ the questions and sells nothing.`,
 			if err != nil {
 				return err
 			}
-			id, err := cli.ParseCommandFlag(cmd, repeat)
+			id, err := cli.ParseCommandID(cmd, repeat)
 			if err != nil {
 				return err
 			}
@@ -69,7 +69,7 @@ the questions and sells nothing.`,
 		"file with the master keys, for --mail and --answers; also from "+cli.MasterKeysEnv)
 	c.Flags().StringVar(&customer.answers, "answers", "", "file with the answers to the event's questions")
 	c.Flags().BoolVar(&customer.skipQuestions, "skip-questions", false, "sell without answers, even required ones")
-	cli.CommandFlag(c, &repeat)
+	cli.AddCommandIDFlag(c, &repeat)
 	return c
 }
 

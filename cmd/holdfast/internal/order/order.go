@@ -50,7 +50,7 @@ type orderRun struct {
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
 	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
-	c.Annotations = map[string]string{console.SheetOK: "yes"}
+	c.Annotations = map[string]string{console.SupportsSheets: "yes"}
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r := &orderRun{a: a, cmd: cmd}
 		if err := a.CheckBinaryOutput(cmd); err != nil {

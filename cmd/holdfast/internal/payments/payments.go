@@ -160,7 +160,7 @@ type ledgerOutput struct {
 	Currency         holdfast.Currency `json:"currency"`
 	CapturedMinor    int64             `json:"captured_minor"`
 	CapturingMinor   int64             `json:"capturing_minor"`
-	LiveMinor        int64             `json:"net_sales_minor"`
+	NetSalesMinor    int64             `json:"net_sales_minor"`
 	KeptMinor        int64             `json:"kept_minor"`
 	OwedMinor        int64             `json:"owed_minor"`
 	RefundedMinor    int64             `json:"refunded_minor"`
@@ -168,7 +168,7 @@ type ledgerOutput struct {
 }
 
 func newLedgerOutput(event client.EventRef, l client.Ledger, payments int) ledgerOutput {
-	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: l.Currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, LiveMinor: l.NetSales,
+	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: l.Currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
 		KeptMinor: l.Kept, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
 }
 
@@ -186,7 +186,7 @@ func (o paymentsStatusOutput) Table(w io.Writer) {
 		console.Row(w, "EVENT", "PAYMENTS", "CAPTURED", "TO CAPTURE", "NET SALES", "FEES KEPT", "REFUND PENDING", "REFUNDED", "CHARGED BACK")
 	}
 	for _, e := range o.Events {
-		console.Row(w, cmp.Or(e.Name, e.Event), e.Payments, console.Minor(e.CapturedMinor, e.Currency), console.Minor(e.CapturingMinor, e.Currency), console.Minor(e.LiveMinor, e.Currency), console.Minor(e.KeptMinor, e.Currency),
+		console.Row(w, cmp.Or(e.Name, e.Event), e.Payments, console.Minor(e.CapturedMinor, e.Currency), console.Minor(e.CapturingMinor, e.Currency), console.Minor(e.NetSalesMinor, e.Currency), console.Minor(e.KeptMinor, e.Currency),
 			console.Minor(e.OwedMinor, e.Currency), console.Minor(e.RefundedMinor, e.Currency), console.Minor(e.ChargedBackMinor, e.Currency))
 	}
 }

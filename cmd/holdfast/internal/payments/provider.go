@@ -39,14 +39,14 @@ const (
 	providerStripe  = "stripe"
 	ProviderSandbox = "sandbox"
 
-	StripeKeyEnv     = "HOLDFAST_STRIPE_KEY"
-	StripeWebhookEnv = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
-	SandboxDefault   = "http://127.0.0.1:7480"
+	StripeKeyEnv      = "HOLDFAST_STRIPE_KEY"
+	StripeWebhookEnv  = "HOLDFAST_STRIPE_WEBHOOK_SECRET"
+	SandboxURLDefault = "http://127.0.0.1:7480"
 )
 
 func (f *ProviderFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
-	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxDefault, "with --payments sandbox: address of the sandbox")
+	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
 	c.Flags().StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
 	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
 	c.Flags().Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
@@ -125,7 +125,7 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	switch f.Name {
 	case providerStripe:
 	case ProviderSandbox:
-		cfg.Backend = cmp.Or(f.SandboxURL, SandboxDefault)
+		cfg.Backend = cmp.Or(f.SandboxURL, SandboxURLDefault)
 	case "":
 		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
 	default:
@@ -185,7 +185,7 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 			return a.runSandbox(cmd, listen, cfg)
 		},
 	}
-	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
+	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
 	c.Flags().StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
 	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")

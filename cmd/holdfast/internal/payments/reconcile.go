@@ -61,19 +61,19 @@ counted separately. Exit code 3: there are differences.`,
 }
 
 type reconcileOutput struct {
-	Event         string             `json:"event"`
-	Name          string             `json:"name,omitempty"`
-	From          string             `json:"from"`
-	Index         uint64             `json:"index"`
-	RestoreEpoch  uint32             `json:"restore_epoch"`
-	Known         int                `json:"known"`
-	Listed        int                `json:"listed"`
-	InProgress    int                `json:"in_progress"`
-	Ledger        ledgerOutput       `json:"ledger"`
-	CapturedMinor int64              `json:"provider_captured_minor"`
-	RefundedMinor int64              `json:"provider_refunded_minor"`
-	ManuallyMinor int64              `json:"manually_refunded_minor"`
-	Differences   []differenceOutput `json:"differences"`
+	Event                 string             `json:"event"`
+	Name                  string             `json:"name,omitempty"`
+	From                  string             `json:"from"`
+	Index                 uint64             `json:"index"`
+	RestoreEpoch          uint32             `json:"restore_epoch"`
+	InShard               int                `json:"known"`
+	AtProvider            int                `json:"listed"`
+	InProgress            int                `json:"in_progress"`
+	Ledger                ledgerOutput       `json:"ledger"`
+	CapturedMinor         int64              `json:"provider_captured_minor"`
+	RefundedMinor         int64              `json:"provider_refunded_minor"`
+	ManuallyRefundedMinor int64              `json:"manually_refunded_minor"`
+	Differences           []differenceOutput `json:"differences"`
 }
 
 type differenceOutput struct {
@@ -81,8 +81,8 @@ type differenceOutput struct {
 	Payment       string            `json:"payment,omitempty"`
 	Order         string            `json:"order"`
 	Attempt       holdfast.Attempt  `json:"attempt"`
-	Shard         string            `json:"shard_state,omitempty"`
-	Provider      string            `json:"provider_state,omitempty"`
+	ShardState    string            `json:"shard_state,omitempty"`
+	ProviderState string            `json:"provider_state,omitempty"`
 	ShardMinor    int64             `json:"shard_minor"`
 	ProviderMinor int64             `json:"provider_minor"`
 	Currency      holdfast.Currency `json:"currency"`
@@ -93,16 +93,16 @@ type differenceOutput struct {
 
 func newReconcileOutput(r settlement.Report) reconcileOutput {
 	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
-		Known: r.InShard, Listed: r.AtProvider, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.InShard),
-		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyMinor: r.RefundedManually, Differences: []differenceOutput{}}
+		InShard: r.InShard, AtProvider: r.AtProvider, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.InShard),
+		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyRefundedMinor: r.RefundedManually, Differences: []differenceOutput{}}
 	for _, d := range r.Differences {
 		o := differenceOutput{Kind: string(d.Kind), Payment: string(d.Payment), Order: d.Hold.Order().String(), Attempt: d.Attempt, ShardMinor: d.ShardMinor,
 			ProviderMinor: d.ProviderMinor, Currency: d.Currency, Repair: d.Repair, Repaired: d.Repaired}
 		if d.Shard != 0 {
-			o.Shard = d.Shard.String()
+			o.ShardState = d.Shard.String()
 		}
 		if d.Provider != 0 {
-			o.Provider = d.Provider.String()
+			o.ProviderState = d.Provider.String()
 		}
 		if d.Effect != 0 {
 			o.Effect = d.Effect.String()
@@ -115,19 +115,19 @@ func newReconcileOutput(r settlement.Report) reconcileOutput {
 func (o reconcileOutput) Table(w io.Writer) {
 	c := o.Ledger.Currency
 	console.Row(w, "event", cmp.Or(o.Name, o.Event))
-	console.Row(w, "payments", fmt.Sprintf("%d in the cluster, %d at the provider since %s, %d in progress", o.Known, o.Listed, o.From, o.InProgress))
+	console.Row(w, "payments", fmt.Sprintf("%d in the cluster, %d at the provider since %s, %d in progress", o.InShard, o.AtProvider, o.From, o.InProgress))
 	console.Row(w, "captured", fmt.Sprintf("%s in the cluster, %s at the provider", console.Minor(o.Ledger.CapturedMinor, c), console.Minor(o.CapturedMinor, c)))
 	console.Row(w, "refunded", fmt.Sprintf("%s in the cluster, %s at the provider, %s pending", console.Minor(o.Ledger.RefundedMinor, c), console.Minor(o.RefundedMinor, c), console.Minor(o.Ledger.OwedMinor, c)))
-	if o.ManuallyMinor > 0 {
-		console.Row(w, "", console.Minor(o.ManuallyMinor, c)+" of the refunds by other means")
+	if o.ManuallyRefundedMinor > 0 {
+		console.Row(w, "", console.Minor(o.ManuallyRefundedMinor, c)+" of the refunds by other means")
 	}
 	console.Row(w, "differences", len(o.Differences))
 	for _, d := range o.Differences {
 		console.Row(w)
 		console.Row(w, d.Kind, cmp.Or(d.Payment, "no payment"))
 		console.Row(w, "  order", fmt.Sprintf("%s, attempt %d", d.Order, d.Attempt))
-		console.Row(w, "  cluster", fmt.Sprintf("%s, %s", cmp.Or(d.Shard, "unknown"), console.Minor(d.ShardMinor, d.Currency)))
-		console.Row(w, "  provider", fmt.Sprintf("%s, %s", cmp.Or(d.Provider, "unknown"), console.Minor(d.ProviderMinor, d.Currency)))
+		console.Row(w, "  cluster", fmt.Sprintf("%s, %s", cmp.Or(d.ShardState, "unknown"), console.Minor(d.ShardMinor, d.Currency)))
+		console.Row(w, "  provider", fmt.Sprintf("%s, %s", cmp.Or(d.ProviderState, "unknown"), console.Minor(d.ProviderMinor, d.Currency)))
 		repair := d.Repair
 		if d.Repaired {
 			repair = "repaired: the payment was fetched again"

@@ -40,9 +40,9 @@ func (l Limits) LimitHeap(log *slog.Logger) {
 	}
 }
 
-// CollectLessOften lets the heap grow to five times its live size, unless GOGC is set. The limit of LimitHeap still
+// ReduceGCFrequency lets the heap grow to five times its live size, unless GOGC is set. The limit of LimitHeap still
 // applies. Use it in processes with a small heap, where frequent garbage collection would delay requests.
-func CollectLessOften() {
+func ReduceGCFrequency() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}

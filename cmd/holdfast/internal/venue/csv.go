@@ -40,16 +40,16 @@ func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 	if err != nil {
 		return fmt.Errorf("there is no line with the names of the columns: %w", err)
 	}
-	c := csvImport{out: out, at: map[string]int{}, sections: map[string]bool{}}
+	c := csvImport{out: out, columnIndex: map[string]int{}, sections: map[string]bool{}}
 	for i, name := range head {
 		name = strings.ToLower(strings.TrimSpace(name))
 		if !slices.Contains(columns, name) {
 			return fmt.Errorf("line 1: there is no column %q; the columns are %s", name, strings.Join(columns, ", "))
 		}
-		c.at[name] = i
+		c.columnIndex[name] = i
 	}
 	for _, name := range columns[:3] {
-		if _, ok := c.at[name]; !ok {
+		if _, ok := c.columnIndex[name]; !ok {
 			return fmt.Errorf("line 1: the column %q is missing", name)
 		}
 	}
@@ -72,15 +72,15 @@ func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
 		c.errs = append(c.errs, err)
 	}
 	if len(c.errs) > 0 {
-		return joined(c.errs)
+		return joinErrors(c.errs)
 	}
 	return out.Close(&eventfile.Plan{})
 }
 
 type csvImport struct {
-	out  *eventfile.PlanWriter
-	at   map[string]int // maps column names to their indexes
-	errs []error
+	out         *eventfile.PlanWriter
+	columnIndex map[string]int // maps column names to their indexes
+	errs        []error
 
 	sections map[string]bool // section names seen so far
 	section  command.Section // the section being read; its name is empty at the start
@@ -94,7 +94,7 @@ type csvImport struct {
 }
 
 func (c *csvImport) text(record []string, column string) string {
-	if i, ok := c.at[column]; ok {
+	if i, ok := c.columnIndex[column]; ok {
 		return strings.TrimSpace(record[i])
 	}
 	return ""
@@ -199,7 +199,7 @@ func pointOf(x, y float64) command.Point {
 
 func (c *csvImport) endRow() {
 	if len(c.seats) > 0 {
-		if _, ok := c.at["aisle"]; !ok {
+		if _, ok := c.columnIndex["aisle"]; !ok {
 			findAisles(c.seats, c.points)
 		}
 		c.section.Rows = append(c.section.Rows, newRow(c.row, c.section.Tier, c.seats, c.points))

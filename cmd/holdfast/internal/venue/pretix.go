@@ -78,7 +78,7 @@ func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *event
 	if err := cmp.Or(json.Unmarshal(text, &typed), json.Unmarshal(text, &raw)); err != nil {
 		return fmt.Errorf("this is no seating plan of pretix: %w", err)
 	}
-	p := pretixImport{plan: &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.Details{}}, out: out, access: access}
+	p := pretixImport{plan: &eventfile.Plan{Name: typed.Name, Pretix: map[string]eventfile.PretixFields{}}, out: out, access: access}
 	for _, c := range typed.Categories {
 		p.tier(c.Name)
 	}
@@ -103,7 +103,7 @@ func ImportPretix(in io.Reader, access map[string]command.SeatAccess, out *event
 		}
 	}
 	if len(p.errs) > 0 {
-		return joined(p.errs)
+		return joinErrors(p.errs)
 	}
 	p.keepDetails(raw, sections, alone)
 	for _, sec := range p.plan.Spec.Sections {
@@ -218,7 +218,7 @@ func (a *pretixArea) shape(origin position) command.Shape {
 // keepDetails saves the fields of the original pretix plan that an export could not otherwise reproduce.
 func (p *pretixImport) keepDetails(raw object, sections []object, alone object) {
 	keep := func(key string, original, exported object, without string) {
-		details := eventfile.Details{}
+		details := eventfile.PretixFields{}
 		for name, value := range original {
 			if other, ok := exported[name]; name != without && (!ok || !reflect.DeepEqual(value, other)) {
 				details[name] = value
@@ -231,7 +231,7 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 	keep(planKey, raw, object{"name": p.plan.Name}, "zones")
 	if len(alone) > 0 {
 		if p.plan.Pretix[planKey] == nil {
-			p.plan.Pretix[planKey] = eventfile.Details{}
+			p.plan.Pretix[planKey] = eventfile.PretixFields{}
 		}
 		p.plan.Pretix[planKey]["zones"] = alone
 	}
@@ -337,7 +337,7 @@ func toObject(v any) object {
 	switch v := v.(type) {
 	case object:
 		return v
-	case eventfile.Details:
+	case eventfile.PretixFields:
 		return v
 	}
 	return nil

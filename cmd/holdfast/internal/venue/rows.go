@@ -18,8 +18,8 @@ const (
 	errorsMax = 20
 )
 
-// joined joins the first errorsMax errors.
-func joined(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
+// joinErrors joins the first errorsMax errors.
+func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
 
 // newRow builds a row from seats that each have an explicit tier. If they all have the same tier, it becomes the row's
 // tier.
