@@ -26,7 +26,7 @@ type Result struct {
 }
 
 // Run runs all readiness checks on an event. It reads the cluster's status from the members at the given endpoints, and
-// signs in to the mail server of sender, which may be nil. A check that cannot be made says so in its Advice.
+// signs in to sender's mail server. sender may be nil. If a check has to be skipped, its Advice says so.
 func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
 	return []Result{
 		{Check: "description", Problem: description(&e.Spec)},
@@ -62,13 +62,13 @@ func description(s *command.EventSpec) string {
 	return ""
 }
 
-// Payable returns an error if the event charges money but its payment account is missing from accounts, the list of
-// accounts that running frontends support. An empty list may mean that no frontend has started yet, so it is an error
-// only if mustRun is set.
-func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun bool) error {
+// Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
+// account. accounts lists the accounts that running frontends serve. An empty list may only mean that no frontend has
+// started yet, so it is accepted unless requireFrontend is set.
+func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
-	if !priced || len(accounts) == 0 && !mustRun || slices.Contains(accounts, wanted) {
+	if !priced || len(accounts) == 0 && !requireFrontend || slices.Contains(accounts, wanted) {
 		return nil
 	}
 	served := "no frontend with a payment provider is running"
@@ -79,12 +79,12 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, mustRun b
 		}
 		served = "the frontends take money for " + strings.Join(all, " and ")
 	}
-	field, is := "checkout", "is missing"
+	field, problem := "checkout", "is missing"
 	if s.PaymentRules.Enabled() {
-		field, is = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
+		field, problem = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
 	}
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: field,
-		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", is, served)}
+		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", problem, served)}
 }
 
 // codes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for it.
@@ -109,19 +109,19 @@ phases:
 
 // wheelchairs returns advice that lists the tiers that have numbered seats but no wheelchair space.
 func wheelchairs(stored *command.EventSpec) string {
-	all, has := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
-	for _, sec := range all.Sections {
+	spec, hasSpace := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
+	for _, sec := range spec.Sections {
 		for _, row := range sec.Rows {
 			for _, seat := range row.SeatList() {
 				tiers := []holdfast.TierIndex{seat.Tier, row.Tier, sec.Tier}
 				tier := tiers[slices.IndexFunc(tiers, func(t holdfast.TierIndex) bool { return t != holdfast.AnyTier })]
-				has[tier] = has[tier] || seat.Access == command.WheelchairSpace
+				hasSpace[tier] = hasSpace[tier] || seat.Access == command.WheelchairSpace
 			}
 		}
 	}
 	var without []string
-	for i, t := range all.Tiers {
-		if space, numbered := has[holdfast.TierIndex(i)]; numbered && !space {
+	for i, t := range spec.Tiers {
+		if space, hasSeats := hasSpace[holdfast.TierIndex(i)]; hasSeats && !space {
 			without = append(without, t.Name)
 		}
 	}
@@ -171,11 +171,11 @@ func times(s *command.EventSpec) string {
 		if *f.Local == "" {
 			continue
 		}
-		now, err := timezone.Parse(*f.Local, s.TimeZone.Name)
+		recomputed, err := timezone.Parse(*f.Local, s.TimeZone.Name)
 		if err != nil {
 			return fmt.Sprintf("%s: %v", f.Field, err)
 		}
-		if now.UnixMs != *f.UnixMs {
+		if recomputed.UnixMs != *f.UnixMs {
 			return fmt.Sprintf("%s is %s in the event's file, but would happen at %s, because the rules of %s have changed: apply the file again", f.Field, *f.Local,
 				timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"), s.TimeZone.Name)
 		}
@@ -183,7 +183,7 @@ func times(s *command.EventSpec) string {
 	return ""
 }
 
-// cluster checks the members for full disks and failures.
+// cluster checks that every member answers, is ready, and has enough disk space.
 func cluster(ctx context.Context, c *client.Client, endpoints []string) Result {
 	r := Result{Check: "cluster"}
 	if len(endpoints) == 0 {

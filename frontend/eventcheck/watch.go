@@ -30,8 +30,8 @@ type Watcher struct {
 
 const watchInterval = time.Minute
 
-// before holds the lead times of the checks: one day and one hour ahead of each opening.
-var before = []time.Duration{24 * time.Hour, time.Hour}
+// leadTimes says how long before each opening the checks run.
+var leadTimes = []time.Duration{24 * time.Hour, time.Hour}
 
 // Run checks events until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
@@ -57,7 +57,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 	if w.checked == nil {
 		w.checked = map[string]time.Time{}
 	}
-	maps.DeleteFunc(w.checked, func(_ string, at time.Time) bool { return now.Sub(at) > 2*before[0] })
+	maps.DeleteFunc(w.checked, func(_ string, at time.Time) bool { return now.Sub(at) > 2*leadTimes[0] })
 	events, err := w.Client.Events(ctx, client.AllowStale())
 	if err != nil {
 		return err
@@ -84,8 +84,8 @@ func (w *Watcher) Tick(ctx context.Context) error {
 
 // opening is a time at which a waiting room or a sale opens.
 type opening struct {
-	what string
-	at   time.Time
+	field string // the field of the event's file that sets the time
+	at    time.Time
 }
 
 // openings returns when the waiting room and the sale open.
@@ -101,7 +101,7 @@ func openings(e *client.Event) (all []opening) {
 // due returns a key that identifies the check now due for o: the one a day before, or the one an hour before. It
 // returns "" if neither is due.
 func due(e *client.Event, o opening, now time.Time) (key string) {
-	for _, d := range before {
+	for _, d := range leadTimes {
 		if left := o.at.Sub(now); left > 0 && left <= d {
 			key = fmt.Sprintf("check.%d.%d.%d", e.ID, o.at.Unix(), int(d.Hours()))
 		}
@@ -113,7 +113,7 @@ func due(e *client.Event, o opening, now time.Time) (key string) {
 func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) (done bool) {
 	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
-	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.what)
+	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.field)
 	for _, p := range problems {
 		w.Logger.Error("an event has a problem before it opens", "event", e.Name, "opens", at, "check", p.Check, "problem", p.Problem)
 		fmt.Fprintf(&text, "- %s: %s\n", p.Check, p.Problem)

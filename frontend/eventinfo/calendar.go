@@ -19,17 +19,17 @@ const CalendarType = "text/calendar; charset=utf-8"
 const durationDefault = 2 * time.Hour
 
 // Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
-// address, the URL of the event or order, and uses "changed" as its timestamp. version is the version of spec, which
+// address, the URL of the event or order, and has changedAt as its timestamp. version is the version of spec, which
 // lets calendar apps replace an older entry.
 //
 // Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
-func Calendar(spec *command.EventSpec, address string, version uint32, changed time.Time, l *locale.Locale) []byte {
+func Calendar(spec *command.EventSpec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
 	d := &spec.Details
 	if !d.Starts.IsSet() {
 		return nil
 	}
-	const form = "20060102T150405Z"
-	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(form) }
+	const layout = "20060102T150405Z"
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(layout) }
 	ends := d.Ends.UnixMs
 	ends = cmp.Or(ends, d.Starts.UnixMs+durationDefault.Milliseconds())
 	var b strings.Builder
@@ -46,7 +46,7 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 	line("BEGIN", "VEVENT")
 	site, _ := url.Parse(address)
 	text("UID", spec.Name+"@"+cmp.Or(site.Host, "holdfast"))
-	line("DTSTAMP", changed.UTC().Format(form))
+	line("DTSTAMP", changedAt.UTC().Format(layout))
 	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
 	line("DTSTART", at(d.Starts.UnixMs))
 	line("DTEND", at(ends))
@@ -69,8 +69,8 @@ func Calendar(spec *command.EventSpec, address string, version uint32, changed t
 // writeFolded folds a line as iCalendar requires: into parts of at most 75 bytes, each continuation starting with a
 // space.
 func writeFolded(b *strings.Builder, line string) {
-	for most := 75; len(line) > most; most = 74 {
-		n := most
+	for limit := 75; len(line) > limit; limit = 74 {
+		n := limit
 		for !utf8.RuneStart(line[n]) {
 			n--
 		}

@@ -63,8 +63,8 @@ func IsOver(spec *command.EventSpec, now time.Time) bool {
 	return ends != 0 && now.UnixMilli() > ends
 }
 
-// Group groups events that are dates of the same show. Each group is sorted by date, and the groups by their first
-// date. Events without a date come last.
+// Group groups the events that belong to the same show, such as the performances of a play. Each group is sorted by
+// date, and the groups by their first date. Events without a date come last.
 func Group[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }

@@ -11,8 +11,8 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// markdown is a safe renderer: it drops raw HTML, script URLs, and images, which would load from other servers.
-var markdown = goldmark.New(goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(subset{}, 100))))
+// markdown converts descriptions. It drops raw HTML, script URLs, and images, which would load from other servers.
+var markdown = goldmark.New(goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(safeRenderer{}, 100))))
 
 // HTML converts a Markdown description to HTML.
 func HTML(description string) template.HTML {
@@ -23,13 +23,13 @@ func HTML(description string) template.HTML {
 	return template.HTML(b.String())
 }
 
-// subset overrides the default rendering of some Markdown elements.
-type subset struct{}
+// safeRenderer overrides the default rendering of some Markdown elements.
+type safeRenderer struct{}
 
-// headingsBelow is added to the level of each Markdown heading, so that it ranks below the page's own h1 and h2.
-const headingsBelow = 2
+// headingLevelOffset is added to the level of each Markdown heading, so that it ranks below the page's own h1 and h2.
+const headingLevelOffset = 2
 
-func (subset) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
+func (safeRenderer) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindImage, func(util.BufWriter, []byte, ast.Node, bool) (ast.WalkStatus, error) {
 		return ast.WalkContinue, nil // render only the image's alt text
 	})
@@ -37,7 +37,7 @@ func (subset) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
 	r.Register(ast.KindRawHTML, omit)
 	r.Register(ast.KindHTMLBlock, omit)
 	r.Register(ast.KindHeading, func(w util.BufWriter, _ []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
-		tag := "h" + strconv.Itoa(min(n.(*ast.Heading).Level+headingsBelow, 6)) + ">"
+		tag := "h" + strconv.Itoa(min(n.(*ast.Heading).Level+headingLevelOffset, 6)) + ">"
 		if !entering {
 			tag = "/" + tag
 		}

@@ -43,8 +43,8 @@ type Shop struct {
 }
 
 // New starts a shop that runs until the test ends. Visitors who join the queue are admitted at the next tick. The
-// optional callbacks modify the provider settings that are sent to browsers.
-func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provider)) *Shop {
+// options modify the provider settings that are sent to browsers.
+func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.Provider)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
@@ -62,7 +62,7 @@ func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provide
 	var secret secretfile.Secret
 	rand.Read(secret[:])
 	server, err := frontend.New(frontend.Config{Name: "frontendtest", Client: s.client, Listener: listener, Secret: frontend.NewSecrets(secret), PublicURL: s.URL,
-		Persons: person.NewVault(person.RandomMasterKeys(), s.client), Payments: s.payments(change)})
+		Persons: person.NewVault(person.RandomMasterKeys(), s.client), Payments: s.payments(options)})
 	s.must(err)
 	s.must(server.Open(tb.Context()))
 	tb.Cleanup(func() {
@@ -74,13 +74,13 @@ func New(tb testing.TB, spec command.EventSpec, change ...func(*checkout.Provide
 }
 
 // payments starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
-func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
-	bank, err := sandbox.New(sandbox.Config{})
+func (s *Shop) payments(options []func(*checkout.Provider)) checkout.Payments {
+	sandboxServer, err := sandbox.New(sandbox.Config{})
 	s.must(err)
-	s.Provider = bank
-	web := httptest.NewServer(bank.Handler())
-	s.tb.Cleanup(func() { web.Close(); bank.Close() })
-	secret, publishable := bank.Keys()
+	s.Provider = sandboxServer
+	web := httptest.NewServer(sandboxServer.Handler())
+	s.tb.Cleanup(func() { web.Close(); sandboxServer.Close() })
+	secret, publishable := sandboxServer.Keys()
 	provider, err := stripe.New(stripe.Config{Key: secret, Backend: web.URL})
 	s.must(err)
 	worker, err := settlement.New(s.tb.Context(), settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
@@ -95,7 +95,7 @@ func (s *Shop) payments(change []func(*checkout.Provider)) checkout.Payments {
 			public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
 		}
 	}
-	for _, change := range change {
+	for _, change := range options {
 		change(&public)
 	}
 	return checkout.NewSettlement(s.client, provider, worker, public)

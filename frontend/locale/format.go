@@ -30,11 +30,11 @@ func (l *Locale) Around(c holdfast.Currency) (before, after string) {
 // Money formats an amount: €12.50, ¥1,200 and CHF 12.50 in English, 12,50 € in German.
 func (l *Locale) Money(m holdfast.Money) string {
 	digits, negative := strings.CutPrefix(m.Decimal(), "-")
-	whole, part, dotted := strings.Cut(digits, ".")
+	whole, fraction, hasFraction := strings.Cut(digits, ".")
 	before, after := l.Around(m.Currency)
 	text := before + l.groupDigits(whole)
-	if dotted {
-		text += l.decimal + part
+	if hasFraction {
+		text += l.decimal + fraction
 	}
 	if negative {
 		text = "−" + text
@@ -94,12 +94,12 @@ func (l *Locale) Duration(ms int64) string {
 }
 
 // Wait formats a range of waiting times, rounded up to whole minutes.
-func (l *Locale) Wait(low, high int64) string {
-	if high <= 0 {
+func (l *Locale) Wait(lowMs, highMs int64) string {
+	if highMs <= 0 {
 		return l.Text("unknown")
 	}
 	minutes := func(ms int64) int64 { return (ms + 59_999) / 60_000 }
-	from, to := max(1, minutes(low)), minutes(high)
+	from, to := max(1, minutes(lowMs)), minutes(highMs)
 	switch {
 	case to <= 1:
 		return l.Text("about a minute or less")

@@ -63,7 +63,7 @@ func (l *Locale) Template(source string) string {
 func (t translator) template(source string) string {
 	var out strings.Builder
 	var message []string // the pieces of the current message: literal text and {{...}} actions
-	code, from := false, 0
+	inCode, from := false, 0
 	for _, at := range append(boundary.FindAllStringIndex(source, -1), []int{len(source), len(source)}) {
 		found := source[at[0]:at[1]]
 		message = append(message, source[from:at[0]])
@@ -72,13 +72,13 @@ func (t translator) template(source string) string {
 			message = append(message, t.action(found))
 			continue
 		}
-		if code {
+		if inCode {
 			out.WriteString(strings.Join(message, ""))
 		} else {
 			out.WriteString(t.message(message))
 		}
 		message = message[:0]
-		code = strings.HasPrefix(found, "<code")
+		inCode = strings.HasPrefix(found, "<code")
 		switch {
 		case strings.HasPrefix(found, "{{"):
 			found = t.action(found)

@@ -1,5 +1,6 @@
-// Package accesscode stores a shard's access codes, which buyers enter to take part in a presale. Each hold and order
-// that uses a code is recorded, so that the number of uses is exact. Codes are never deleted, only revoked.
+// Package accesscode stores a shard's access codes, which buyers enter to take part in a presale. Only the hash of each
+// code is stored. Each code has terms, which say what it unlocks and how often it may be used. Each hold and order that
+// uses a code is recorded, so that the number of uses is exact. Codes are never deleted, only revoked.
 package accesscode
 
 import (
@@ -13,12 +14,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Table has the codes of all events of a shard. Events are numbered by their index in the shard.
+// Table has the codes of all events of a shard. Its methods identify an event by its index in the shard, and a code by
+// its slot (see container.Slab).
 type Table struct {
 	codes container.Slab[record]
 	uses  container.Slab[use]
-	// terms lists the conditions of use, such as the allowed seats. Codes that were created together share one element.
-	// The slice is append-only, so Freeze need not copy it.
+	// terms lists the terms of all codes. Codes that were created together share one element. The slice is append-only,
+	// so Freeze need not copy it.
 	terms []command.CodeTerms
 
 	// The fields below are for lookups. They are not stored in snapshots or frozen copies; see Rebuild.
@@ -28,13 +30,14 @@ type Table struct {
 	counts []uint32        // number of codes, indexed by event
 }
 
+// record is the stored form of one code.
 type record struct {
 	Code    holdfast.AccessCode
 	Uses    uint32 // number of holds and orders that use the code
 	Terms   uint32 // index in Table.terms
 	Event   uint16
 	Revoked bool
-	_       uint8
+	_       uint8 // padding
 }
 
 // use records that a hold or order uses an access code.
@@ -99,12 +102,12 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 			added++
 		}
 	}
-	same := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
-	if t.Len(event)+added > holdfast.CodesPerEventMax || !same && len(t.terms) == termsMax {
+	reuseTerms := len(t.terms) > 0 && sameTerms(&t.terms[len(t.terms)-1], &terms)
+	if t.Len(event)+added > holdfast.CodesPerEventMax || !reuseTerms && len(t.terms) == termsMax {
 		return false
 	}
 
-	if !same {
+	if !reuseTerms {
 		terms.Seats = slices.Concat(terms.Seats) // copy the slice, because the command decoder reuses its memory
 		t.terms = append(t.terms, terms)
 	}
@@ -112,7 +115,7 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 		slot := t.Find(event, code)
 		if slot == 0 {
 			slot = t.codes.Add(record{Code: code, Event: event})
-			t.index(slot)
+			t.addToIndex(slot)
 		}
 		r := t.codes.Edit(slot)
 		r.Terms, r.Revoked = uint32(len(t.terms)-1), false
@@ -133,15 +136,15 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Renumber prepares to update an event's access codes after an edit of the event has changed the indexes that they
-// refer to, such as those of seats. Nothing changes until the caller calls commit. A code that refers to something the
-// edit removed is revoked, and its terms are cleared.
+// Renumber updates the terms of an event's codes after an edit of the event has changed the indexes of its seats,
+// phases, allocations or price types. Nothing changes until the caller calls commit. A code that refers to something
+// that the edit removed is revoked, and its terms are cleared.
 //
 // ok is false if a valid code would be revoked although mayRevoke is false, or if t.terms would exceed termsMax.
-func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
+func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
 	type change struct {
-		terms uint32
-		gone  bool
+		terms  uint32
+		revoke bool
 	}
 	var added []command.CodeTerms
 	changes := map[uint32]change{} // keyed by the index of the old terms
@@ -151,13 +154,13 @@ func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) 
 		}
 		c, known := changes[r.Terms]
 		if !known {
-			next, missing, _ := to.Terms(t.terms[r.Terms])
+			next, missing, _ := renumbering.Terms(t.terms[r.Terms])
 			if c = (change{r.Terms, missing != ""}); !sameTerms(&next, &t.terms[r.Terms]) {
 				c.terms, added = uint32(len(t.terms)+len(added)), append(added, next)
 			}
 			changes[r.Terms] = c
 		}
-		if c.gone && !r.Revoked && !mayRevoke {
+		if c.revoke && !r.Revoked && !mayRevoke {
 			return nil, false
 		}
 	}
@@ -166,7 +169,7 @@ func (t *Table) Renumber(event uint16, to *command.Renumbering, mayRevoke bool) 
 		for slot, r := range t.codes.All() {
 			if c := changes[r.Terms]; r.Event == event && c.terms != r.Terms {
 				changed := t.codes.Edit(slot)
-				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.gone
+				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.revoke
 			}
 		}
 	}, len(t.terms)+len(added) <= termsMax
@@ -192,7 +195,7 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
 }
 
-// Use records that a hold uses the code in slot, and releases the hold's previous code.
+// Use records that a hold uses the code in slot, in place of any code that it used before.
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.Return(hold)
 	t.codes.Edit(slot).Uses++
@@ -232,14 +235,14 @@ func (t *Table) Event(event uint16) iter.Seq[Code] {
 	}
 }
 
-// Freeze returns a read-only copy that is unaffected by later changes, and valid until l is released. It has no
+// Freeze returns a read-only copy that is unaffected by later changes, and valid until pin is released. It has no
 // indexes, so methods that need them, such as Find, do not work on it.
-func (t *Table) Freeze(l *container.Pin) Table {
-	return Table{codes: t.codes.Freeze(l), uses: t.uses.Freeze(l), terms: t.terms[:len(t.terms):len(t.terms)]}
+func (t *Table) Freeze(pin *container.Pin) Table {
+	return Table{codes: t.codes.Freeze(pin), uses: t.uses.Freeze(pin), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
 
-// CopyEvents copies codes and their uses from another table. events maps the old index of each event to copy to its new
-// index. The caller must call Rebuild afterwards.
+// CopyEvents copies the codes of some events, and their uses, from another table. The keys of events are the events to
+// copy, and the values are their indexes in t. The caller must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
 	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
@@ -262,7 +265,7 @@ func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 // CanAddAll reports whether all codes of another table can be added.
 func (t *Table) CanAddAll(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
 
-// IsEmpty reports whether there has never been a code.
+// IsEmpty reports whether the table has never had a code.
 func (t *Table) IsEmpty() bool { return t.codes.Slots() == 0 }
 
 // Write writes the table to a snapshot.
@@ -295,6 +298,7 @@ func (t *Table) Write(f *frame.Writer) {
 	})
 }
 
+// Read decodes the snapshot data produced by Write. The caller must call Rebuild afterwards.
 func (t *Table) Read(f *frame.Reader) {
 	for range f.Count("terms of codes", termsMax) {
 		terms := command.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
@@ -344,14 +348,14 @@ func (t *Table) Validate(units func(event uint16) int) error {
 func (t *Table) Rebuild() {
 	t.byCode, t.byHold, t.counts = container.NewIndex(t.codes.Len(), nil), container.NewIndex(t.uses.Len(), nil), nil
 	for slot := range t.codes.All() {
-		t.index(slot)
+		t.addToIndex(slot)
 	}
 	for slot, u := range t.uses.All() {
 		t.byHold.Add(container.HashID(t.seed, u.Hold), slot)
 	}
 }
 
-func (t *Table) index(slot uint32) {
+func (t *Table) addToIndex(slot uint32) {
 	r := t.codes.At(slot)
 	t.byCode.Add(t.hash(r.Event, r.Code), slot)
 	for int(r.Event) >= len(t.counts) {
@@ -362,23 +366,23 @@ func (t *Table) index(slot uint32) {
 
 // Check recounts the uses of each code and returns a message for each mismatch. The exists callback reports whether a
 // hold or order with the given id exists.
-func (t *Table) Check(exists func(holdfast.HoldID) bool) (wrong []string) {
+func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 	uses := make(map[uint32]uint32, t.uses.Len()) // keyed by the code's slot
 	for slot, u := range t.uses.All() {
 		uses[u.Code]++
 		if !exists(u.Hold) || t.findUse(u.Hold) != slot {
-			wrong = append(wrong, fmt.Sprintf("%s uses a code, but does not exist or is not indexed", u.Hold))
+			problems = append(problems, fmt.Sprintf("%s uses a code, but does not exist or is not indexed", u.Hold))
 		}
 	}
 	for slot, r := range t.codes.All() {
 		if r.Uses != uses[slot] || t.Find(r.Event, r.Code) != slot {
-			wrong = append(wrong, fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]))
+			problems = append(problems, fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]))
 		}
 	}
 	if t.byCode.Len() != t.codes.Len() || t.byHold.Len() != t.uses.Len() {
-		wrong = append(wrong, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes", t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
+		problems = append(problems, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes", t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
 	}
-	return wrong
+	return problems
 }
 
 // HoldsWith returns the holds and orders that use the given code. It needs no index, so it works on a frozen copy.

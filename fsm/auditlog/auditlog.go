@@ -7,10 +7,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Record is one command with its author. It does not change once it is in a log.
+// Record is one command with its author. It must not be changed after Log.Add.
 type Record struct {
-	Index   uint64 // index of the log entry
-	WallMs  int64  // wall-clock time of the log entry, in Unix milliseconds
+	Index   uint64 // index of the Raft log entry that contained the command
+	WallMs  int64  // wall-clock time of that entry, in Unix milliseconds
 	Author  string // who sent the command, such as "operator/anna"
 	Outcome holdfast.Outcome
 	Command []byte // the encoded command, without its length prefix
@@ -19,10 +19,11 @@ type Record struct {
 	Before []byte
 }
 
-// Log holds the latest records, oldest first. Older changes can be found in each node's archive.
+// Log holds the latest records, oldest first. Older changes remain in the archive of applied entries that each node
+// keeps on disk (package node/archive).
 type Log struct {
 	records []*Record
-	bytes   int
+	bytes   int // approximate memory used by the records
 }
 
 // Limits of a log. When one is reached, the oldest records are removed.
@@ -34,7 +35,7 @@ const (
 	recordOverhead = 128 // approximate bytes per record, excluding Author, Command and Before
 )
 
-// Compile-time check: the largest record fits into a log.
+// Compile-time check: the largest record (two event specs, each with 1 KiB to spare) fits into a Log.
 const _ = uint(BytesMax - 2*(holdfast.SpecBytesMax+1<<10) - recordOverhead)
 
 func (r *Record) bytes() int { return recordOverhead + len(r.Author) + len(r.Command) + len(r.Before) }
@@ -74,6 +75,7 @@ func (l *Log) Write(f *frame.Writer) {
 	}
 }
 
+// Read decodes the snapshot data produced by Write.
 func (l *Log) Read(f *frame.Reader) {
 	for range f.Count("audit records", RecordsMax) {
 		r := &Record{Index: f.U64(), WallMs: int64(f.U64()), Outcome: holdfast.Outcome(f.U8())}

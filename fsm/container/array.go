@@ -1,11 +1,15 @@
-// Package container has the data structures in which the state machine keeps its records: Array, Slab, Index, Wheel and
-// PriorityQueue. They have three properties in common:
+// Package container has the data structures in which the state machine keeps its records, such as holds and buyers:
 //
-//   - An Array can be frozen in microseconds and read by another goroutine while its owner writes (copy-on-write pages).
-//   - The records have no pointers, so the garbage collector does not scan them, even with millions of seats.
-//   - The iteration order depends on the operations alone, so replicas that apply the same log stay identical.
+//	Array          a growable array with copy-on-write pages; the others build on it or on its Pool
+//	Slab           stores records, and gives each a number, its slot; slot 0 means none
+//	Index          a hash table from a record's key to its slot
+//	Wheel          finds the slots whose deadline has passed
+//	PriorityQueue  keeps slots sorted by priority
 //
-// Records refer to each other by slot, a uint32 number; slot 0 means none.
+// They replace Go's maps and slices for three reasons. An Array or Slab can be frozen in microseconds, so that another
+// goroutine can write a snapshot while the state machine continues. Records refer to each other by slot and contain no
+// pointers, so the garbage collector need not scan them. And iteration order is deterministic, so replicas that apply
+// the same log stay identical.
 package container
 
 import (
@@ -36,11 +40,11 @@ type Array[T any] struct {
 	pool      *Pool[T]  // recycles pages; if nil, pages are allocated normally
 }
 
-// leaf groups 64 pages. The generation of a leaf or page is the array's viewCount when it was created. Views with a
-// higher number share it, so it must be copied before a write.
+// leaf groups 64 pages. The generation of a leaf or page is the array's viewCount at the time it was created. A view
+// whose number is greater than the generation was frozen later, and therefore shares the leaf or page.
 type leaf[T any] struct {
 	generation uint64
-	pages      [leafPages]page[T]
+	pages      [pagesPerLeaf]page[T]
 }
 
 type page[T any] struct {
@@ -60,132 +64,132 @@ type viewRef struct {
 type Pin struct{ released atomic.Bool }
 
 // Release removes the pin. It may be called more than once and from any goroutine.
-func (l *Pin) Release() { l.released.Store(true) }
+func (p *Pin) Release() { p.released.Store(true) }
 
 // Released reports whether the pin has been released.
-func (l *Pin) Released() bool { return l.released.Load() }
+func (p *Pin) Released() bool { return p.released.Load() }
 
 const (
-	PageBytes = 4 << 10
-	leafPages = 64
+	PageBytes    = 4 << 10 // maximum size of one page of an Array
+	pagesPerLeaf = 64
 )
 
-// NewArray returns an empty array that takes its pages from a pool and returns them to it.
+// NewArray returns an empty array that takes its pages from pool. Discard gives them back.
 func NewArray[T any](pool *Pool[T]) Array[T] { return Array[T]{pool: pool} }
 
 // Len returns the number of items.
-func (p *Array[T]) Len() int { return int(p.count) }
+func (a *Array[T]) Len() int { return int(a.count) }
 
-// At returns item i for reading, valid until the next Edit or Grow. An index out of range panics. The function is the
-// innermost step of every command and must stay small enough to be inlined.
-func (p *Array[T]) At(i uint32) *T {
-	k := i >> p.shift
-	return &p.leaves[k/leafPages].pages[k%leafPages].items[i&(1<<p.shift-1)]
+// At returns item i for reading, valid until the next Edit or Grow. An index out of range panics. At is called several
+// times for every command, so it must stay small enough to be inlined.
+func (a *Array[T]) At(i uint32) *T {
+	pageIndex := i >> a.shift
+	return &a.leaves[pageIndex/pagesPerLeaf].pages[pageIndex%pagesPerLeaf].items[i&(1<<a.shift-1)]
 }
 
 // Edit returns item i for reading and writing, valid until the next Grow or Freeze. It invalidates pointers from At.
-func (p *Array[T]) Edit(i uint32) *T {
-	k := i >> p.shift
-	if p.views != nil || p.frozen {
-		p.copyShared(k)
+func (a *Array[T]) Edit(i uint32) *T {
+	pageIndex := i >> a.shift
+	if a.views != nil || a.frozen {
+		a.copyShared(pageIndex)
 	}
-	return &p.leaves[k/leafPages].pages[k%leafPages].items[i&(1<<p.shift-1)]
+	return &a.leaves[pageIndex/pagesPerLeaf].pages[pageIndex%pagesPerLeaf].items[i&(1<<a.shift-1)]
 }
 
 // Grow extends the array to length n. The new items have the zero value.
-func (p *Array[T]) Grow(n int) {
-	if n < int(p.count) || uint64(n) >= 1<<32 {
-		invariant.Fail("an array of %d items cannot grow to %d", p.count, n)
+func (a *Array[T]) Grow(n int) {
+	if n < int(a.count) || uint64(n) >= 1<<32 {
+		invariant.Fail("an array of %d items cannot grow to %d", a.count, n)
 	}
-	if p.leaves == nil {
-		p.shift = pageShift[T]()
+	if a.leaves == nil {
+		a.shift = pageShift[T]()
 	}
-	for int(p.count) < n {
-		k := p.count >> p.shift
-		if k/leafPages == uint32(len(p.leaves)) {
-			p.leaves = append(p.leaves, &leaf[T]{generation: p.viewCount})
+	for int(a.count) < n {
+		pageIndex := a.count >> a.shift
+		if pageIndex/pagesPerLeaf == uint32(len(a.leaves)) {
+			a.leaves = append(a.leaves, &leaf[T]{generation: a.viewCount})
 		}
-		p.copyShared(k)
-		pg := &p.leaves[k/leafPages].pages[k%leafPages]
+		a.copyShared(pageIndex)
+		pg := &a.leaves[pageIndex/pagesPerLeaf].pages[pageIndex%pagesPerLeaf]
 		if pg.items == nil {
-			*pg = page[T]{generation: p.viewCount, items: p.newPage()}
+			*pg = page[T]{generation: a.viewCount, items: a.newPage()}
 		}
-		pg.items = pg.items[:min(1<<p.shift, n-int(k)<<p.shift)]
-		p.count = k<<p.shift + uint32(len(pg.items))
+		pg.items = pg.items[:min(1<<a.shift, n-int(pageIndex)<<a.shift)]
+		a.count = pageIndex<<a.shift + uint32(len(pg.items))
 	}
 }
 
 // Freeze returns a view of the current items, which may be read until the pin is released.
-func (p *Array[T]) Freeze(l *Pin) Array[T] {
-	p.dropReleased()
-	p.viewCount++
-	p.views = append(p.views, viewRef{p.viewCount, l})
-	return Array[T]{leaves: slices.Clone(p.leaves), count: p.count, shift: p.shift, frozen: true}
+func (a *Array[T]) Freeze(pin *Pin) Array[T] {
+	a.dropReleased()
+	a.viewCount++
+	a.views = append(a.views, viewRef{a.viewCount, pin})
+	return Array[T]{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, frozen: true}
 }
 
 // Discard empties the array. Its pages go back to the pool, except those that a frozen view still uses.
-func (p *Array[T]) Discard() {
-	newest := p.newestView()
-	if p.pool != nil {
-		for _, l := range p.leaves {
+func (a *Array[T]) Discard() {
+	newest := a.newestView()
+	if a.pool != nil {
+		for _, l := range a.leaves {
 			for k := range l.pages {
 				if pg := &l.pages[k]; pg.items != nil && pg.generation >= newest {
-					p.pool.Put(pg.items)
+					a.pool.Put(pg.items)
 				}
 			}
 		}
 	}
-	*p = Array[T]{pool: p.pool}
+	*a = Array[T]{pool: a.pool}
 }
 
-// copyShared copies page k and its leaf if a view shares them.
-func (p *Array[T]) copyShared(k uint32) {
-	if p.frozen {
+// copyShared copies a page and its leaf if a view shares them.
+func (a *Array[T]) copyShared(pageIndex uint32) {
+	if a.frozen {
 		invariant.Fail("write to a frozen view")
 	}
-	newest := p.newestView()
-	l := p.leaves[k/leafPages]
+	newest := a.newestView()
+	l := a.leaves[pageIndex/pagesPerLeaf]
 	if l.generation < newest {
 		copied := *l
-		copied.generation = p.viewCount
+		copied.generation = a.viewCount
 		l = &copied
-		p.leaves[k/leafPages] = l
+		a.leaves[pageIndex/pagesPerLeaf] = l
 	}
-	if pg := &l.pages[k%leafPages]; pg.items != nil && pg.generation < newest {
-		items := p.newPage()[:len(pg.items)]
+	if pg := &l.pages[pageIndex%pagesPerLeaf]; pg.items != nil && pg.generation < newest {
+		items := a.newPage()[:len(pg.items)]
 		copy(items, pg.items)
-		*pg = page[T]{generation: p.viewCount, items: items}
+		*pg = page[T]{generation: a.viewCount, items: items}
 	}
 }
 
 // newestView returns the number of the newest view that is not released, or 0 if there is none.
-func (p *Array[T]) newestView() uint64 {
-	if p.views == nil {
+func (a *Array[T]) newestView() uint64 {
+	if a.views == nil {
 		return 0
 	}
-	if p.views[len(p.views)-1].pin.Released() {
-		p.dropReleased()
-		if p.views == nil {
+	if a.views[len(a.views)-1].pin.Released() {
+		a.dropReleased()
+		if a.views == nil {
 			return 0
 		}
 	}
-	return p.views[len(p.views)-1].number
+	return a.views[len(a.views)-1].number
 }
 
 // dropReleased removes released views from the list.
-func (p *Array[T]) dropReleased() {
-	p.views = slices.DeleteFunc(p.views, func(s viewRef) bool { return s.pin.Released() })
-	if len(p.views) == 0 {
-		p.views = nil
+func (a *Array[T]) dropReleased() {
+	a.views = slices.DeleteFunc(a.views, func(s viewRef) bool { return s.pin.Released() })
+	if len(a.views) == 0 {
+		a.views = nil
 	}
 }
 
 // newPage returns an empty slice with one page of zeroed capacity.
-func (p *Array[T]) newPage() []T {
-	if p.pool != nil {
-		return p.pool.Take(1 << p.shift)[:0]
+func (a *Array[T]) newPage() []T {
+	if a.pool != nil {
+		return a.pool.Take(1 << a.shift)[:0]
 	}
-	return make([]T, 0, 1<<p.shift)
+	return make([]T, 0, 1<<a.shift)
 }
 
 // pageShift returns the largest shift for which 1<<shift items fit into a page.
@@ -201,27 +205,29 @@ func pageShift[T any]() (shift uint8) {
 // limits its size with Trim.
 type Pool[T any] struct{ free [][]T }
 
-func (s *Pool[T]) Put(items []T) { s.free = append(s.free, items[:cap(items)]) }
+// Put adds a page to the pool.
+func (p *Pool[T]) Put(items []T) { p.free = append(p.free, items[:cap(items)]) }
 
 // Len returns the number of spare pages.
-func (s *Pool[T]) Len() int { return len(s.free) }
+func (p *Pool[T]) Len() int { return len(p.free) }
 
-func (s *Pool[T]) Take(n int) []T {
-	last := len(s.free) - 1
+// Take returns a zeroed page of n items. All pages of one pool must have the same length.
+func (p *Pool[T]) Take(n int) []T {
+	last := len(p.free) - 1
 	if last < 0 {
 		return make([]T, n)
 	}
-	items := s.free[last]
-	s.free[last] = nil
-	s.free = s.free[:last]
+	items := p.free[last]
+	p.free[last] = nil
+	p.free = p.free[:last]
 	clear(items)
 	return items
 }
 
 // Trim keeps at most max pages.
-func (s *Pool[T]) Trim(max int) {
-	if len(s.free) > max {
-		clear(s.free[max:])
-		s.free = s.free[:max]
+func (p *Pool[T]) Trim(max int) {
+	if len(p.free) > max {
+		clear(p.free[max:])
+		p.free = p.free[:max]
 	}
 }

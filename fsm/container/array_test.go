@@ -44,10 +44,10 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 				now = append(now, make([]uint64, n-len(now))...)
 			},
 			"leap": func(t *rapid.T) {
-				if len(now) > leafPages*perPage {
+				if len(now) > pagesPerLeaf*perPage {
 					t.Skip("large enough")
 				}
-				n := len(now) + leafPages*perPage
+				n := len(now) + pagesPerLeaf*perPage
 				p.Grow(n)
 				now = append(now, make([]uint64, n-len(now))...)
 			},

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Index is a hash table that maps a record's key to its slot. Each cell stores only the slot and 32 bits of the key's
-// hash, so the caller must compare the keys. An Index is not stored in snapshots but rebuilt from the records, and no
-// result depends on its layout.
+// Index is a hash table that maps a record's key to its slot. Each cell of the table stores only the slot and 32 bits
+// of the key's hash, so the caller must compare the keys. An Index is not stored in snapshots but rebuilt from the
+// records. Its layout may differ between replicas, which affects no result.
 //
 // The table uses linear probing and keeps its cells sorted by hash. A cell's preferred position, its "home", is its
 // hash scaled to the table size. If that position is taken, the cell moves right, into overflow cells at the end if
@@ -17,8 +17,8 @@ import (
 // 80% full.
 //
 // The table grows incrementally, because rehashing 500,000 records at once would block Apply for 10 ms. When it is
-// full, a table 1.5 times as large is created, and each Add moves a few cells into it. Cells move in hash order, so the
-// hash tells which table to search. Pages are allocated on first use, to avoid clearing much memory at once.
+// full, a table 1.5 times as large is created, and each Add moves a few cells into it. Cells move in hash order, so a
+// lookup can tell from the hash which of the two tables has the cell. Pages are allocated on first use, to avoid clearing much memory at once.
 //
 // Hashes are seeded, so that an attacker cannot slow down searches with colliding keys: see SeedFrom.
 //
@@ -39,33 +39,34 @@ type hashTable struct {
 }
 
 const (
-	// cellPage is the number of cells per page. Pages are large enough that, for a million records, the list of pages
+	// cellsPerPage is the number of cells per page. Pages are large enough that, for a million records, the list of pages
 	// fits in the L1 cache.
-	cellPage       = IndexPageBytes / 8
-	IndexPageBytes = 16 << 10
-	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows. The
-	// old table can therefore gain at most 1/cellsMovedPerAdd of its size before the move is complete.
+	cellsPerPage   = IndexPageBytes / 8
+	IndexPageBytes = 16 << 10 // size of one page of cells
+	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows.
+	// Moving is thus much faster than adding, so the old table cannot fill up before it has been emptied.
 	cellsMovedPerAdd = 16
 	// tableSizeMin is the size of the smallest table.
-	tableSizeMin = cellPage
+	tableSizeMin = cellsPerPage
 )
 
 // tableSize returns the size at which a table with n records is 80% full, but at least tableSizeMin.
 func tableSize(n int) uint32 { return max(uint32(uint64(n)*5/4), tableSizeMin) }
 
-// NewIndex returns an index with room for about this number of records.
-func NewIndex(records int, spare *Pool[uint64]) Index {
-	return Index{current: hashTable{size: tableSize(records)}, pool: spare}
+// NewIndex returns an index with room for about this number of records. pool may be nil.
+func NewIndex(records int, pool *Pool[uint64]) Index {
+	return Index{current: hashTable{size: tableSize(records)}, pool: pool}
 }
 
-// Find returns the slot of the record with this hash, or 0 if there is none. Hashes can collide, so the callback must
-// confirm that a candidate slot has the wanted key.
-func (x *Index) Find(hash uint64, same func(slot uint32) bool) uint32 {
-	slot, _ := x.tableFor(hash).find(hash, same)
+// Find returns the slot of the record with this hash, or 0 if there is none. Hashes can collide, so hasKey must
+// confirm that the record in a candidate slot has the wanted key.
+func (x *Index) Find(hash uint64, hasKey func(slot uint32) bool) uint32 {
+	slot, _ := x.tableFor(hash).find(hash, hasKey)
 	return slot
 }
 
-// Prefetch reads the cell at which a search for this hash begins, so that the processor loads it into its cache.
+// Prefetch reads the cell at which a search for this hash begins, so that the processor loads it into its cache. The
+// result has no meaning; it only keeps the compiler from removing the read.
 func (x *Index) Prefetch(hash uint64) uint64 {
 	t := x.tableFor(hash)
 	return t.at(t.home(hash))
@@ -130,14 +131,15 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 // moveCells does one step of growth: it moves a few cells from the old table to the new one. It stops only at a cell
 // that is empty or in its home position, so that no probe sequence is split between the tables.
 //
-// The cells come in hash order, and the new table has only smaller hashes. So a cell is appended, and shifts no other.
+// Cells are moved in hash order, so each belongs after all cells that are already in the new table. It can therefore be
+// appended without shifting any other.
 func (x *Index) moveCells() {
 	next := uint32(0) // position after the cell that this step appended last
 	for n := 0; ; n++ {
 		cell := x.old.at(x.moved)
 		if cell == 0 || x.old.home(cell) == x.moved {
 			if x.moved >= x.old.size {
-				if last := x.moved / cellPage; int(last) < len(x.old.pages) {
+				if last := x.moved / cellsPerPage; int(last) < len(x.old.pages) {
 					x.recycle(x.old.pages[last])
 				}
 				x.old, x.moved = hashTable{}, 0
@@ -152,10 +154,10 @@ func (x *Index) moveCells() {
 			for next == 0 && x.current.at(at) != 0 {
 				at++
 			}
-			x.current.page(at, x.pool)[at%cellPage], next = cell, at+1
+			x.current.page(at, x.pool)[at%cellsPerPage], next = cell, at+1
 		}
-		if x.moved++; x.moved%cellPage == 0 {
-			done := x.moved/cellPage - 1
+		if x.moved++; x.moved%cellsPerPage == 0 {
+			done := x.moved/cellsPerPage - 1
 			x.recycle(x.old.pages[done])
 			x.old.pages[done] = nil
 		}
@@ -170,8 +172,8 @@ func (x *Index) recycle(page []uint64) {
 
 // at returns a cell; cells beyond the last page are empty.
 func (t *hashTable) at(i uint32) uint64 {
-	if k := i / cellPage; k < uint32(len(t.pages)) && t.pages[k] != nil {
-		return t.pages[k][i%cellPage]
+	if k := i / cellsPerPage; k < uint32(len(t.pages)) && t.pages[k] != nil {
+		return t.pages[k][i%cellsPerPage]
 	}
 	return 0
 }
@@ -182,19 +184,19 @@ func (t *hashTable) home(hash uint64) uint32 {
 }
 
 // find returns the first slot with this hash that the callback accepts, and the position of its cell.
-func (t *hashTable) find(hash uint64, same func(slot uint32) bool) (slot, at uint32) {
+func (t *hashTable) find(hash uint64, hasKey func(slot uint32) bool) (slot, at uint32) {
 	hash >>= 32
 	i := t.home(hash << 32)
-	for k := i / cellPage; k < uint32(len(t.pages)); k++ {
+	for k := i / cellsPerPage; k < uint32(len(t.pages)); k++ {
 		page := t.pages[k]
 		if page == nil {
 			break
 		}
-		for _, cell := range page[i%cellPage:] {
+		for _, cell := range page[i%cellsPerPage:] {
 			switch {
 			case cell == 0 || cell>>32 > hash:
 				return 0, 0
-			case cell>>32 == hash && same(uint32(cell)):
+			case cell>>32 == hash && hasKey(uint32(cell)):
 				return uint32(cell), i
 			}
 			i++
@@ -204,18 +206,18 @@ func (t *hashTable) find(hash uint64, same func(slot uint32) bool) (slot, at uin
 }
 
 // insert adds a cell in hash order, shifting the following cells to the right.
-func (t *hashTable) insert(cell uint64, spare *Pool[uint64]) {
+func (t *hashTable) insert(cell uint64, pool *Pool[uint64]) {
 	for i := t.home(cell); ; {
-		page := t.page(i, spare)
-		for at, here := range page[i%cellPage:] {
+		page := t.page(i, pool)
+		for at, here := range page[i%cellsPerPage:] {
 			if here > cell || here == 0 {
-				page[i%cellPage+uint32(at)], cell = cell, here
+				page[i%cellsPerPage+uint32(at)], cell = cell, here
 			}
 			if cell == 0 {
 				return
 			}
 		}
-		i += cellPage - i%cellPage
+		i += cellsPerPage - i%cellsPerPage
 	}
 }
 
@@ -227,31 +229,31 @@ func (t *hashTable) remove(i uint32) {
 		if next == 0 || t.home(next) == i+1 {
 			break
 		}
-		t.pages[i/cellPage][i%cellPage] = next
+		t.pages[i/cellsPerPage][i%cellsPerPage] = next
 		i++
 	}
-	t.pages[i/cellPage][i%cellPage] = 0
+	t.pages[i/cellsPerPage][i%cellsPerPage] = 0
 }
 
 // page returns the page of cell i, which is allocated if necessary.
-func (t *hashTable) page(i uint32, spare *Pool[uint64]) []uint64 {
-	k := int(i / cellPage)
+func (t *hashTable) page(i uint32, pool *Pool[uint64]) []uint64 {
+	k := int(i / cellsPerPage)
 	if t.pages == nil {
-		t.pages = make([][]uint64, (t.size-1)/cellPage+1, t.size/cellPage+2)
+		t.pages = make([][]uint64, (t.size-1)/cellsPerPage+1, t.size/cellsPerPage+2)
 	}
 	if k == len(t.pages) {
 		t.pages = append(t.pages, nil)
 	}
-	if t.pages[k] == nil && spare != nil {
-		t.pages[k] = spare.Take(cellPage)
+	if t.pages[k] == nil && pool != nil {
+		t.pages[k] = pool.Take(cellsPerPage)
 	} else if t.pages[k] == nil {
-		t.pages[k] = make([]uint64, cellPage)
+		t.pages[k] = make([]uint64, cellsPerPage)
 	}
 	return t.pages[k]
 }
 
-// SeedFrom derives a machine's hash seed from b, which comes from the first log entry that it applied or the snapshot
-// that it was restored from. Unlike a random seed, this keeps runs reproducible. An attacker still cannot predict the
+// SeedFrom derives a state machine's hash seed from b, which is taken from the first log entry that it applies or the
+// snapshot that it restores. Unlike a random seed, this keeps runs reproducible. An attacker still cannot predict the
 // seed, because an entry contains the leader's clock and other clients' random ids. Replicas may have different seeds,
 // since no result depends on them.
 func SeedFrom(b []byte) uint64 { return Hash(0, b) }

@@ -109,7 +109,7 @@ func TestIndexGrowsInSteps(t *testing.T) {
 
 func longestRun(c *hashTable) (longest int) {
 	run := 0
-	for i := range uint32(len(c.pages) * cellPage) {
+	for i := range uint32(len(c.pages) * cellsPerPage) {
 		if run++; c.at(i) == 0 {
 			run = 0
 		}

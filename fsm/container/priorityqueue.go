@@ -9,9 +9,9 @@ import (
 // logarithmic time. It is not stored in snapshots but rebuilt from the records. The zero value is an empty queue.
 type PriorityQueue struct {
 	root  uint32
-	nodes Array[rankNode] // indexed by slot
+	nodes Array[treapNode] // indexed by slot
 	count int
-	Steps uint64 // nodes visited so far; a test asserts an upper bound
+	Steps uint64 // nodes visited so far; tests use it to check the cost of operations
 }
 
 // Priority orders slots: by Class, then by At, then by ID, which is unique.
@@ -20,11 +20,12 @@ type Priority struct {
 	Class  uint8
 }
 
-type rankNode struct {
-	rank        Priority
+type treapNode struct {
+	priority    Priority
 	left, right uint32
 }
 
+// Before reports whether a sorts before b.
 func (a Priority) Before(b Priority) bool {
 	if a.Class != b.Class {
 		return a.Class < b.Class
@@ -39,88 +40,88 @@ func (a Priority) Before(b Priority) bool {
 func (a Priority) weight() uint64 { return mix(a.ID^0x9E37_79B9_7F4A_7C15, 0xD6E8_FEB8_6659_FD93) }
 
 // Add inserts a slot with the given priority.
-func (r *PriorityQueue) Add(slot uint32, at Priority) {
-	if int(slot) >= r.nodes.Len() {
-		r.nodes.Grow(int(slot) + 1)
+func (q *PriorityQueue) Add(slot uint32, priority Priority) {
+	if int(slot) >= q.nodes.Len() {
+		q.nodes.Grow(int(slot) + 1)
 	}
-	*r.nodes.Edit(slot) = rankNode{rank: at}
-	// Go down to the first node that is lighter than the new one, and split its subtree into the new node's children.
-	place := &r.root
-	for *place != 0 && r.nodes.At(*place).rank.weight() >= at.weight() {
-		r.Steps++
-		if n := r.nodes.Edit(*place); at.Before(n.rank) {
-			place = &n.left
+	*q.nodes.Edit(slot) = treapNode{priority: priority}
+	// Go down to the first node with a lower weight than the new one. Split its subtree into the new node's children.
+	link := &q.root
+	for *link != 0 && q.nodes.At(*link).priority.weight() >= priority.weight() {
+		q.Steps++
+		if n := q.nodes.Edit(*link); priority.Before(n.priority) {
+			link = &n.left
 		} else {
-			place = &n.right
+			link = &n.right
 		}
 	}
-	left, right := r.split(*place, at)
-	*place = slot
-	n := r.nodes.Edit(slot)
+	left, right := q.split(*link, priority)
+	*link = slot
+	n := q.nodes.Edit(slot)
 	n.left, n.right = left, right
-	r.count++
+	q.count++
 }
 
-// Remove removes a slot. at must be the priority with which it was added.
-func (r *PriorityQueue) Remove(slot uint32, at Priority) {
-	place := &r.root
-	for *place != slot {
-		r.Steps++
-		if *place == 0 {
+// Remove removes a slot. priority must be the one with which it was added.
+func (q *PriorityQueue) Remove(slot uint32, priority Priority) {
+	link := &q.root
+	for *link != slot {
+		q.Steps++
+		if *link == 0 {
 			invariant.Fail("slot %d is dropped from a ranking and is not in it", slot)
 		}
-		if n := r.nodes.Edit(*place); at.Before(n.rank) {
-			place = &n.left
+		if n := q.nodes.Edit(*link); priority.Before(n.priority) {
+			link = &n.left
 		} else {
-			place = &n.right
+			link = &n.right
 		}
 	}
-	n := *r.nodes.At(slot)
-	*place = r.join(n.left, n.right)
-	*r.nodes.Edit(slot) = rankNode{}
-	r.count--
+	n := *q.nodes.At(slot)
+	*link = q.join(n.left, n.right)
+	*q.nodes.Edit(slot) = treapNode{}
+	q.count--
 }
 
 // split divides a subtree in two: the nodes that sort before the given priority, and the rest.
-func (r *PriorityQueue) split(tree uint32, at Priority) (before, after uint32) {
+func (q *PriorityQueue) split(tree uint32, priority Priority) (before, after uint32) {
 	if tree == 0 {
 		return 0, 0
 	}
-	r.Steps++
-	n := r.nodes.Edit(tree)
-	if n.rank.Before(at) {
-		n.right, after = r.split(n.right, at)
+	q.Steps++
+	n := q.nodes.Edit(tree)
+	if n.priority.Before(priority) {
+		n.right, after = q.split(n.right, priority)
 		return tree, after
 	}
-	before, n.left = r.split(n.left, at)
+	before, n.left = q.split(n.left, priority)
 	return before, tree
 }
 
 // join merges two trees; all nodes of the first are before those of the second.
-func (r *PriorityQueue) join(before, after uint32) uint32 {
+func (q *PriorityQueue) join(before, after uint32) uint32 {
 	if before == 0 || after == 0 {
 		return before + after
 	}
-	r.Steps++
-	if b, a := r.nodes.Edit(before), r.nodes.Edit(after); b.rank.weight() >= a.rank.weight() {
-		b.right = r.join(b.right, after)
+	q.Steps++
+	if b, a := q.nodes.Edit(before), q.nodes.Edit(after); b.priority.weight() >= a.priority.weight() {
+		b.right = q.join(b.right, after)
 		return before
 	} else {
-		a.left = r.join(before, a.left)
+		a.left = q.join(before, a.left)
 		return after
 	}
 }
 
 // All yields the slots in order until yield returns false.
-func (r *PriorityQueue) All(yield func(slot uint32) bool) { r.walk(r.root, yield) }
+func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, yield) }
 
-func (r *PriorityQueue) walk(tree uint32, yield func(uint32) bool) bool {
+func (q *PriorityQueue) walk(tree uint32, yield func(uint32) bool) bool {
 	if tree == 0 {
 		return true
 	}
-	n := r.nodes.At(tree)
-	return r.walk(n.left, yield) && yield(tree) && r.walk(n.right, yield)
+	n := q.nodes.At(tree)
+	return q.walk(n.left, yield) && yield(tree) && q.walk(n.right, yield)
 }
 
 // Len returns the number of slots.
-func (r *PriorityQueue) Len() int { return r.count }
+func (q *PriorityQueue) Len() int { return q.count }

@@ -6,8 +6,9 @@ import (
 	"iter"
 )
 
-// Slab keeps records of one kind in numbered slots, by which other records refer to them. The slot that was freed last
-// is used first. Slots appear in snapshots, so the order of the free slots is part of the state.
+// Slab keeps records of one kind in numbered slots, by which other records refer to them. Add reuses the most recently
+// freed slot. Snapshots store the order of the free slots too, so that a restored replica assigns the same slots as the
+// others.
 //
 // Slot 0 is never used: it means none. The zero value is an empty slab. As with Array, T must not contain pointers,
 // only one goroutine may write, and the pointers returned by At and Edit are short-lived.
@@ -110,8 +111,8 @@ func (s *Slab[T]) EditEach(slots []uint32) iter.Seq[*T] {
 }
 
 // Freeze returns a view of the slab: see Array.Freeze.
-func (s *Slab[T]) Freeze(l *Pin) Slab[T] {
-	return Slab[T]{records: s.records.Freeze(l), next: s.next.Freeze(l), free: s.free, inUse: s.inUse}
+func (s *Slab[T]) Freeze(pin *Pin) Slab[T] {
+	return Slab[T]{records: s.records.Freeze(pin), next: s.next.Freeze(pin), free: s.free, inUse: s.inUse}
 }
 
 // Write writes the slab to a snapshot: for each slot, either its free-list link or the in-use marker and its record.
@@ -131,7 +132,7 @@ func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 func (s *Slab[T]) Read(f *frame.Reader, read func(*T, *frame.Reader)) {
 	slots := uint32(f.Count("slots", slotsMax))
 	s.free = f.U32()
-	unused := uint32(0)
+	freeSlots := uint32(0)
 	for slot := uint32(1); slot <= slots && !f.Failed(); slot++ {
 		s.records.Grow(int(slot))
 		s.next.Grow(int(slot))
@@ -142,20 +143,20 @@ func (s *Slab[T]) Read(f *frame.Reader, read func(*T, *frame.Reader)) {
 			read(s.Edit(slot), f)
 			s.inUse++
 		case next <= slots:
-			unused++
+			freeSlots++
 		default:
 			f.Fail("slot %d has the invalid next slot %d", slot, next)
 		}
 	}
-	at, passed := s.free, uint32(0)
-	for ; at != 0 && !f.Failed(); passed++ {
-		if at > slots || s.Has(at) || passed == unused {
+	at, onStack := s.free, uint32(0)
+	for ; at != 0 && !f.Failed(); onStack++ {
+		if at > slots || s.Has(at) || onStack == freeSlots {
 			f.Fail("the free slots do not form one stack")
 			return
 		}
 		at = *s.next.At(at - 1)
 	}
-	if passed != unused {
-		f.Fail("of %d slots %d are free, but the stack has %d", slots, unused, passed)
+	if onStack != freeSlots {
+		f.Fail("of %d slots %d are free, but the stack has %d", slots, freeSlots, onStack)
 	}
 }

@@ -11,8 +11,9 @@ import (
 // Wheel is a hashed timing wheel (Varghese and Lauck, 1987): it stores a deadline for each record slot, and finds those
 // that are due. Add and Remove take constant time.
 //
-// It has 32,768 buckets of 8 ms, so one rotation takes four and a half minutes. Deadlines in later rotations share
-// these buckets, and Due skips them. That is cheap: about 8,000 skips a second for a million ten-minute holds.
+// It has 32,768 buckets of 8 ms, so one rotation takes four and a half minutes. A deadline that is more than one
+// rotation away shares its bucket with earlier ones, and Due skips it until its time comes. That is cheap: a million
+// ten-minute holds cause about 8,000 skips a second.
 //
 // The wheel is not stored in snapshots but rebuilt from the records. It keeps its linked lists outside the records, so
 // that updating a list never copies a page that is shared with a snapshot.
@@ -30,8 +31,8 @@ type Wheel struct {
 func NewWheel(clock holdfast.Clock) Wheel { return Wheel{now: clock} }
 
 type wheelLink struct {
-	at         holdfast.Clock
-	next, prev uint32 // neighbouring slots in the bucket's linked list, or 0
+	at         holdfast.Clock // the deadline
+	next, prev uint32         // neighbouring slots in the bucket's linked list, or 0
 	inUse      bool
 }
 
@@ -43,19 +44,19 @@ type dueEntry struct {
 
 const (
 	bucketMicros = 1 << 13
-	bucketsMax   = 1 << 15
+	bucketCount  = 1 << 15
 )
 
 // Compile-time check: one log entry cannot advance the clock by a full rotation, so Due visits each bucket at most
 // once.
-const _ = uint(bucketMicros*bucketsMax - 2*holdfast.ClockDeltaMax/1000)
+const _ = uint(bucketMicros*bucketCount - 2*holdfast.ClockDeltaMax/1000)
 
-func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketsMax) }
+func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketCount) }
 
 // Add sets a deadline for a slot. It must be later than the clock passed to the last call of Due.
 func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
 	if w.buckets == nil {
-		w.buckets = make([]uint32, bucketsMax)
+		w.buckets = make([]uint32, bucketCount)
 	}
 	if int(slot) >= w.links.Len() {
 		w.links.Grow(int(slot) + 1)
@@ -90,7 +91,7 @@ func (w *Wheel) Remove(slot uint32) {
 	w.count--
 }
 
-// Due appends the slots whose deadline is at or before clock, ordered by deadline and then by id. The caller must
+// Due appends the slots whose deadline is at or before clock, ordered by deadline and then by idOf. The caller must
 // remove them before the next call.
 func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
 	from, to := w.now/bucketMicros, clock/bucketMicros
@@ -99,8 +100,8 @@ func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32)
 		return slots
 	}
 	w.due = w.due[:0]
-	for b := max(from, to-min(to, bucketsMax-1)); b <= to; b++ {
-		for slot := w.buckets[b%bucketsMax]; slot != 0; {
+	for b := max(from, to-min(to, bucketCount-1)); b <= to; b++ {
+		for slot := w.buckets[b%bucketCount]; slot != 0; {
 			l := w.links.At(slot)
 			if l.at <= clock {
 				w.due = append(w.due, dueEntry{at: l.at, id: idOf(slot), slot: slot})

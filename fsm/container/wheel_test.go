@@ -39,7 +39,7 @@ func scrambledID(slot uint32) (id holdfast.HoldID) {
 // TestWheelAgainstAModel adds timers for the near and the distant future, removes and changes some, and advances the
 // clock in small and very large steps.
 func TestWheelAgainstAModel(t *testing.T) {
-	const turn = bucketMicros * bucketsMax
+	const turn = bucketMicros * bucketCount
 	rapid.Check(t, func(t *rapid.T) {
 		var w Wheel
 		want := wheelModel{}

@@ -1,5 +1,6 @@
-// Package frame writes and reads the byte stream of a snapshot: length-prefixed frames, each with a checksum. A reader
-// uses no byte before it has checked the frame's checksum, and allocates no more memory than the stream has bytes.
+// Package frame writes and reads the byte stream of a snapshot: length-prefixed frames, each with a checksum. A Reader
+// verifies a frame's checksum before it returns any of its bytes. It never allocates memory on the basis of a length
+// field alone, so a damaged snapshot cannot exhaust the memory.
 package frame
 
 import (
@@ -18,12 +19,13 @@ import (
 // 	part uint8 | length uint32 | payload | crc32c uint32 over all of these
 //
 // A snapshot is divided into numbered parts, such as the holds or the buyers. Each part starts a new frame and may span
-// many. The last frame has the part number End. It contains the total length and the crc32c of all earlier frames, so
-// that missing, repeated or reordered frames are detected. Integers are little-endian.
+// many. Within a part, a record is a group of fields that is never split between frames. The last frame has the part
+// number End. It contains the total length and the crc32c of all earlier frames, so that missing, repeated or reordered
+// frames are detected. Integers are little-endian.
 
 const (
-	HeadBytes = 1 + 4
-	SumBytes  = 4
+	HeadBytes = 1 + 4 // size of a frame's header: part and length
+	SumBytes  = 4     // size of a frame's checksum
 
 	// The writer starts a new frame once the payload reaches frameBytes. It never splits a record, so a payload can
 	// exceed that size by up to recordBytesMax.
@@ -54,7 +56,7 @@ func NewWriter(w io.Writer) *Writer {
 	return &Writer{w: w, frame: make([]byte, 0, HeadBytes+payloadBytesMax+SumBytes)}
 }
 
-// Begin flushes the current frame and starts the given part (section) of the snapshot.
+// Begin flushes the current frame and starts the given part of the snapshot.
 func (f *Writer) Begin(part uint8) {
 	f.flush()
 	f.part = part
@@ -131,7 +133,7 @@ type Reader struct {
 	frame       []byte // buffer for one frame
 	rest        []byte // unread payload of the current frame
 	part        uint8  // the part being read
-	Format      uint32 // format number of the snapshot; the caller sets it
+	Format      uint32 // the snapshot's format version; set and used only by callers
 	alternative uint8  // while BeginEither runs, the other acceptable part number; otherwise 0
 	partName    func(part uint8) string
 	read        int64  // total size of the frames read so far, in bytes
@@ -140,11 +142,12 @@ type Reader struct {
 	zeros       [TakeMax]byte // what Take returns after an error
 }
 
-func NewReader(r io.Reader, names func(part uint8) string) *Reader {
-	return &Reader{r: r, partName: names, frame: make([]byte, HeadBytes+payloadBytesMax+SumBytes)}
+// NewReader returns a Reader of r. partName returns the name of a part, for error messages.
+func NewReader(r io.Reader, partName func(part uint8) string) *Reader {
+	return &Reader{r: r, partName: partName, frame: make([]byte, HeadBytes+payloadBytesMax+SumBytes)}
 }
 
-// Fail records an error, unless there was one before.
+// Fail records an error, unless one is already recorded.
 func (f *Reader) Fail(format string, args ...any) {
 	if f.err == nil {
 		f.err = &holdfast.Error{Kind: holdfast.Invalid, Op: "restore", Field: f.partName(f.part),
@@ -263,7 +266,8 @@ func (f *Reader) Bytes(b []byte) {
 	}
 }
 
-// Long reads n bytes. It allocates as the bytes arrive, so that a damaged length does not exhaust the memory.
+// Long reads n bytes that Writer.Long wrote. It allocates as the bytes arrive, so that a damaged length does not
+// exhaust the memory.
 func (f *Reader) Long(n int) (b []byte) {
 	for len(b) < n && f.err == nil {
 		if len(f.rest) == 0 {
@@ -276,12 +280,12 @@ func (f *Reader) Long(n int) (b []byte) {
 	return b
 }
 
-// Count reads a number of items, and records an error if it exceeds max. The parameter what names the items in the
+// Count reads a number of items, and records an error if it exceeds max. itemName names the items in the
 // error message.
-func (f *Reader) Count(what string, max int) int {
+func (f *Reader) Count(itemName string, max int) int {
 	n := f.U32()
 	if uint64(n) > uint64(max) {
-		f.Fail("%d %s, at most %d are allowed", n, what, max)
+		f.Fail("%d %s, at most %d are allowed", n, itemName, max)
 	}
 	if f.err != nil {
 		return 0

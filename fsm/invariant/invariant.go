@@ -6,7 +6,7 @@ package invariant
 import "fmt"
 
 // Error is the panic value of a state machine that found an impossible state. The cause is a bug or broken hardware,
-// never a client. The machine must not be used afterwards: its owner stops the shard on this node.
+// never a client. The machine must not be used afterwards: package node recovers the panic and halts the shard.
 type Error struct {
 	Message string
 }

@@ -1,5 +1,6 @@
-// Package moves records which events have moved to or from a shard, and stores their data while they move. See
-// docs/decisions/0056-moving-events.md.
+// Package moves records which events have moved to or from a shard, and stores an event's data while it moves. In a
+// move, the source shard exports the event, the target shard receives and imports that data, and the source shard then
+// deletes it. See docs/decisions/0056-moving-events.md.
 package moves
 
 import (
@@ -20,8 +21,8 @@ const (
 // Move records the latest move of an event to or from this shard.
 type Move struct {
 	Event  holdfast.EventID
-	Number uint16           // the event's first move has number 1
-	To     holdfast.ShardID // the destination shard
+	Number uint16           // counts the event's moves across all shards, from 1
+	To     holdfast.ShardID // the target shard
 	// Data is a snapshot of the event, and must not be modified. The source shard keeps it until the move is finished.
 	// On the target shard, it holds the bytes received so far, and is cleared by the import.
 	Data []byte

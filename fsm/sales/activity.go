@@ -13,7 +13,7 @@ type Activity struct {
 	DropOuts DropOuts
 	Message  string // the organizer's message to the waiting room
 
-	earlier []Sample // older samples, oldest first; copy-on-write
+	earlier []Sample // samples of the queue before latest, oldest first; replaced, never modified
 	latest  Sample   // the newest sample; zero if there is none
 }
 
@@ -39,7 +39,7 @@ func (d *DropOuts) Add(expired, paymentBegun bool) {
 	}
 }
 
-// Sample holds a queue's counters at one moment. They are cumulative since the queue opened.
+// Sample holds the counters of an event's waiting-room queue at one moment. They are cumulative since the queue opened.
 type Sample struct {
 	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
 	Tail     uint32 `json:"tail"`     // number of queue positions assigned
@@ -50,8 +50,8 @@ type Sample struct {
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
 
-// At most samplesMax samples are kept, and at most one per second. When the limit is reached, older samples are thinned
-// out evenly; samplesRecent is the number of newest samples that are exempt.
+// At most samplesMax samples are kept, and at most one per second. When the limit is reached, Record deletes a sample
+// where they lie closest together. It never deletes one of the newest samplesRecent.
 const (
 	samplesMax    = 192
 	samplesRecent = 64
@@ -76,7 +76,7 @@ func (a *Activity) Record(s Sample) {
 	a.latest = s
 }
 
-// EndQueue clears the queue's samples and message when its phase ends.
+// EndQueue clears the queue's samples and message. Call it when the sale phase that used the queue ends.
 func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
 
 // Samples returns the history of the queue, oldest first.

@@ -12,16 +12,16 @@ type Figures struct {
 	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
 
 	// Tiers, PriceTypes, Phases and Days each break down Total, except that Days omits held seats. Extras such as
-	// parking are not tickets, so their quantities appear only in Tiers. In PriceTypes, their revenue is listed in a
-	// last element named "extras".
+	// parking are not tickets: their revenue counts everywhere, but their quantities only in Tiers. PriceTypes lists
+	// their revenue in a last element named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
 	Phases     []Group `json:"phases,omitempty"`
 	Days       []Group `json:"days,omitempty"` // one per day with sales (venue's time zone), named like 2027-03-12
 
-	Timeline       Series `json:"timeline"` // seats sold over time, from the first order to the last
-	LastHour       Series `json:"last_hour"`
+	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
+	LastHour       Series `json:"last_hour"` // seats sold per minute
 	SoldLastMinute int    `json:"sold_last_minute"`
 
 	Balance      Balance  `json:"balance"`
@@ -54,13 +54,14 @@ func (g *Group) add(other Group) {
 	g.TaxMinor += other.TaxMinor
 }
 
-// Balance reconciles the revenue with the money at the payment provider, before the provider's own fees:
+// Balance explains the difference between an event's revenue and the money at the payment provider, before the
+// provider's own fees. With the suffix Minor left out:
 //
 //	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
 	KeptMinor      int64 `json:"kept_minor"`      // fees retained on refunds
 	PendingMinor   int64 `json:"pending_minor"`   // refunds that are not completed
-	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made by other means
+	ByHandMinor    int64 `json:"by_hand_minor"`   // refunds that the organizer made outside the provider
 	OutsideMinor   int64 `json:"outside_minor"`   // sales not paid through the provider, such as invoices
 	CapturingMinor int64 `json:"capturing_minor"` // sold, and not captured yet
 	OverdrawnMinor int64 `json:"overdrawn_minor"` // chargebacks of money that was already refunded
@@ -94,7 +95,8 @@ func (p *Problem) Add(order holdfast.OrderID) {
 	}
 }
 
-// Series is the number of seats sold in consecutive intervals.
+// Series is the number of seats sold in consecutive intervals. Sold[i] covers the interval that begins at Unix
+// millisecond FromMs + i*StepMs.
 type Series struct {
 	FromMs int64 `json:"from_ms"`
 	StepMs int64 `json:"step_ms"`
@@ -106,9 +108,9 @@ const (
 	intervalsMax = 72
 )
 
-// widen gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step; steps
+// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step; steps
 // that are not listed double. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
-var widen = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
+var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
 // wider ones.
@@ -117,7 +119,7 @@ func (s *Series) add(ms int64, seats int) {
 		s.FromMs, s.StepMs = ms/1000*1000, 1000
 	}
 	for (ms-s.FromMs)/s.StepMs >= intervalsMax {
-		factor := max(widen[s.StepMs], 2)
+		factor := max(stepFactors[s.StepMs], 2)
 		merged := make([]int, (len(s.Sold)+factor-1)/factor)
 		for i, n := range s.Sold {
 			merged[i/factor] += n
@@ -132,11 +134,11 @@ func (s *Series) add(ms int64, seats int) {
 }
 
 // Heat is a seat's value in the heat map that shows which seats sold first. For an unsold seat, it equals the
-// holdfast.SeatState. For a sold seat, it ranges from FirstSold (the earliest fifth of sales) to FirstSold+4 (the
-// latest fifth).
+// holdfast.SeatState. Sold seats are divided into five equal groups by time of sale, from FirstSold (the earliest) to
+// FirstSold+4 (the latest).
 type Heat = byte
 
-// FirstSold is the Heat of the units that sold first. HeatLevels is the number of values.
+// FirstSold is the Heat of the units that sold first. HeatLevels is the number of Heat values.
 const (
 	FirstSold  Heat = holdfast.SeatStates
 	HeatLevels      = FirstSold + 5
@@ -160,8 +162,8 @@ type Tally struct {
 
 	spec    *command.EventSpec
 	layout  *command.Layout
-	sold    int // tickets in all orders
-	tickets []Amounts
+	sold    int       // tickets in all orders, including those not yet added; scales the heat map
+	tickets []Amounts // buffer for Order.Split
 }
 
 // NewTally returns an empty tally as of nowMs. states holds one holdfast.SeatState per unit; the tally reuses and
@@ -177,8 +179,8 @@ func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, no
 	for _, tier := range spec.Tiers {
 		t.Tiers = append(t.Tiers, Group{Name: tier.Name})
 	}
-	for _, kind := range spec.Prices.Types {
-		t.PriceTypes = append(t.PriceTypes, Group{Name: kind.Name})
+	for _, priceType := range spec.Prices.Types {
+		t.PriceTypes = append(t.PriceTypes, Group{Name: priceType.Name})
 	}
 	if len(t.PriceTypes) > 0 && len(spec.Extras()) > 0 {
 		t.PriceTypes = append(t.PriceTypes, Group{Name: "extras"})
@@ -196,7 +198,7 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []command.SeatPrice) 
 	}
 }
 
-// AddOrder counts an order that was sold on the given day. Orders must come in the order of sale.
+// AddOrder counts an order that was sold on the given day. Orders must be added oldest first.
 func (t *Tally) AddOrder(o *Order, day string) {
 	if len(t.Days) == 0 || t.Days[len(t.Days)-1].Name != day {
 		t.Days = append(t.Days, Group{Name: day})
@@ -228,15 +230,15 @@ func (t *Tally) AddOrder(o *Order, day string) {
 }
 
 // addSeat counts one seat and returns the amounts that it added to the total.
-func (t *Tally) addSeat(seat holdfast.SeatIndex, kind holdfast.PriceTypeIndex, ms int64, g Group) Group {
+func (t *Tally) addSeat(seat holdfast.SeatIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	tier := t.layout.Tier(seat)
 	t.Tiers[tier].add(g)
 	if t.spec.Tiers[tier].Extra {
-		g.Sold, g.Refunded, g.Held, kind = 0, 0, 0, holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
+		g.Sold, g.Refunded, g.Held, priceType = 0, 0, 0, holdfast.PriceTypeIndex(len(t.spec.Prices.Types))
 	}
 	t.Total.add(g)
 	if len(t.PriceTypes) > 0 {
-		t.PriceTypes[kind].add(g)
+		t.PriceTypes[priceType].add(g)
 	}
 	if len(t.Phases) > 0 {
 		t.Phases[PhaseOf(t.spec, ms)].add(g)

@@ -3,9 +3,8 @@ package sales
 import "github.com/holdfast-db/holdfast/fsm/command"
 
 // FullPrices returns what the buyer paid for each seat, including fees, tax and discount. It divides the order's total
-// among the seats in proportion to their advertised prices. The results therefore add up to that total, even if the
-// event's fees have changed since. Each normally equals the advertised price, unless the order has a discount or a
-// per-order fee.
+// among the seats in proportion to their advertised prices (EventSpec.FullPrice), so the results add up to that total
+// even if the event's fees have changed since. Without a discount, each result is normally the advertised price.
 func (o *Order) FullPrices(spec command.EventSpec, layout *command.Layout) []int64 {
 	var total, tickets, weight int64
 	prices := make([]int64, len(o.Prices))

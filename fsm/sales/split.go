@@ -1,8 +1,9 @@
 // Package sales computes sales statistics for dashboards and reports. Like the state machine, it is deterministic and
 // does no I/O.
 //
-// Split divides an order's amounts among its tickets. A Tally aggregates orders into Figures. Activity is the only
-// stored part: it records what cannot be derived from orders, such as abandoned holds. All amounts are in minor units.
+// Order.Split divides an order's amounts among its tickets. A Tally adds up holds and orders into Figures (figures.go).
+// Both are computed on request. Only Activity is stored: it records what cannot be derived from orders, such as
+// abandoned holds. All amounts are in the currency's minor unit, such as cents.
 package sales
 
 import (
@@ -65,30 +66,31 @@ func (o *Order) Amounts() (a Amounts) {
 // seat has been refunded and put back on sale.
 func (o *Order) Split(buffer []Amounts) []Amounts {
 	order, tickets := o.Amounts(), buffer[:0]
-	var prices, done int64
+	var priceSum, priceSoFar int64
 	for _, p := range o.Prices {
-		prices += p.AmountMinor
+		priceSum += p.AmountMinor
 	}
-	prices = max(prices, order.Price)
+	priceSum = max(priceSum, order.Price)
 	for _, p := range o.Prices {
+		// Rounding running totals, not single shares, keeps rounding errors from adding up.
 		part := func(amount int64) int64 {
-			return share(amount, done+p.AmountMinor, prices) - share(amount, done, prices)
+			return share(amount, priceSoFar+p.AmountMinor, priceSum) - share(amount, priceSoFar, priceSum)
 		}
 		t := Amounts{Price: part(order.Price), Discount: -part(-order.Discount), Fees: part(order.Fees),
 			Tax: part(order.Tax), TaxIncluded: part(order.TaxIncluded)}
 		t.Total = t.Price + t.Discount + t.Fees + t.Tax
-		tickets, done = append(tickets, t), done+p.AmountMinor
+		tickets, priceSoFar = append(tickets, t), priceSoFar+p.AmountMinor
 	}
 
-	valid := func(i int) bool { return !slices.Contains(o.Refunded, o.Seats[i]) }
+	notRefunded := func(i int) bool { return !slices.Contains(o.Refunded, o.Seats[i]) }
 	var weight int64
 	for i, t := range tickets {
-		if valid(i) {
+		if notRefunded(i) {
 			weight += max(t.Total, 0)
 		}
 	}
 	for i := range tickets {
-		if t := &tickets[i]; valid(i) {
+		if t := &tickets[i]; notRefunded(i) {
 			t.Revenue = share(order.Revenue, max(t.Total, 0), weight)
 			order.Revenue, weight = order.Revenue-t.Revenue, weight-max(t.Total, 0)
 		}
@@ -96,7 +98,7 @@ func (o *Order) Split(buffer []Amounts) []Amounts {
 	return tickets
 }
 
-// share returns amount × part / whole, rounded half up, and at most amount. No argument is negative.
+// share returns amount × part / whole, rounded half up, and at most amount. No argument may be negative.
 func share(amount, part, whole int64) int64 {
 	if part >= whole {
 		return amount

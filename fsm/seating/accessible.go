@@ -5,96 +5,100 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Accessible seats are wheelchair spaces and the companion seats beside them. They are reserved for buyers who ask for
-// them. They go on general sale only when all ordinary seats are sold (not merely held) in the venue, section or tier,
-// depending on the event's setting. If an ordinary seat becomes free again, they are reserved again.
+// Accessible seats are wheelchair spaces and the companion seats beside them. They have their own allocation, and are
+// reserved for buyers who ask for them. They go on general sale only while all ordinary seats are sold (not merely
+// held). The event's spec says which ordinary seats count: those of the whole venue, of the same section, or of the
+// same tier.
 
-// released reports whether a zone's accessible seats are currently on general sale.
-func (v *Inventory) released(req *Request, c *zone) bool {
-	scope := v.geometry.accessible.Release
+// isOnGeneralSale reports whether the seats of accessibleZone are currently on general sale.
+func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
+	scope := inv.geometry.accessible.Release
 	if scope == command.ReleaseNever {
 		return false
 	}
-	// Count the ordinary (not accessible) seats. unsoldInHall is the number unsold in the whole venue, and part is the number
-	// unsold in c's section or tier. ordinarySeats is the total number in that section or tier.
-	unsoldInHall, part, ordinarySeats := 0, 0, 0
-	add := func(z *zone, units, sold int) {
-		unsoldInHall += units - sold
-		if scope == command.ReleaseSection && z.section == c.section || scope == command.ReleaseTier && z.tier == c.tier {
-			part, ordinarySeats = part+units-sold, ordinarySeats+units
+	// Count the ordinary (not accessible) seats. "In scope" means in the same section or tier as accessibleZone,
+	// depending on the event's setting.
+	unsoldInVenue, unsoldInScope, totalInScope := 0, 0, 0
+	countSeats := func(z *zone, units, sold int) {
+		unsoldInVenue += units - sold
+		if scope == command.ReleaseSection && z.section == accessibleZone.section || scope == command.ReleaseTier && z.tier == accessibleZone.tier {
+			unsoldInScope, totalInScope = unsoldInScope+units-sold, totalInScope+units
 		}
 	}
-	for i := range v.geometry.zones {
-		if z := &v.geometry.zones[i]; z.allocation != c.allocation && z.allocation != Extras {
-			add(z, int(z.units), int(v.zoneCounts[i][holdfast.Sold]))
+	for i := range inv.geometry.zones {
+		if z := &inv.geometry.zones[i]; z.allocation != accessibleZone.allocation && z.allocation != Extras {
+			countSeats(z, int(z.units), int(inv.zoneCounts[i][holdfast.Sold]))
 		}
 	}
 	if req.ignoreRemoved {
-		for z, units := range v.geometry.removed {
-			add(&z, -units, 0)
+		for z, units := range inv.geometry.removed {
+			countSeats(&z, -units, 0) // subtract them: the loop above counted them as unsold
 		}
 	}
-	if ordinarySeats > 0 {
-		return part <= 0
+	if totalInScope > 0 {
+		return unsoldInScope <= 0
 	}
-	return unsoldInHall <= 0
+	// The scope is the whole venue, or it is a section or tier without ordinary seats.
+	return unsoldInVenue <= 0
 }
 
 // mayCrossAllocation reports whether a request may take a unit outside its own allocation. A request for accessible
-// seats may take public ones. A public request may take accessible seats once they are released for general sale.
-func (v *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) bool {
-	accessible, has := v.geometry.accessible.Allocation, v.geometry.allocation(u)
+// seats may take public ones. A public request may take accessible seats while those are on general sale.
+func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) bool {
+	accessible, unitAllocation := inv.geometry.accessible.Allocation, inv.geometry.allocation(u)
 	switch {
-	case accessible == holdfast.Public:
+	case accessible == holdfast.Public: // the event has no accessible seats
 		return false
 	case req.Allocation == accessible:
-		return has == holdfast.Public
+		return unitAllocation == holdfast.Public
 	}
-	return req.Allocation == holdfast.Public && has == accessible && v.released(req, &v.geometry.zones[v.geometry.zoneOf(u)])
+	return req.Allocation == holdfast.Public && unitAllocation == accessible && inv.isOnGeneralSale(req, &inv.geometry.zones[inv.geometry.zoneOf(u)])
 }
 
-// pickWheelchair picks count seats, front row first: a free wheelchair space and adjacent companion seats. It picks all
-// or none, and prefers seats that leave other wheelchair spaces free.
-func (v *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
-	g, count := v.geometry, uint32(sel.Count)
-	best, minLength, section := uint32(0), count+1, holdfast.AnySection
+// pickWheelchair appends sel.Count adjacent free seats to units, at least one of which is a wheelchair space. If there
+// are no such seats, it appends nothing. In the first section that has a match, it prefers the seats that use the
+// fewest wheelchair spaces, and then the front row.
+func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
+	g, count := inv.geometry, uint32(sel.Count)
+	// fewestWheelchairs stays above count until a match is found.
+	bestFirst, fewestWheelchairs, bestSection := uint32(0), count+1, holdfast.AnySection
 	from, to := g.zonesFor(req.Allocation, sel.Section)
-	for c := from; c < to; c++ {
-		z := &g.zones[c]
-		if minLength <= count && z.section != section {
+	for i := from; i < to; i++ {
+		z := &g.zones[i]
+		if fewestWheelchairs <= count && z.section != bestSection {
 			break // an earlier section had a match, and earlier sections are preferred
 		}
 		if !z.matches(sel) {
 			continue
 		}
-		for _, s := range g.order[z.from:z.to] {
-			first, wheelchairs := v.wheelchairRun(s, count)
-			if wheelchairs < minLength || wheelchairs == minLength && minLength <= count && first < best {
-				best, minLength, section = first, wheelchairs, z.section
+		for _, s := range g.searchOrder[z.from:z.to] {
+			first, wheelchairs := inv.wheelchairRun(s, count)
+			if wheelchairs < fewestWheelchairs || wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
+				bestFirst, fewestWheelchairs, bestSection = first, wheelchairs, z.section
 			}
 		}
 	}
-	for u := best; u < best+count && minLength <= count; u++ {
-		v.free.clear(u)
+	for u := bestFirst; u < bestFirst+count && fewestWheelchairs <= count; u++ {
+		inv.free.clear(u)
 		units = append(units, holdfast.SeatIndex(u))
 	}
 	return units
 }
 
-// wheelchairRun searches row segment s for count adjacent free seats that include at least one wheelchair space, but as
-// few as possible. It returns the first of these seats and the number of wheelchair spaces among them. If nothing is
-// found, it returns wheelchairs > count.
-func (v *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
+// wheelchairRun searches segment s for count adjacent free seats that include at least one wheelchair space, but as few
+// as possible. It returns the first of these seats and the number of wheelchair spaces among them. If it finds none, it
+// returns wheelchairs = count+1.
+func (inv *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
-	end := v.geometry.segmentEnd(s)
-	for u := v.geometry.segments[s].first; u+count <= end; u++ {
+	end := inv.geometry.segmentEnd(s)
+	for u := inv.geometry.segments[s].first; u+count <= end; u++ {
 		n := uint32(0)
 		for i := u; i < u+count; i++ {
-			if !v.free.has(i) {
+			if !inv.free.has(i) {
 				n = count + 1
 				break
 			}
-			if v.geometry.wheelchairs.has(i) {
+			if inv.geometry.wheelchairs.has(i) {
 				n++
 			}
 		}

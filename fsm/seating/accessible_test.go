@@ -9,12 +9,12 @@ import (
 	"pgregory.net/rapid"
 )
 
-// accessibleHouse has two sections in two tiers. w is a wheelchair space, c a companion seat, | an aisle:
+// accessibleVenue has two sections in two tiers. w is a wheelchair space, c a companion seat, | an aisle:
 //
 //	Stalls   A  ....     units 0 to 3
 //	         B  wcc.|wc  units 4 to 9
 //	Circle   A  wccc.    units 10 to 14
-func accessibleHouse(release command.ReleaseScope) *command.EventSpec {
+func accessibleVenue(release command.ReleaseScope) *command.EventSpec {
 	row := func(label, seats string) command.Row {
 		var list []command.Seat
 		aisle := false
@@ -54,12 +54,12 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 		{"companion seats without a free space are no offer", []holdfast.SeatIndex{4, 8}, 0, 1, nil},
 		{"more companions than seats beside any space", nil, any, 5, nil},
 	} {
-		v := newInventory(t, accessibleHouse(0))
+		inv := newInventory(t, accessibleVenue(0))
 		for _, u := range c.sold {
-			bring(v, u, holdfast.Sold, 1)
+			putInState(inv, u, holdfast.Sold, 1)
 		}
 		var p Picker
-		o := p.Pick(v, &Request{Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count}}})
+		o := p.Pick(inv, &Request{Allocation: 1, Selections: []command.SeatSelection{{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count}}})
 		if (o == holdfast.OK) != (c.want != nil) || !slices.Equal(p.Units, c.want) {
 			t.Errorf("%s: %s %v, want %v", c.what, o, p.Units, c.want)
 		}
@@ -72,20 +72,20 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
 		command.ReleaseHouse: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
 	} {
-		v := newInventory(t, accessibleHouse(release))
+		inv := newInventory(t, accessibleVenue(release))
 		for _, u := range []holdfast.SeatIndex{0, 1, 2, 3} {
-			bring(v, u, holdfast.Sold, 1)
+			putInState(inv, u, holdfast.Sold, 1)
 		}
 		pick := func() []holdfast.SeatIndex {
 			var p Picker
-			p.Pick(v, &Request{Selections: []command.SeatSelection{{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}})
+			p.Pick(inv, &Request{Selections: []command.SeatSelection{{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}}})
 			return p.Units
 		}
-		bring(v, 7, holdfast.Held, 1)
+		putInState(inv, 7, holdfast.Held, 1)
 		if got := pick(); len(got) > 0 {
 			t.Errorf("release %d: got %v while a seat is only held", release, got)
 		}
-		v.Transition(7, holdfast.Held, holdfast.Sold, 1)
+		inv.Transition(7, holdfast.Held, holdfast.Sold, 1)
 		if got := pick(); !slices.Equal(got, want) {
 			t.Errorf("release %d: got %v, want %v", release, got, want)
 		}
@@ -98,32 +98,31 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		release := command.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
-		v := newInventory(t, accessibleHouse(release))
+		inv := newInventory(t, accessibleVenue(release))
 		mostlySold := rapid.Bool().Draw(t, "mostly sold")
-		for u := range holdfast.SeatIndex(v.Len()) {
+		for u := range holdfast.SeatIndex(inv.Len()) {
 			state := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "state"))
 			if mostlySold && !slices.Contains(accessibleUnits, u) && rapid.IntRange(0, 20).Draw(t, "unsold") > 0 {
 				state = holdfast.Sold
 			}
-			bring(v, u, state, 1)
+			putInState(inv, u, state, 1)
 		}
 		sel := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier,
 			Count: uint8(rapid.IntRange(1, 4).Draw(t, "count")), Adjacent: rapid.Bool().Draw(t, "adjacent")}
 		if rapid.Bool().Draw(t, "named") {
-			sel = command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, v.Len()-1).Draw(t, "unit"))}}
+			sel = command.SeatSelection{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, inv.Len()-1).Draw(t, "unit"))}}
 		}
 		var p Picker
-		p.Pick(v, &Request{Selections: []command.SeatSelection{sel}})
+		p.Pick(inv, &Request{Selections: []command.SeatSelection{sel}})
 		for _, got := range p.Units {
 			if !slices.Contains(accessibleUnits, got) {
 				continue
 			}
-			for u := range holdfast.SeatIndex(v.Len()) {
-				// Seats 0 to 9 are in one section and tier, and the remaining seats in another. Comparing with 10
-				// therefore tells whether u and got share both a section and a tier.
+			for u := range holdfast.SeatIndex(inv.Len()) {
+				// Seats 0 to 9 share one section and tier, and the remaining seats share another.
 				inScope := release == command.ReleaseHouse || (u < 10) == (got < 10)
-				if !slices.Contains(accessibleUnits, u) && inScope && v.State(u) != holdfast.Sold || release == command.ReleaseNever {
-					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, v.State(u))
+				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold || release == command.ReleaseNever {
+					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, inv.State(u))
 				}
 			}
 		}

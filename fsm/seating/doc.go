@@ -1,40 +1,44 @@
 // Package seating keeps the state of every seat of an event and picks the seats for a request.
 //
-// A unit is a numbered seat, a general-admission place, or an extra such as parking. Inventory stores 8 bytes for each
-// unit: its state (free, held, paying, sold, blocked), the hold that owns it, and a link to the next unit of the same
-// hold. Picker answers a Request without changing the inventory; the caller then changes the state of the picked units
-// with Inventory.Transition.
+// A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking. The
+// units of an event are numbered from 0 (holdfast.SeatIndex). A hold reserves units for one buyer, and a swap exchanges
+// a hold's units for others. The spec (command.EventSpec) is the organizer's description of the event.
+//
+// There are two main types. Inventory (inventory.go) stores each unit's state (free, held, paying, sold, blocked) and
+// the hold that owns it. Picker (pick.go) chooses the units for a Request without taking them; the caller then takes
+// them with Inventory.Transition.
 //
 // # Layout
 //
-// An allocation is a set of units kept for one group of buyers, such as the public or sponsors. The type geometry
-// divides an event into parts in which a search can treat all units alike:
+// An allocation is a set of units kept for one group of buyers, such as the public or sponsors. A tier is a price
+// category. To speed up searches, geometry.go divides an event as follows:
 //
-//	row            adjacent units; general admission is cut into rows of equal length
-//	segment        the part of a row that belongs to one allocation; most rows are one segment
-//	zone           all segments with the same allocation, section and price tier, front to back
-//	segment group  64 consecutive segments of a zone
+//	row            a row of seats; a general-admission section is cut into artificial rows
+//	segment        a part of a row with one allocation, one tier and no aisle; most rows are a single segment
+//	zone           all segments with the same allocation, section and tier, ordered front to back
+//	segment group  up to 64 consecutive segments of a zone
 //
 // # Finding the best seats
 //
-// A bitmap records which units are free. A run is a sequence of adjacent free units. For each segment, segment group
-// and zone, freeIndex stores an upper bound on the length of its longest run. A search for k adjacent seats skips every
-// part whose bound is below k:
+// A run is a sequence of adjacent free units within one segment. freeIndex (freeindex.go) has a bitmap of the free
+// units. For each segment, segment group and zone, it also stores a bound: no run in that part is longer than this. A
+// search for k adjacent seats skips every part whose bound is below k:
 //
-//	zone ≥ k?  →  segment group ≥ k?  →  segment ≥ k?  →  scan the bits of the segment
+//	zone's bound ≥ k?  →  group's bound ≥ k?  →  segment's bound ≥ k?  →  scan the segment's bits
 //
-// When a unit becomes free, its bounds rise at once (markFree). When a unit is taken, the bounds stay, because lowering
-// them would need a scan; the next search that finds only shorter runs lowers the bound. So there are at most as many
-// unsuccessful scans as units that became free, and a search in a sold-out zone ends at the zone's bound.
+// A bound may be too high, but never too low. Freeing a unit raises the bounds at once (markFree). Taking a unit leaves
+// them unchanged, because lowering them would need a scan. Instead, a search that scans a segment in vain lowers that
+// segment's bound, so the next search can skip it.
 //
-// The result depends on the bits alone and not on the bounds, so replicas with different bounds pick the same seats.
+// A bound that is too high only costs time. Replicas with different bounds still pick the same seats.
 //
-// The picker changes the bitmap temporarily. It marks picked units as taken, so that the next part of the request
-// avoids them. It marks the requesting hold's own units as free, so that a swap can keep them. At the end,
-// resyncFreeBits restores the bitmap from the unit states.
+// While it works on a request, the Picker changes the bitmap in two ways. It marks each picked unit as taken, so that
+// it cannot pick the unit twice. For a swap, it marks the hold's current units as free, so that it can pick them again.
+// Before it returns, it undoes both changes (resyncFreeBits).
 //
 // # Rules
 //
-// pick.go defines which seats count as the best. orphan.go has the rule against orphans: single free seats between
-// taken ones. reference_test.go implements both a second time, slowly and simply; a property test compares the two.
+// pick.go defines which seats count as the best. orphan.go keeps buyers from leaving a single free seat (an orphan)
+// between taken ones. accessible.go has the rules for wheelchair spaces. reference_test.go implements the rules of
+// pick.go and orphan.go a second time, slowly and simply; a property test compares the two implementations.
 package seating

@@ -7,38 +7,39 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras is a pseudo-allocation for items that are not tickets, such as parking. Requests cannot name it, and
-// per-allocation counts omit it. A seat search therefore never finds an extra, and unsold extras do not keep an event
+// Extras is a pseudo-allocation for items that are not tickets, such as parking. No Request can have it as its
+// Allocation, so a search for seats never finds an extra. ByAllocation omits it, so unsold extras do not keep an event
 // from being sold out.
 const Extras holdfast.AllocationIndex = 0xFF
 
 // IsExtra reports whether a unit is an extra rather than a ticket.
-func (v *Inventory) IsExtra(u holdfast.SeatIndex) bool {
-	return v.geometry.hasExtras && v.geometry.allocation(u) == Extras
+func (inv *Inventory) IsExtra(u holdfast.SeatIndex) bool {
+	return inv.geometry.hasExtras && inv.geometry.allocation(u) == Extras
 }
 
 // Tickets returns how many of the units are not extras.
-func (v *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
+func (inv *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
 	for _, u := range units {
-		if !v.IsExtra(u) {
+		if !inv.IsExtra(u) {
 			count++
 		}
 	}
 	return count
 }
 
-// CountTickets is like Tickets, for a hold's linked list of count units starting at first.
-func (v *Inventory) CountTickets(first holdfast.SeatIndex, count uint8) uint32 {
+// CountTickets is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units (see
+// Link).
+func (inv *Inventory) CountTickets(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
-	for u := first; v.geometry.hasExtras && count > 0 && int(u) < v.Len(); u, count = v.Next(u), count-1 {
-		if v.IsExtra(u) {
+	for u := first; inv.geometry.hasExtras && count > 0 && int(u) < inv.Len(); u, count = inv.Next(u), count-1 {
+		if inv.IsExtra(u) {
 			tickets--
 		}
 	}
 	return tickets
 }
 
-// SelectedTickets returns the number of units in all selections, without extras.
+// SelectedTickets returns how many units the selections ask for, not counting extras.
 func SelectedTickets(selections []command.SeatSelection) (count uint32) {
 	for i := range selections {
 		if selections[i].Kind != command.SelectExtra {
@@ -48,20 +49,21 @@ func SelectedTickets(selections []command.SeatSelection) (count uint32) {
 	return count
 }
 
-// SelectsExtra reports whether any of the selections sets a quantity for the given extra item, such as parking.
+// SelectsExtra reports whether any of the selections sets a quantity for the given extra. Each kind of extra, such as
+// parking, is stored as a section of its own.
 func SelectsExtra(selections []command.SeatSelection, extra holdfast.SectionIndex) bool {
 	return slices.ContainsFunc(selections, func(sel command.SeatSelection) bool {
 		return sel.Kind == command.SelectExtra && sel.Section == extra
 	})
 }
 
-// Reselect builds a request to hold the given units again. It asks for exactly the same seats, but for extras such as
-// parking only for the same quantity.
-func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection {
+// Reselect returns selections that ask for the given units again: exactly the same seats, and the same quantity of each
+// extra.
+func (inv *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection {
 	all := []command.SeatSelection{{Kind: command.SelectSeats}}
 	for _, u := range units {
-		if v.IsExtra(u) {
-			all = append(all, command.SeatSelection{Kind: command.SelectExtra, Section: v.Section(u), Count: 1})
+		if inv.IsExtra(u) {
+			all = append(all, command.SeatSelection{Kind: command.SelectExtra, Section: inv.Section(u), Count: 1})
 		} else {
 			all[0].Seats, all[0].Count = append(all[0].Seats, u), all[0].Count+1
 		}
@@ -69,20 +71,19 @@ func (v *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelection
 	return all
 }
 
-// pickExtras completes p.Units after the seats have been picked. For a swap, it first adds whatever the hold already
-// has and the request leaves unchanged. It then adds the requested extras, such as parking. Seats therefore always
-// precede extras in a hold.
-func (p *Picker) pickExtras(v *Inventory, req *Request) holdfast.Outcome {
+// pickExtras appends the requested extras to p.Units, after the seats have been picked. A swap keeps what the request
+// does not mention: the hold's seats if it asks only for extras, and each extra for which it gives no quantity.
+func (p *Picker) pickExtras(inv *Inventory, req *Request) holdfast.Outcome {
 	keepSeats := len(p.Units) == 0
 	for _, u := range req.Own {
-		if extra := v.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(req.Selections, v.Section(u)) {
+		if extra := inv.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(req.Selections, inv.Section(u)) {
 			p.Units = append(p.Units, u)
 		}
 	}
 	for i := range req.Selections {
 		if sel := &req.Selections[i]; sel.Kind == command.SelectExtra {
 			want := len(p.Units) + int(sel.Count)
-			if p.Units = v.pickGeneral(p.Units, Extras, sel.Section, uint32(sel.Count)); len(p.Units) < want {
+			if p.Units = inv.pickGeneral(p.Units, Extras, sel.Section, uint32(sel.Count)); len(p.Units) < want {
 				return holdfast.ExtraUnavailable
 			}
 		}

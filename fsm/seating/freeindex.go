@@ -10,16 +10,16 @@ import (
 // freeIndex speeds up the search for runs of adjacent free seats. It consists of a bitmap of free seats and upper
 // bounds on run lengths (see the package comment). It is derived from the seat states, so snapshots do not store it.
 type freeIndex struct {
-	bits       []uint64
-	segmentMax []uint8 // upper bound on each segment's longest free run, indexed like geometry.order
-	groupMax   []uint8 // upper bound on each segment group's longest free run
-	zoneMax    []uint8 // upper bound on each zone's longest free run
+	bits          []uint64 // one bit per unit, set if the unit is free
+	segmentBounds []uint8  // upper bound on each segment's longest run, indexed like geometry.searchOrder
+	groupBounds   []uint8  // upper bound on each segment group's longest run
+	zoneBounds    []uint8  // upper bound on each zone's longest run
 }
 
 const (
-	// groupSegments is the number of row segments that one element of groupMax covers. Searches are fastest if it is
+	// segmentsPerGroup is the number of segments in a segment group. Searches are fastest if it is
 	// near the square root of the number of rows in a large section.
-	groupSegments = 64
+	segmentsPerGroup = 64
 
 	// runLengthMax caps the run lengths that the index tracks. No request can ask for more adjacent units.
 	runLengthMax = holdfast.UnitsPerHoldMax
@@ -34,12 +34,14 @@ func newFreeIndex(g *geometry) freeIndex {
 		last := &g.zones[n-1]
 		groups = last.group(last.to-1) + 1
 	}
-	return freeIndex{bits: make([]uint64, (g.units+63)/64), segmentMax: make([]uint8, len(g.order)),
-		groupMax: make([]uint8, groups), zoneMax: make([]uint8, len(g.zones))}
+	return freeIndex{bits: make([]uint64, (g.units+63)/64), segmentBounds: make([]uint8, len(g.searchOrder)),
+		groupBounds: make([]uint8, groups), zoneBounds: make([]uint8, len(g.zones))}
 }
 
-// group returns the index in freeIndex.groupMax for the row segment geometry.order[position].
-func (z *zone) group(position uint32) uint32 { return z.firstGroup + (position-z.from)/groupSegments }
+// group returns the index in freeIndex.groupBounds for the segment geometry.searchOrder[position].
+func (z *zone) group(position uint32) uint32 {
+	return z.firstGroup + (position-z.from)/segmentsPerGroup
+}
 
 func (f *freeIndex) set(u uint32)      { f.bits[u/64] |= 1 << (u % 64) }
 func (f *freeIndex) clear(u uint32)    { f.bits[u/64] &^= 1 << (u % 64) }
@@ -51,6 +53,7 @@ func (f *freeIndex) nextFree(from, to uint32) uint32 { return f.scan(from, to, 0
 // nextTaken returns the first unit in [from, to) that is not free, or to if there is none.
 func (f *freeIndex) nextTaken(from, to uint32) uint32 { return f.scan(from, to, ^uint64(0)) }
 
+// scan returns the first unit in [from, to) whose bit is set after an XOR with flip, or to if there is none.
 func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	if from >= to {
 		return to
@@ -66,7 +69,7 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	return min(w*64+uint32(bits.TrailingZeros64(word)), to)
 }
 
-// runStart returns the first seat of the run of adjacent free seats that leads up to u. It searches only [from, u].
+// runStart returns the first unit of the run that contains u. It searches backwards no further than from.
 func (f *freeIndex) runStart(u, from uint32) uint32 {
 	for u > from {
 		w, last := (u-1)/64, (u-1)%64
@@ -78,13 +81,13 @@ func (f *freeIndex) runStart(u, from uint32) uint32 {
 	return from
 }
 
-// longestRun returns the length of the longest run of adjacent free seats in [from, to). The parameter enough caps the
-// result, so that the search can stop early.
-func (f *freeIndex) longestRun(from, to, enough uint32) (length uint32) {
+// longestRun returns the length of the longest run in [from, to), capped at lengthMax. It stops at the first run that
+// reaches the cap.
+func (f *freeIndex) longestRun(from, to, lengthMax uint32) (length uint32) {
 	for u := f.nextFree(from, to); u < to; {
 		end := f.nextTaken(u+1, to)
-		if length = max(length, end-u); length >= enough {
-			return enough
+		if length = max(length, end-u); length >= lengthMax {
+			return lengthMax
 		}
 		u = f.nextFree(end+1, to)
 	}
@@ -93,125 +96,124 @@ func (f *freeIndex) longestRun(from, to, enough uint32) (length uint32) {
 
 // markFree marks unit u of segment s as free, and raises the run-length bounds of the segment, its group and its zone
 // as needed.
-func (v *Inventory) markFree(u, s uint32) {
-	f, g := &v.free, v.geometry
+func (inv *Inventory) markFree(u, s uint32) {
+	f, g := &inv.free, inv.geometry
 	f.set(u)
 	from, to := g.segments[s].first, g.segmentEnd(s)
-	if uint32(f.segmentMax[g.segments[s].orderIndex]) >= min(to-from, runLengthMax) {
+	if uint32(f.segmentBounds[g.segments[s].searchPosition]) >= min(to-from, runLengthMax) {
 		return // the segment's bound is already at its maximum
 	}
 	begin := f.runStart(u, max(from, u-min(u, runLengthMax)))
 	end := f.nextTaken(u+1, min(to, u+runLengthMax))
-	v.raiseBounds(s, uint8(min(end-begin, runLengthMax)))
+	inv.raiseBounds(s, uint8(min(end-begin, runLengthMax)))
 }
 
-// raiseBounds records that row segment s has a run of free seats of the given length. It raises segmentMax, groupMax
-// and zoneMax to that length where they are lower.
-func (v *Inventory) raiseBounds(s uint32, run uint8) {
-	f, at := &v.free, &v.geometry.segments[s]
-	z := &v.geometry.zones[at.zone]
-	for _, bound := range []*uint8{&f.segmentMax[at.orderIndex], &f.groupMax[z.group(at.orderIndex)], &f.zoneMax[at.zone]} {
-		*bound = max(*bound, run)
+// raiseBounds records that segment s has a run of the given length. It raises the bounds of the segment, its group and
+// its zone to that length where they are lower.
+func (inv *Inventory) raiseBounds(s uint32, length uint8) {
+	f, seg := &inv.free, &inv.geometry.segments[s]
+	z := &inv.geometry.zones[seg.zone]
+	for _, bound := range []*uint8{&f.segmentBounds[seg.searchPosition], &f.groupBounds[z.group(seg.searchPosition)], &f.zoneBounds[seg.zone]} {
+		*bound = max(*bound, length)
 	}
 }
 
-// computeBounds measures the longest run of free seats in row segment s, and records that length in the free-seat
-// index.
-func (v *Inventory) computeBounds(s uint32) {
-	v.raiseBounds(s, uint8(v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), runLengthMax)))
+// computeBounds measures the longest run in segment s, and raises the bounds to that length.
+func (inv *Inventory) computeBounds(s uint32) {
+	inv.raiseBounds(s, uint8(inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), runLengthMax)))
 }
 
 // resyncFreeBit updates the bitmap of free seats to match the stored state of seat u.
-func (v *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
-	if v.State(u) == holdfast.Free {
-		v.markFree(uint32(u), v.geometry.segmentOf(u))
+func (inv *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
+	if inv.State(u) == holdfast.Free {
+		inv.markFree(uint32(u), inv.geometry.segmentOf(u))
 	} else {
-		v.free.clear(uint32(u))
+		inv.free.clear(uint32(u))
 	}
 }
 
-// longestRunAt returns the length of the longest run of free seats in the row segment geometry.order[position], capped
-// at lengthMax. A result below the cap is exact, so it is saved in segmentMax to speed up later searches.
-func (v *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
-	s := v.geometry.order[position]
-	n := v.free.longestRun(v.geometry.segments[s].first, v.geometry.segmentEnd(s), lengthMax)
+// longestRunAt returns the length of the longest run in the segment geometry.searchOrder[position], capped at lengthMax. A
+// result below the cap is exact, so it becomes the segment's new bound.
+func (inv *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
+	s := inv.geometry.searchOrder[position]
+	n := inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), lengthMax)
 	if n < lengthMax {
-		v.free.segmentMax[position] = uint8(n)
+		inv.free.segmentBounds[position] = uint8(n)
 	}
 	return n
 }
 
-// lowerGroupBound recomputes groupMax for one group of row segments, after a search has lowered their segmentMax
-// values.
+// lowerGroupBound recomputes a group's bound after a search has lowered the bounds of its segments, which are
+// geometry.searchOrder[from:to].
 func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
-	f.groupMax[group] = slices.Max(f.segmentMax[from:to])
+	f.groupBounds[group] = slices.Max(f.segmentBounds[from:to])
 }
 
-// longestRunInZone returns the length of the zone's longest run of free seats, and the first row segment that has such
-// a run. Two parameters limit the search: a run counts only if it is longer than "more", and the search stops at the
-// first run that reaches "enough". The length is 0 if no run counts.
-func (v *Inventory) longestRunInZone(zoneIndex int, more, enough uint32) (length, seg uint32) {
-	f, z := &v.free, &v.geometry.zones[zoneIndex]
-	if uint32(f.zoneMax[zoneIndex]) <= more {
+// longestRunInZone returns the length of the zone's longest run, capped at lengthMax, and the first segment that has
+// such a run. The length is 0 if no run is longer than longerThan. The search also lowers bounds that it finds to be
+// too high.
+func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint32) (length, seg uint32) {
+	f, z := &inv.free, &inv.geometry.zones[zoneIndex]
+	if uint32(f.zoneBounds[zoneIndex]) <= longerThan {
 		return 0, 0
 	}
-	best, top := more, uint8(0)
-	for from := z.from; from < z.to; from += groupSegments {
-		group, to := z.group(from), min(from+groupSegments, z.to)
-		if uint32(f.groupMax[group]) > best {
+	best, zoneBound := longerThan, uint8(0)
+	for from := z.from; from < z.to; from += segmentsPerGroup {
+		group, to := z.group(from), min(from+segmentsPerGroup, z.to)
+		if uint32(f.groupBounds[group]) > best {
 			for position := from; position < to; position++ {
-				if uint32(f.segmentMax[position]) <= best {
+				if uint32(f.segmentBounds[position]) <= best {
 					continue
 				}
-				if n := v.longestRunAt(position, enough); n > best {
-					best, length, seg = n, n, v.geometry.order[position]
+				if n := inv.longestRunAt(position, lengthMax); n > best {
+					best, length, seg = n, n, inv.geometry.searchOrder[position]
 				}
-				if length == enough {
+				if length == lengthMax {
 					return length, seg
 				}
 			}
 			f.lowerGroupBound(group, from, to)
 		}
-		top = max(top, f.groupMax[group])
+		zoneBound = max(zoneBound, f.groupBounds[group])
 	}
-	f.zoneMax[zoneIndex] = top
+	f.zoneBounds[zoneIndex] = zoneBound
 	return length, seg
 }
 
-// firstRunFrom searches the zone's row segments forwards from position, for one with n adjacent free seats. It returns
-// that segment's position, or z.to if there is none. Positions are indexes into geometry.order.
-func (v *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
+// firstRunFrom searches the zone's segments forwards from position, for one with n adjacent free seats. It returns
+// that segment's position, or z.to if there is none. Positions are indexes into geometry.searchOrder.
+func (inv *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	for position < z.to {
 		group := z.group(position)
-		begin := z.from + (group-z.firstGroup)*groupSegments
-		end := min(begin+groupSegments, z.to)
-		if uint32(v.free.groupMax[group]) >= n {
+		begin := z.from + (group-z.firstGroup)*segmentsPerGroup
+		end := min(begin+segmentsPerGroup, z.to)
+		if uint32(inv.free.groupBounds[group]) >= n {
 			for ; position < end; position++ {
-				if uint32(v.free.segmentMax[position]) >= n && v.longestRunAt(position, n) == n {
+				if uint32(inv.free.segmentBounds[position]) >= n && inv.longestRunAt(position, n) == n {
 					return position
 				}
 			}
-			v.free.lowerGroupBound(group, begin, end)
+			inv.free.lowerGroupBound(group, begin, end)
 		}
 		position = end
 	}
 	return z.to
 }
 
-// lastRunBefore searches the zone's row segments backwards from position-1, for one with n adjacent free seats. It
-// returns that segment's position, or z.to if there is none. Positions are indexes into geometry.order.
-func (v *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
+// lastRunBefore searches the zone's segments backwards from position-1, for one with n adjacent free seats. It
+// returns that segment's position, or z.to if there is none. Positions are indexes into geometry.searchOrder.
+func (inv *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
 	for position > z.from {
 		group := z.group(position - 1)
-		begin := z.from + (group-z.firstGroup)*groupSegments
-		end := min(begin+groupSegments, z.to)
-		if uint32(v.free.groupMax[group]) >= n {
+		begin := z.from + (group-z.firstGroup)*segmentsPerGroup
+		end := min(begin+segmentsPerGroup, z.to)
+		if uint32(inv.free.groupBounds[group]) >= n {
 			for ; position > begin; position-- {
-				if uint32(v.free.segmentMax[position-1]) >= n && v.longestRunAt(position-1, n) == n {
+				if uint32(inv.free.segmentBounds[position-1]) >= n && inv.longestRunAt(position-1, n) == n {
 					return position - 1
 				}
 			}
-			v.free.lowerGroupBound(group, begin, end)
+			inv.free.lowerGroupBound(group, begin, end)
 		}
 		position = begin
 	}

@@ -53,25 +53,24 @@ func drawBits(t *rapid.T) uint64 {
 	return rapid.SampledFrom([]uint64{0, ^uint64(0), bit, ^bit, bit - 1, rapid.Uint64().Draw(t, "word")}).Draw(t, "of")
 }
 
-// TestBoundsCoverEveryRun: for each group of rows, the index has an upper bound on the length of a free run. The test
-// holds all seats of a section, searches without success, and frees three adjacent seats. Only the bound of their group
-// may rise, and only to 3.
+// TestBoundsCoverEveryRun checks the upper bounds on run lengths. It holds all seats of a section, searches without
+// success, and frees three adjacent seats. Only the bound of their segment group may rise, and only to 3.
 func TestBoundsCoverEveryRun(t *testing.T) {
-	v := newInventory(t, stadium(1, 3*groupSegments))
-	v.hold(func(uint32) bool { return true })
-	if n, _ := v.longestRunInZone(0, 0, runLengthMax); n != 0 || v.free.zoneMax[0] != 0 {
-		t.Fatalf("sold out, but a run of %d was found; the bound is %d", n, v.free.zoneMax[0])
+	inv := newInventory(t, stadium(1, 3*segmentsPerGroup))
+	inv.hold(func(uint32) bool { return true })
+	if n, _ := inv.longestRunInZone(0, 0, runLengthMax); n != 0 || inv.free.zoneBounds[0] != 0 {
+		t.Fatalf("sold out, but a run of %d was found; the bound is %d", n, inv.free.zoneBounds[0])
 	}
-	row := uint32(groupSegments + 5)
+	row := uint32(segmentsPerGroup + 5)
 	for _, u := range []uint32{20*row + 8, 20*row + 10, 20*row + 9} {
-		v.Transition(holdfast.SeatIndex(u), holdfast.Held, holdfast.Free, 1)
+		inv.Transition(holdfast.SeatIndex(u), holdfast.Held, holdfast.Free, 1)
 	}
 	for block, want := range []uint8{0, 3, 0} {
-		if got := v.free.groupMax[block]; got != want {
+		if got := inv.free.groupBounds[block]; got != want {
 			t.Errorf("block %d has the bound %d, want %d", block, got, want)
 		}
 	}
-	if n, strip := v.longestRunInZone(0, 0, runLengthMax); n != 3 || strip != row || v.free.zoneMax[0] != 3 {
-		t.Errorf("a run of %d in strip %d, bound %d; want 3 in %d", n, strip, v.free.zoneMax[0], row)
+	if n, strip := inv.longestRunInZone(0, 0, runLengthMax); n != 3 || strip != row || inv.free.zoneBounds[0] != 3 {
+		t.Errorf("a run of %d in strip %d, bound %d; want 3 in %d", n, strip, inv.free.zoneBounds[0], row)
 	}
 }

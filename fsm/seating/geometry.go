@@ -9,35 +9,36 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// geometry maps each seat of an event to its row, segment and zone (see the package comment for these terms). It is
-// computed from the event's spec and the order in which seats were added. It is immutable, so concurrent readers can
-// share it; changing the spec creates a new geometry.
+// geometry maps each unit of an event to its row, segment and zone (see the package comment for these terms). It is
+// immutable, so concurrent readers can share it; changing the spec creates a new geometry.
 //
-// The seats of a row have consecutive indexes. To save memory, segmentNear stores the segment of only every 16th seat
-// (see stride). A lookup starts there and scans forward, usually by one or two segments.
+// A unit keeps its number for life. When an update of the spec adds rows, their units are numbered after all existing
+// ones. The numbering therefore depends on both the spec and the order in which rows were added (growthSteps).
 type geometry struct {
-	grown          []command.Growth
-	rows           []row     // ordered by first unit
-	segments       []segment // ordered by first unit, with a sentinel at the end
-	zones          []zone    // sorted by zoneKey
-	zoneKeys       []uint32  // the zoneKey of each zone, for binary search
-	order          []uint32  // segment indexes, grouped by zone and sorted front to back within each zone
-	segmentNear    []uint32  // segmentNear[i] is the segment that contains unit i*stride
-	units          uint32
-	tiers          int
-	generalSection []bool // whether each section is general admission
-	allocations    int    // number of allocations, including Public
-	hasExtras      bool
-	accessible     command.Accessible
-	afterAisle     unitSet // seats with an aisle between them and the seat before
-	wheelchairs    unitSet // wheelchair spaces
+	growthSteps        []command.Growth // the rows and general-admission places, in the order they were added
+	rows               []row            // ordered by first unit
+	segments           []segment        // ordered by first unit; an extra last element marks the end
+	zones              []zone           // sorted by zoneKey
+	zoneKeys           []uint32         // the zoneKey of each zone, for binary search
+	searchOrder        []uint32         // indexes into segments, zone by zone, and front to back within each zone
+	segmentHints       []uint32         // element i is the segment of unit i*unitsPerHint: see segmentOf
+	units              uint32
+	tiers              int
+	isGeneralAdmission []bool // indexed by section
+	allocations        int    // includes Public
+	hasExtras          bool
+	accessible         command.Accessible // how wheelchair spaces and companion seats are sold
+	afterAisle         unitSet            // seats with an aisle between them and the seat before
+	wheelchairs        unitSet            // wheelchair spaces
 
-	removed map[zone]int // number of removed seats, by section and tier
+	// removed counts the seats that the organizer has removed (see removal.go). Keys set only section and tier.
+	removed map[zone]int
 
-	// soldAs redirects allocations, for example sponsors' seats to Public once they are released for general sale. It
-	// is nil if none is redirected. Otherwise, the slice "described" keeps each seat's original allocation from the
-	// event's spec.
-	soldAs, described []holdfast.AllocationIndex
+	// soldAs says under which allocation the seats of each allocation are sold now: see Inventory.SetSpec. Zones use
+	// the result of this mapping.
+	soldAs []holdfast.AllocationIndex
+	// specAllocations has each unit's allocation in the spec, before soldAs is applied. It is nil if soldAs is nil.
+	specAllocations []holdfast.AllocationIndex
 }
 
 // unitSet is a bitmap of seats. The empty set is nil, so it costs no memory in the many events that do not need it.
@@ -45,9 +46,9 @@ type unitSet []uint64
 
 func (s unitSet) has(u uint32) bool { return s != nil && s[u/64]>>(u%64)&1 != 0 }
 
-func (s *unitSet) add(u, units uint32) {
+func (s *unitSet) add(u, unitsInEvent uint32) {
 	if *s == nil {
-		*s = make(unitSet, units/64+1)
+		*s = make(unitSet, unitsInEvent/64+1)
 	}
 	(*s)[u/64] |= 1 << (u % 64)
 }
@@ -61,31 +62,33 @@ type row struct {
 	tier         holdfast.TierIndex
 }
 
+// segment is a part of a row that has one allocation, one tier and no aisle.
 type segment struct {
-	first      uint32 // first unit; the segment ends where the next one begins
-	row        uint32
-	zone       uint32
-	orderIndex uint32 // position in geometry.order
+	first          uint32 // first unit; the segment ends where the next one begins
+	row            uint32 // index in geometry.rows
+	zone           uint32 // index in geometry.zones
+	searchPosition uint32 // index in geometry.searchOrder
 }
 
+// zone is the set of all segments that have the same allocation, section and tier.
 type zone struct {
 	section    holdfast.SectionIndex
 	tier       holdfast.TierIndex
 	allocation holdfast.AllocationIndex
 	general    bool
-	from, to   uint32 // the zone's segments are order[from:to]
-	firstGroup uint32 // index of the zone's first element in freeIndex.groupMax
+	from, to   uint32 // the zone's segments are geometry.searchOrder[from:to]
+	firstGroup uint32 // index of the zone's first segment group in freeIndex.groupBounds
 	units      uint32
 }
 
 const (
-	// stride is the number of units per entry of geometry.segmentNear. A smaller value needs more memory, and a larger
+	// unitsPerHint is the number of units per entry of geometry.segmentHints. A smaller value needs more memory, and a larger
 	// one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
-	stride = 16
+	unitsPerHint = 16
 
-	// generalRowUnits is the length of the artificial rows into which general admission is divided, so that a search
+	// unitsPerGeneralRow is the length of the artificial rows into which general admission is divided, so that a search
 	// can skip full rows.
-	generalRowUnits = command.RowSeatsMax
+	unitsPerGeneralRow = command.RowSeatsMax
 )
 
 // Compile-time check: a row's length fits into its field.
@@ -95,39 +98,38 @@ const _ = uint(math.MaxUint16 - command.RowSeatsMax)
 // seats keep their indexes, and new seats are numbered after them, section by section. For soldAs, see
 // Inventory.SetSpec.
 func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
-	// grown lists the rows and places in the order they were added to the event, which determines the unit numbers.
-	var grown []command.Growth
+	var growthSteps []command.Growth
 	if old != nil {
-		grown = slices.Clone(old.grown)
+		growthSteps = slices.Clone(old.growthSteps)
 	}
-	had := sectionSizes(grown, len(spec.Sections))
+	oldSizes := sectionSizes(growthSteps, len(spec.Sections))
 	for s := range spec.Sections {
 		size := sectionSize(&spec.Sections[s])
-		invariant.Require(size >= had[s], "an event update makes a section smaller")
-		if add := size - had[s]; add > 0 {
-			grown = appendGrowth(grown, command.Growth{Section: holdfast.SectionIndex(s), Count: add})
+		invariant.Require(size >= oldSizes[s], "an event update makes a section smaller")
+		if added := size - oldSizes[s]; added > 0 {
+			growthSteps = appendGrowth(growthSteps, command.Growth{Section: holdfast.SectionIndex(s), Count: added})
 		}
 	}
-	return buildGeometry(spec, grown, soldAs)
+	return buildGeometry(spec, growthSteps, soldAs)
 }
 
-// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the list of added rows and places (grown)
-// does not add up to the section sizes in spec.
-func restoreGeometry(spec *command.EventSpec, grown []command.Growth) (*geometry, bool) {
-	for _, g := range grown {
+// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and places in growthSteps do not add up
+// to the section sizes in spec.
+func restoreGeometry(spec *command.EventSpec, growthSteps []command.Growth) (*geometry, bool) {
+	for _, g := range growthSteps {
 		if int(g.Section) >= len(spec.Sections) || g.Count == 0 || g.Count > holdfast.UnitsPerEventMax {
 			return nil, false
 		}
 	}
-	if len(grown) > holdfast.UnitsPerEventMax {
+	if len(growthSteps) > holdfast.UnitsPerEventMax {
 		return nil, false
 	}
-	for s, size := range sectionSizes(grown, len(spec.Sections)) {
+	for s, size := range sectionSizes(growthSteps, len(spec.Sections)) {
 		if size != sectionSize(&spec.Sections[s]) {
 			return nil, false
 		}
 	}
-	return buildGeometry(spec, grown, nil), true
+	return buildGeometry(spec, growthSteps, nil), true
 }
 
 // sectionSize returns the number of rows, or of places for general admission.
@@ -138,27 +140,27 @@ func sectionSize(s *command.Section) uint32 {
 	return uint32(len(s.Rows))
 }
 
-func sectionSizes(grown []command.Growth, sections int) []uint32 {
+func sectionSizes(growthSteps []command.Growth, sections int) []uint32 {
 	size := make([]uint32, sections)
-	for _, g := range grown {
+	for _, g := range growthSteps {
 		size[g.Section] += g.Count
 	}
 	return size
 }
 
-// appendGrowth appends g to grown. If the last element is for the same section, it merges the two instead.
-func appendGrowth(grown []command.Growth, g command.Growth) []command.Growth {
-	if n := len(grown); n > 0 && grown[n-1].Section == g.Section {
-		grown[n-1].Count += g.Count
-		return grown
+// appendGrowth appends g to growthSteps. If the last element is for the same section, it merges the two instead.
+func appendGrowth(growthSteps []command.Growth, g command.Growth) []command.Growth {
+	if n := len(growthSteps); n > 0 && growthSteps[n-1].Section == g.Section {
+		growthSteps[n-1].Count += g.Count
+		return growthSteps
 	}
-	return append(grown, g)
+	return append(growthSteps, g)
 }
 
-func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []holdfast.AllocationIndex) *geometry {
-	g := &geometry{grown: grown, soldAs: soldAs, tiers: len(spec.Tiers), allocations: 1 + len(spec.Allocations), accessible: spec.Accessible}
+func buildGeometry(spec *command.EventSpec, growthSteps []command.Growth, soldAs []holdfast.AllocationIndex) *geometry {
+	g := &geometry{growthSteps: growthSteps, soldAs: soldAs, tiers: len(spec.Tiers), allocations: 1 + len(spec.Allocations), accessible: spec.Accessible}
 	for i := range spec.Sections {
-		g.generalSection = append(g.generalSection, spec.Sections[i].General())
+		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
 	g.removed = map[zone]int{}
 	for at, units := range spec.RemovedUnits() {
@@ -169,10 +171,10 @@ func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []hol
 	bySection := g.numberRows(spec)
 	allocation := g.assignAllocations(spec, bySection)
 	if soldAs != nil {
-		g.described, allocation = allocation, slices.Clone(allocation)
-		for u, described := range allocation {
-			allocation[u] = soldAs[described]
-			g.allocations = max(g.allocations, 1+int(soldAs[described]))
+		g.specAllocations, allocation = allocation, slices.Clone(allocation)
+		for u, inSpec := range allocation {
+			allocation[u] = soldAs[inSpec]
+			g.allocations = max(g.allocations, 1+int(soldAs[inSpec]))
 		}
 	}
 	for _, section := range spec.Extras() {
@@ -191,19 +193,19 @@ func buildGeometry(spec *command.EventSpec, grown []command.Growth, soldAs []hol
 // numberRows assigns indexes to all rows and seats. It returns the row indexes of each section.
 func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 	bySection := make([][]uint32, len(spec.Sections))
-	for _, step := range g.grown {
+	for _, step := range g.growthSteps {
 		s := step.Section
 		section := &spec.Sections[s]
 		for left := step.Count; left > 0; {
 			r := row{first: g.units, section: s, tier: section.Tier, ordinal: uint32(len(bySection[s]))}
 			if section.General() {
-				r.count = uint16(min(left, generalRowUnits))
+				r.count = uint16(min(left, unitsPerGeneralRow))
 				left -= uint32(r.count)
 			} else {
-				described := &section.Rows[r.ordinal]
-				r.count = described.Seats
-				if described.Tier != holdfast.AnyTier {
-					r.tier = described.Tier
+				specRow := &section.Rows[r.ordinal]
+				r.count = specRow.Seats
+				if specRow.Tier != holdfast.AnyTier {
+					r.tier = specRow.Tier
 				}
 				left--
 			}
@@ -221,7 +223,7 @@ func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			rows := bySection[span.Section]
-			if !g.generalSection[span.Section] {
+			if !g.isGeneralAdmission[span.Section] {
 				rows = rows[span.Row : span.Row+1]
 			}
 			begin := uint32(0) // offset of row r in a general-admission section; 0 for a row of seats
@@ -246,52 +248,53 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	for r := range g.rows {
 		row := &g.rows[r]
 		row.firstSegment = uint32(len(g.segments))
-		var runs []command.SeatRun // the row's seat ranges from the spec that the loop has not reached yet
-		if !g.generalSection[row.section] {
-			runs = spec.Sections[row.section].Rows[row.ordinal].Runs
+		var seatRanges []command.SeatRun // the spec's seat ranges for this row that are still ahead
+		if !g.isGeneralAdmission[row.section] {
+			seatRanges = spec.Sections[row.section].Rows[row.ordinal].Runs
 		}
-		tier, nextRun := row.tier, uint32(0)
+		tier, nextRangeAt := row.tier, uint32(0)
 		for i := range uint32(row.count) {
 			u := row.first + i
-			cut := i == 0 || allocation[u] != allocation[u-1]
-			if len(runs) > 0 && i == nextRun {
-				cut = g.beginRun(row, &runs[0], u, &tier) || cut
-				nextRun += uint32(runs[0].Seats)
-				runs = runs[1:]
+			split := i == 0 || allocation[u] != allocation[u-1]
+			if len(seatRanges) > 0 && i == nextRangeAt {
+				split = g.beginSeatRange(row, &seatRanges[0], u, &tier) || split
+				nextRangeAt += uint32(seatRanges[0].Seats)
+				seatRanges = seatRanges[1:]
 			}
-			if cut {
+			if split {
 				g.segments = append(g.segments, segment{first: u, row: uint32(r), zone: zoneKey(allocation[u], row.section, tier)})
 			}
-			if u%stride == 0 {
-				g.segmentNear = append(g.segmentNear, uint32(len(g.segments)-1))
+			if u%unitsPerHint == 0 {
+				g.segmentHints = append(g.segmentHints, uint32(len(g.segments)-1))
 			}
 		}
 	}
 	g.segments = append(g.segments, segment{first: g.units, row: uint32(len(g.rows))})
 }
 
-// beginRun records the aisle and wheelchair spaces of a SeatRun, a range of seats in the spec that starts at seat u. It
-// updates *tier from the preceding seats' tier to this range's tier. It returns true if the row must be split into a
-// new segment at u.
-func (g *geometry) beginRun(row *row, run *command.SeatRun, u uint32, tier *holdfast.TierIndex) (cut bool) {
-	if run.Aisle {
+// beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and wheelchair
+// spaces, and sets *tier to the range's tier. It reports whether a new segment must begin at u, which is the case after
+// an aisle or a change of tier.
+func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
+	if seats.Aisle {
 		g.afterAisle.add(u, g.units)
 	}
-	for i := uint32(0); i < uint32(run.Seats) && run.Access == command.WheelchairSpace; i++ {
+	for i := uint32(0); i < uint32(seats.Seats) && seats.Access == command.WheelchairSpace; i++ {
 		g.wheelchairs.add(u+i, g.units)
 	}
-	before := *tier
-	if *tier = run.Tier; run.Tier == holdfast.AnyTier {
+	previousTier := *tier
+	if *tier = seats.Tier; seats.Tier == holdfast.AnyTier {
 		*tier = row.tier
 	}
-	return run.Aisle || *tier != before
+	return seats.Aisle || *tier != previousTier
 }
 
-// zoneKey orders zones by allocation, then section, then tier.
+// zoneKey packs a zone's identity into one number, which sorts by allocation, then section, then tier.
 func zoneKey(a holdfast.AllocationIndex, s holdfast.SectionIndex, t holdfast.TierIndex) uint32 {
 	return uint32(a)<<24 | uint32(s)<<8 | uint32(t)
 }
 
+// groupByZone builds zones, zoneKeys and searchOrder from the segments.
 func (g *geometry) groupByZone() {
 	segments := g.segments[:len(g.segments)-1]
 	for i := range segments {
@@ -301,24 +304,24 @@ func (g *geometry) groupByZone() {
 	g.zoneKeys = slices.Clone(slices.Compact(g.zoneKeys))
 	g.zones = make([]zone, len(g.zoneKeys))
 	for i := range segments {
-		c, _ := slices.BinarySearch(g.zoneKeys, segments[i].zone)
-		segments[i].zone = uint32(c)
-		g.zones[c].to++ // temporarily used as the zone's segment count
+		zoneIndex, _ := slices.BinarySearch(g.zoneKeys, segments[i].zone)
+		segments[i].zone = uint32(zoneIndex)
+		g.zones[zoneIndex].to++ // temporarily used as the zone's segment count
 	}
 	position, groups := uint32(0), uint32(0)
-	for c, key := range g.zoneKeys {
-		count := g.zones[c].to
+	for zoneIndex, key := range g.zoneKeys {
+		count := g.zones[zoneIndex].to
 		section := holdfast.SectionIndex(key >> 8)
-		g.zones[c] = zone{section: section, tier: holdfast.TierIndex(key), allocation: holdfast.AllocationIndex(key >> 24),
-			general: g.generalSection[section], from: position, to: position, firstGroup: groups}
+		g.zones[zoneIndex] = zone{section: section, tier: holdfast.TierIndex(key), allocation: holdfast.AllocationIndex(key >> 24),
+			general: g.isGeneralAdmission[section], from: position, to: position, firstGroup: groups}
 		position += count
-		groups += (count + groupSegments - 1) / groupSegments
+		groups += (count + segmentsPerGroup - 1) / segmentsPerGroup
 	}
-	g.order = make([]uint32, len(segments))
+	g.searchOrder = make([]uint32, len(segments))
 	for i := range segments {
 		z := &g.zones[segments[i].zone]
-		segments[i].orderIndex = z.to
-		g.order[z.to] = uint32(i)
+		segments[i].searchPosition = z.to
+		g.searchOrder[z.to] = uint32(i)
 		z.to++
 		z.units += g.segments[i+1].first - segments[i].first
 	}
@@ -327,9 +330,10 @@ func (g *geometry) groupByZone() {
 // len returns the number of units.
 func (g *geometry) len() int { return int(g.units) }
 
-// segmentOf returns the number of the unit's segment.
+// segmentOf returns the index of the unit's segment. To save memory, segmentHints has the answer only for every 16th
+// unit. The lookup starts there and scans forward, usually by one or two segments.
 func (g *geometry) segmentOf(u holdfast.SeatIndex) uint32 {
-	s := g.segmentNear[u/stride]
+	s := g.segmentHints[u/unitsPerHint]
 	for g.segments[s+1].first <= uint32(u) {
 		s++
 	}
@@ -339,7 +343,7 @@ func (g *geometry) segmentOf(u holdfast.SeatIndex) uint32 {
 // segmentEnd returns the first unit after a segment.
 func (g *geometry) segmentEnd(s uint32) uint32 { return g.segments[s+1].first }
 
-// zoneOf returns the number of the unit's zone.
+// zoneOf returns the index of the unit's zone.
 func (g *geometry) zoneOf(u holdfast.SeatIndex) uint32 { return g.segments[g.segmentOf(u)].zone }
 
 // rowOf returns the unit's row.

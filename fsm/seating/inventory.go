@@ -11,12 +11,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// Counts has the number of units in each state.
+// Counts has the number of units in each state, indexed by holdfast.SeatState.
 type Counts [holdfast.SeatStates]uint32
 
-// Inventory holds the state of every seat of one event, in a copy-on-write array with 8 bytes per seat. The counters
-// and the free-seat index are derived from that array. All state changes go through Transition, which keeps them in
-// sync.
+// Inventory holds the state of every unit of one event, in a copy-on-write array with 8 bytes per unit. The counters
+// and the index of free units are derived from that array. All state changes go through Transition, which keeps them in
+// sync. The zero value is ready for SetSpec or Read.
 type Inventory struct {
 	units    container.Array[unit]
 	geometry *geometry
@@ -26,12 +26,12 @@ type Inventory struct {
 	free       freeIndex
 }
 
-// unit is the stored state of one seat or general-admission place. Its two fields share a struct to save cache misses:
-// every state change reads both, and in a large event those reads take most of the time.
+// unit is the stored state of one unit. Every state change reads both fields, so they are kept side by side: in a large
+// event, cache misses take most of the time.
 type unit struct {
-	// packed holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of the
+	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of the
 	// seat's hold or order, or 0 for a free or blocked seat.
-	packed uint32
+	stateAndOwner uint32
 	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
 	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
 	next uint32
@@ -72,78 +72,81 @@ var allowedTransitions = [holdfast.SeatStates]uint8{
 	holdfast.Blocked: 1 << holdfast.Free,
 }
 
-// SetSpec applies a new or changed event spec. Added seats start out free. soldAs redirects allocations, for example
-// sponsors' seats to Public once they are released for general sale (see EventSpec.AllocationsAt).
-func (v *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
-	v.setGeometry(newGeometry(spec, v.geometry, soldAs))
+// SetSpec applies a new or changed event spec. Added seats start out free.
+//
+// soldAs comes from EventSpec.AllocationsAt: the seats of allocation i are sold to requests for allocation soldAs[i].
+// For example, the sponsors' allocation maps to Public once its seats go on general sale. Nil means that each
+// allocation maps to itself.
+func (inv *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.AllocationIndex) {
+	inv.setGeometry(newGeometry(spec, inv.geometry, soldAs))
 }
 
 // SoldAs returns the soldAs mapping that was last passed to SetSpec.
-func (v *Inventory) SoldAs() []holdfast.AllocationIndex { return v.geometry.soldAs }
+func (inv *Inventory) SoldAs() []holdfast.AllocationIndex { return inv.geometry.soldAs }
 
-func (v *Inventory) setGeometry(g *geometry) {
-	invariant.Require(g.len() >= v.Len(), "an event update removes units")
-	v.units.Grow(g.len())
-	v.recomputeFor(g)
+func (inv *Inventory) setGeometry(g *geometry) {
+	invariant.Require(g.len() >= inv.Len(), "an event update removes units")
+	inv.units.Grow(g.len())
+	inv.recomputeFor(g)
 }
 
 // recomputeFor switches to geometry g, and rebuilds the counters and the free-seat index. This takes a few milliseconds
 // per million seats.
-func (v *Inventory) recomputeFor(g *geometry) {
-	invariant.Require(v.Len() == g.len(), "the inventory and the geometry have different numbers of units")
-	v.geometry = g
-	v.zoneCounts = make([]Counts, len(g.zones))
-	v.free = newFreeIndex(g)
+func (inv *Inventory) recomputeFor(g *geometry) {
+	invariant.Require(inv.Len() == g.len(), "the inventory and the geometry have different numbers of units")
+	inv.geometry = g
+	inv.zoneCounts = make([]Counts, len(g.zones))
+	inv.free = newFreeIndex(g)
 	for s := range g.segments[:len(g.segments)-1] {
-		counts := &v.zoneCounts[g.segments[s].zone]
+		counts := &inv.zoneCounts[g.segments[s].zone]
 		for u := g.segments[s].first; u < g.segmentEnd(uint32(s)); u++ {
-			state := v.State(holdfast.SeatIndex(u))
+			state := inv.State(holdfast.SeatIndex(u))
 			invariant.Require(state < holdfast.SeatStates, "a unit has an unknown state")
 			counts[state]++
 			if state == holdfast.Free {
-				v.free.set(u)
+				inv.free.set(u)
 			}
 		}
-		v.computeBounds(uint32(s))
+		inv.computeBounds(uint32(s))
 	}
 }
 
-// Recompute computes the fields that a snapshot does not store.
-func (v *Inventory) Recompute() { v.recomputeFor(v.geometry) }
+// Recompute rebuilds the counters and the index of free units, which a snapshot does not store. Call it after Read.
+func (inv *Inventory) Recompute() { inv.recomputeFor(inv.geometry) }
 
 // Freeze returns a read-only copy that later changes do not affect. Another goroutine may call Len, State, Owner, Next
-// and AppendStates on it until the pin l is released.
-func (v *Inventory) Freeze(l *container.Pin) Inventory {
-	return Inventory{units: v.units.Freeze(l), geometry: v.geometry}
+// and AppendStates on it until pin is released.
+func (inv *Inventory) Freeze(pin *container.Pin) Inventory {
+	return Inventory{units: inv.units.Freeze(pin), geometry: inv.geometry}
 }
 
 // Len returns the number of units.
-func (v *Inventory) Len() int { return v.units.Len() }
+func (inv *Inventory) Len() int { return inv.units.Len() }
 
-func (v *Inventory) State(u holdfast.SeatIndex) holdfast.SeatState {
-	return holdfast.SeatState(v.units.At(uint32(u)).packed & stateMask)
+func (inv *Inventory) State(u holdfast.SeatIndex) holdfast.SeatState {
+	return holdfast.SeatState(inv.units.At(uint32(u)).stateAndOwner & stateMask)
 }
 
 // Owner returns the hold or order that owns the seat, as an index into the shard's table of holds. It returns 0 if
 // there is none.
-func (v *Inventory) Owner(u holdfast.SeatIndex) uint32 {
-	return v.units.At(uint32(u)).packed >> stateBits
+func (inv *Inventory) Owner(u holdfast.SeatIndex) uint32 {
+	return inv.units.At(uint32(u)).stateAndOwner >> stateBits
 }
 
-// RenumberOwners updates each seat's owner after the holds were copied to a new table. slots maps a hold's old index to
-// its new one.
-func (v *Inventory) RenumberOwners(slots []uint32) {
-	for u := range holdfast.SeatIndex(v.Len()) {
-		if owner := v.Owner(u); slots[owner] != owner {
-			v.units.Edit(uint32(u)).packed = pack(v.State(u), slots[owner])
+// RenumberOwners updates each seat's owner after the holds were copied to a new table. newIndex maps a hold's old index
+// to its new one.
+func (inv *Inventory) RenumberOwners(newIndex []uint32) {
+	for u := range holdfast.SeatIndex(inv.Len()) {
+		if owner := inv.Owner(u); newIndex[owner] != owner {
+			inv.units.Edit(uint32(u)).stateAndOwner = pack(inv.State(u), newIndex[owner])
 		}
 	}
 }
 
 // AppendStates appends the state of every unit, one byte each.
-func (v *Inventory) AppendStates(b []byte) []byte {
-	for u := range v.Len() {
-		b = append(b, byte(v.State(holdfast.SeatIndex(u))))
+func (inv *Inventory) AppendStates(b []byte) []byte {
+	for u := range inv.Len() {
+		b = append(b, byte(inv.State(holdfast.SeatIndex(u))))
 	}
 	return b
 }
@@ -151,93 +154,96 @@ func (v *Inventory) AppendStates(b []byte) []byte {
 // Transition changes a seat's state. owner is the index of the seat's hold or order, or 0 for a change between Free and
 // Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
 // twice.
-func (v *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
-	if word := v.units.At(uint32(u)).packed; word != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
-		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(word&stateMask), word>>stateBits, from, owner)
+func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
+	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) && !faultinject.Active(faultinject.DoubleSell) {
+		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d", u, holdfast.SeatState(current&stateMask), current>>stateBits, from, owner)
 	}
 	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
 	}
-	free := from == holdfast.Free || to == holdfast.Free
-	blocked := from == holdfast.Blocked || to == holdfast.Blocked
-	if owner > ownerMax || (owner == 0) != (free && blocked) {
+	involvesFree := from == holdfast.Free || to == holdfast.Free
+	involvesBlocked := from == holdfast.Blocked || to == holdfast.Blocked
+	if owner > ownerMax || (owner == 0) != (involvesFree && involvesBlocked) {
 		invariant.Fail("unit %d cannot change from %s to %s with owner %d", u, from, to, owner)
 	}
-	moved := v.units.Edit(uint32(u))
-	moved.packed = pack(to, owner)
+	stored := inv.units.Edit(uint32(u))
+	stored.stateAndOwner = pack(to, owner)
 	if to == holdfast.Free {
-		moved.next = 0
+		stored.next = 0
 	}
 
-	s := v.geometry.segmentOf(u)
-	counts := &v.zoneCounts[v.geometry.segments[s].zone]
+	s := inv.geometry.segmentOf(u)
+	counts := &inv.zoneCounts[inv.geometry.segments[s].zone]
 	invariant.Require(counts[from] > 0, "a seat counter would become negative")
 	counts[from]--
 	counts[to]++
 	if faultinject.Active(faultinject.CounterOff) && from == holdfast.Paying && to == holdfast.Free {
 		counts[to]--
 	}
-	switch holdfast.Free {
-	case from:
-		v.free.clear(uint32(u))
-	case to:
-		v.markFree(uint32(u), s)
+	switch {
+	case from == holdfast.Free:
+		inv.free.clear(uint32(u))
+	case to == holdfast.Free:
+		inv.markFree(uint32(u), s)
 	}
 }
 
 // Link chains the units of one hold into a linked list, in the given order. The hold must already own all of them.
-func (v *Inventory) Link(units []holdfast.SeatIndex) {
+func (inv *Inventory) Link(units []holdfast.SeatIndex) {
 	for i, u := range units {
 		next := uint32(0)
 		if i+1 < len(units) {
 			next = uint32(units[i+1]) + 1
 		}
-		if old := v.units.At(uint32(u)).next; old&linkMask != next {
-			v.units.Edit(uint32(u)).next = old&^linkMask | next
+		if old := inv.units.At(uint32(u)).next; old&linkMask != next {
+			inv.units.Edit(uint32(u)).next = old&^linkMask | next
 		}
 	}
 }
 
-// Prefetch reads the unit and its segment, so that the processor loads them into its cache.
-func (v *Inventory) Prefetch(u holdfast.SeatIndex) uint64 {
-	g := v.geometry
-	near := g.segmentNear[u/stride]
-	return uint64(v.units.At(uint32(u)).packed + g.segments[near].zone + g.segments[near+1].first)
+// Prefetch reads the unit and its segment, so that the processor loads them into its cache. The result has no meaning;
+// it only keeps the compiler from removing the reads.
+func (inv *Inventory) Prefetch(u holdfast.SeatIndex) uint64 {
+	g := inv.geometry
+	near := g.segmentHints[u/unitsPerHint]
+	return uint64(inv.units.At(uint32(u)).stateAndOwner + g.segments[near].zone + g.segments[near+1].first)
 }
 
 // Tier returns the unit's price tier.
-func (v *Inventory) Tier(u holdfast.SeatIndex) holdfast.TierIndex { return v.geometry.tier(u) }
+func (inv *Inventory) Tier(u holdfast.SeatIndex) holdfast.TierIndex { return inv.geometry.tier(u) }
 
 // Section returns the unit's section.
-func (v *Inventory) Section(u holdfast.SeatIndex) holdfast.SectionIndex { return v.geometry.section(u) }
-
-// Allocation returns the unit's allocation.
-func (v *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
-	return v.geometry.allocation(u)
+func (inv *Inventory) Section(u holdfast.SeatIndex) holdfast.SectionIndex {
+	return inv.geometry.section(u)
 }
 
-// Grown lists the rows and places of the event in the order they were added, which determines the unit numbers: see
-// command.NewLayout.
-func (v *Inventory) Grown() []command.Growth { return v.geometry.grown }
+// Allocation returns the unit's allocation.
+func (inv *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
+	return inv.geometry.allocation(u)
+}
+
+// Grown lists the event's rows and general-admission places in the order they were added. That order determines the
+// unit numbers: see command.NewLayout.
+func (inv *Inventory) Grown() []command.Growth { return inv.geometry.growthSteps }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
-func (v *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
+func (inv *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
 	// The field stores the next index plus one. At the end of the list it is 0, and subtracting 1 wraps around to
 	// noSeat.
-	return holdfast.SeatIndex(v.units.At(uint32(u)).next&linkMask - 1)
+	return holdfast.SeatIndex(inv.units.At(uint32(u)).next&linkMask - 1)
 }
 
 // PriceType returns the price type that the buyer chose for the unit; 0 for a unit without a hold.
-func (v *Inventory) PriceType(u holdfast.SeatIndex) holdfast.PriceTypeIndex {
-	return holdfast.PriceTypeIndex(v.units.At(uint32(u)).next >> linkBits)
+func (inv *Inventory) PriceType(u holdfast.SeatIndex) holdfast.PriceTypeIndex {
+	return holdfast.PriceTypeIndex(inv.units.At(uint32(u)).next >> linkBits)
 }
 
 // SetPriceType sets the seat's price type, such as "child". Call it only for a seat that is in a hold or is being added
 // to one.
-func (v *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
-	if v.PriceType(u) != t {
-		moved := v.units.Edit(uint32(u))
-		moved.next = moved.next&linkMask | uint32(t)<<linkBits
+func (inv *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
+	if inv.PriceType(u) != t {
+		stored := inv.units.Edit(uint32(u))
+		stored.next = stored.next&linkMask | uint32(t)<<linkBits
 	}
 }
 
@@ -245,63 +251,63 @@ func (v *Inventory) SetPriceType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex
 const noSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // Total returns the number of units in each state, for the whole event.
-func (v *Inventory) Total() (sum Counts) {
-	for c := range v.zoneCounts {
-		sum.add(&v.zoneCounts[c])
+func (inv *Inventory) Total() (sum Counts) {
+	for zoneIndex := range inv.zoneCounts {
+		sum.add(&inv.zoneCounts[zoneIndex])
 	}
 	return sum
 }
 
 // BySection returns the number of units in each state, per section.
-func (v *Inventory) BySection() []Counts {
-	sums := make([]Counts, len(v.geometry.generalSection))
-	for c := range v.zoneCounts {
-		sums[v.geometry.zones[c].section].add(&v.zoneCounts[c])
+func (inv *Inventory) BySection() []Counts {
+	sums := make([]Counts, len(inv.geometry.isGeneralAdmission))
+	for zoneIndex := range inv.zoneCounts {
+		sums[inv.geometry.zones[zoneIndex].section].add(&inv.zoneCounts[zoneIndex])
 	}
 	return sums
 }
 
 // ByTier returns the number of units in each state, per price tier.
-func (v *Inventory) ByTier() []Counts {
-	sums := make([]Counts, v.geometry.tiers)
-	for c := range v.zoneCounts {
-		sums[v.geometry.zones[c].tier].add(&v.zoneCounts[c])
+func (inv *Inventory) ByTier() []Counts {
+	sums := make([]Counts, inv.geometry.tiers)
+	for zoneIndex := range inv.zoneCounts {
+		sums[inv.geometry.zones[zoneIndex].tier].add(&inv.zoneCounts[zoneIndex])
 	}
 	return sums
 }
 
 // Taken returns how many units of a tier are held, in payment or sold.
-func (v *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
-	for c := range v.zoneCounts {
-		if v.geometry.zones[c].tier == t {
-			count += v.zoneCounts[c][holdfast.Held] + v.zoneCounts[c][holdfast.Paying] + v.zoneCounts[c][holdfast.Sold]
+func (inv *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
+	for zoneIndex := range inv.zoneCounts {
+		if inv.geometry.zones[zoneIndex].tier == t {
+			count += inv.zoneCounts[zoneIndex][holdfast.Held] + inv.zoneCounts[zoneIndex][holdfast.Paying] + inv.zoneCounts[zoneIndex][holdfast.Sold]
 		}
 	}
 	return count
 }
 
-// ByAllocation returns the number of seats in each state, per allocation. Reserved seats that have been released for
-// general sale count as holdfast.Public, which has index 0.
-func (v *Inventory) ByAllocation() []Counts {
-	sums := make([]Counts, v.geometry.allocations)
-	for c := range v.zoneCounts {
-		if a := v.geometry.zones[c].allocation; a != Extras {
-			sums[a].add(&v.zoneCounts[c])
+// ByAllocation returns the number of seats in each state, per allocation. Seats count under the allocation that they are
+// sold as now (see SetSpec), so sponsors' seats that have gone on general sale count as holdfast.Public.
+func (inv *Inventory) ByAllocation() []Counts {
+	sums := make([]Counts, inv.geometry.allocations)
+	for zoneIndex := range inv.zoneCounts {
+		if a := inv.geometry.zones[zoneIndex].allocation; a != Extras {
+			sums[a].add(&inv.zoneCounts[zoneIndex])
 		}
 	}
 	return sums
 }
 
-// ByDescribedAllocation is like ByAllocation, but counts each seat under its original allocation in the event's spec,
-// even if it has been released for general sale. If there are such seats, it has to scan the whole inventory.
-func (v *Inventory) ByDescribedAllocation() []Counts {
-	if v.geometry.soldAs == nil {
-		return v.ByAllocation()
+// ByDescribedAllocation is like ByAllocation, but counts each seat under the allocation that the spec gives it,
+// ignoring soldAs. Unless soldAs is nil, it has to scan the whole inventory.
+func (inv *Inventory) ByDescribedAllocation() []Counts {
+	if inv.geometry.soldAs == nil {
+		return inv.ByAllocation()
 	}
-	sums := make([]Counts, len(v.geometry.soldAs))
-	for u, allocation := range v.geometry.described {
-		if !v.IsExtra(holdfast.SeatIndex(u)) {
-			sums[allocation][v.State(holdfast.SeatIndex(u))]++
+	sums := make([]Counts, len(inv.geometry.soldAs))
+	for u, allocation := range inv.geometry.specAllocations {
+		if !inv.IsExtra(holdfast.SeatIndex(u)) {
+			sums[allocation][inv.State(holdfast.SeatIndex(u))]++
 		}
 	}
 	return sums
@@ -313,65 +319,67 @@ func (c *Counts) add(d *Counts) {
 	}
 }
 
-// Check compares the counters and the index of free units with the units, and returns a message for each difference.
-func (v *Inventory) Check() (problems []string) {
+// Check recomputes the counters and the index of free units from the unit states. It returns a message for each
+// difference from the values in use.
+func (inv *Inventory) Check() (problems []string) {
 	report := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
-	if v.geometry.len() != v.Len() {
-		report("%d units, but the geometry has %d", v.Len(), v.geometry.len())
+	if inv.geometry.len() != inv.Len() {
+		report("%d units, but the geometry has %d", inv.Len(), inv.geometry.len())
 		return problems
 	}
-	counts := make([]Counts, len(v.zoneCounts))
-	for s := range v.geometry.order {
-		seg := v.geometry.segments[s]
-		for u := seg.first; u < v.geometry.segmentEnd(uint32(s)); u++ {
-			state := v.State(holdfast.SeatIndex(u))
+	counts := make([]Counts, len(inv.zoneCounts))
+	for s := range inv.geometry.searchOrder {
+		seg := inv.geometry.segments[s]
+		for u := seg.first; u < inv.geometry.segmentEnd(uint32(s)); u++ {
+			state := inv.State(holdfast.SeatIndex(u))
 			if state >= holdfast.SeatStates {
 				report("unit %d has the unknown state %d", u, state)
 				continue
 			}
 			counts[seg.zone][state]++
-			if v.free.has(u) != (state == holdfast.Free) {
+			if inv.free.has(u) != (state == holdfast.Free) {
 				report("unit %d is %s, but its bit in the index of free units is wrong", u, state)
 			}
-			if owned := v.Owner(holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
-				report("unit %d is %s with owner %d", u, state, v.Owner(holdfast.SeatIndex(u)))
-			} else if !owned && v.units.At(u).next != 0 {
-				report("unit %d has no owner but a link to unit %d", u, v.Next(holdfast.SeatIndex(u)))
+			if owned := inv.Owner(holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
+				report("unit %d is %s with owner %d", u, state, inv.Owner(holdfast.SeatIndex(u)))
+			} else if !owned && inv.units.At(u).next != 0 {
+				report("unit %d has no owner but a link to unit %d", u, inv.Next(holdfast.SeatIndex(u)))
 			}
 		}
-		z := &v.geometry.zones[seg.zone]
-		longest := uint8(v.free.longestRun(seg.first, v.geometry.segmentEnd(uint32(s)), runLengthMax))
-		if run, group, top := v.free.segmentMax[seg.orderIndex], v.free.groupMax[z.group(seg.orderIndex)], v.free.zoneMax[seg.zone]; run < longest || group < run || top < group {
-			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d", s, longest, run, group, top)
+		z := &inv.geometry.zones[seg.zone]
+		longest := uint8(inv.free.longestRun(seg.first, inv.geometry.segmentEnd(uint32(s)), runLengthMax))
+		if segmentBound, groupBound, zoneBound := inv.free.segmentBounds[seg.searchPosition], inv.free.groupBounds[z.group(seg.searchPosition)], inv.free.zoneBounds[seg.zone]; segmentBound < longest || groupBound < segmentBound || zoneBound < groupBound {
+			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d", s, longest, segmentBound, groupBound, zoneBound)
 		}
 	}
-	for c := range counts {
-		if counts[c] != v.zoneCounts[c] {
-			report("zone %d: counters %v, recount %v", c, v.zoneCounts[c], counts[c])
+	for zoneIndex := range counts {
+		if counts[zoneIndex] != inv.zoneCounts[zoneIndex] {
+			report("zone %d: counters %v, recount %v", zoneIndex, inv.zoneCounts[zoneIndex], counts[zoneIndex])
 		}
 	}
 	return problems
 }
 
-// Write writes the inventory to a snapshot: first the order in which rows were added (see Grown), then the state of
+// Write writes the inventory to a snapshot: first the order in which rows were added (see GrowthSteps), then the state of
 // each seat.
-func (v *Inventory) Write(f *frame.Writer) {
+func (inv *Inventory) Write(f *frame.Writer) {
 	f.Record()
-	f.U32(uint32(len(v.geometry.grown)))
-	for _, g := range v.geometry.grown {
+	f.U32(uint32(len(inv.geometry.growthSteps)))
+	for _, g := range inv.geometry.growthSteps {
 		f.Record()
 		f.U16(uint16(g.Section))
 		f.U32(g.Count)
 	}
-	for u := range uint32(v.Len()) {
+	for u := range uint32(inv.Len()) {
 		f.Record()
-		f.U32(v.units.At(u).packed)
-		f.U32(v.units.At(u).next)
+		f.U32(inv.units.At(u).stateAndOwner)
+		f.U32(inv.units.At(u).next)
 	}
 }
 
-func (v *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
-	var grown []command.Growth
+// Read decodes the snapshot data produced by Write. The caller must call Recompute afterwards.
+func (inv *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
+	var growthSteps []command.Growth
 	units := uint64(0) // lower bound on the number of units: a whole row counts as one
 	for range f.Count("growth steps", holdfast.UnitsPerEventMax) {
 		g := command.Growth{Section: holdfast.SectionIndex(f.U16()), Count: f.U32()}
@@ -381,25 +389,25 @@ func (v *Inventory) Read(f *frame.Reader, spec *command.EventSpec) {
 		if f.Failed() {
 			return
 		}
-		grown = append(grown, g)
+		growthSteps = append(growthSteps, g)
 	}
-	geometry, ok := restoreGeometry(spec, grown)
+	geometry, ok := restoreGeometry(spec, growthSteps)
 	if !ok {
 		f.Fail("the growth steps do not match the event description")
 		return
 	}
-	v.geometry = geometry
-	v.units.Grow(geometry.len())
+	inv.geometry = geometry
+	inv.units.Grow(geometry.len())
 	for u := range uint32(geometry.len()) {
 		if f.Failed() {
 			return
 		}
-		*v.units.Edit(u) = unit{packed: f.U32(), next: f.U32()}
+		*inv.units.Edit(u) = unit{stateAndOwner: f.U32(), next: f.U32()}
 	}
 }
 
 // requestsOnly reports whether req asks only for seat u, and u is the last seat in its current hold's list. It is used
 // only to trigger a deliberate bug (see package faultinject).
-func requestsOnly(v *Inventory, u holdfast.SeatIndex, req *Request) bool {
-	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && v.Next(u) == noSeat
+func requestsOnly(inv *Inventory, u holdfast.SeatIndex, req *Request) bool {
+	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && inv.Next(u) == noSeat
 }

@@ -13,9 +13,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestMovePanicsOnUnexpectedState checks that Transition panics on state changes that only a buggy caller would
+// TestTransitionPanicsOnUnexpectedState checks that Transition panics on state changes that only a buggy caller would
 // request.
-func TestMovePanicsOnUnexpectedState(t *testing.T) {
+func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
 	const free, held, paying, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked
 	for _, c := range []struct {
 		what     string
@@ -38,29 +38,29 @@ func TestMovePanicsOnUnexpectedState(t *testing.T) {
 		{"an owner number above the maximum", free, free, held, ownerMax + 1},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			v := newInventory(t, stadium(1, 1))
-			bring(v, 5, c.is, 7)
+			inv := newInventory(t, stadium(1, 1))
+			putInState(inv, 5, c.is, 7)
 			defer func() {
 				err, _ := recover().(error)
 				if bug := (*invariant.Error)(nil); !errors.As(err, &bug) {
 					t.Errorf("no assertion failed: %v", err)
 				}
 			}()
-			v.Transition(5, c.from, c.to, c.owner)
+			inv.Transition(5, c.from, c.to, c.owner)
 		})
 	}
 }
 
-// bring puts a free unit into the given state, using only valid transitions.
-func bring(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint32) {
+// putInState puts a free unit into the given state, using only valid transitions.
+func putInState(inv *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint32) {
 	switch to {
 	case holdfast.Free:
 	case holdfast.Blocked:
-		v.Transition(u, holdfast.Free, holdfast.Blocked, 0)
+		inv.Transition(u, holdfast.Free, holdfast.Blocked, 0)
 	default:
-		v.Transition(u, holdfast.Free, holdfast.Held, owner)
+		inv.Transition(u, holdfast.Free, holdfast.Held, owner)
 		if to != holdfast.Held {
-			v.Transition(u, holdfast.Held, to, owner)
+			inv.Transition(u, holdfast.Held, to, owner)
 		}
 	}
 }
@@ -68,9 +68,9 @@ func bring(v *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, owner uint
 func TestCountersEqualARecount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := drawSpec(t)
-		v, h := newInventory(t, spec), newPlainHouse(spec)
+		inv, h := newInventory(t, spec), newReferenceInventory(spec)
 		for range rapid.IntRange(0, 8).Draw(t, "moves") {
-			moveAbout(t, v, h)
+			changeRandomStates(t, inv, h)
 		}
 		var total Counts
 		sections, tiers, allocations := make([]Counts, len(spec.Sections)), make([]Counts, len(spec.Tiers)), make([]Counts, 1+len(spec.Allocations))
@@ -81,75 +81,75 @@ func TestCountersEqualARecount(t *testing.T) {
 			tiers[at.tier][s]++
 			allocations[at.allocation][s]++
 		}
-		if v.Total() != total || !slices.Equal(v.BySection(), sections) || !slices.Equal(v.ByTier(), tiers) || !slices.Equal(v.ByAllocation(), allocations) {
-			t.Fatalf("%v %v %v %v; recounted %v %v %v %v", v.Total(), v.BySection(), v.ByTier(), v.ByAllocation(), total, sections, tiers, allocations)
+		if inv.Total() != total || !slices.Equal(inv.BySection(), sections) || !slices.Equal(inv.ByTier(), tiers) || !slices.Equal(inv.ByAllocation(), allocations) {
+			t.Fatalf("%v %v %v %v; recounted %v %v %v %v", inv.Total(), inv.BySection(), inv.ByTier(), inv.ByAllocation(), total, sections, tiers, allocations)
 		}
 	})
 }
 
 func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
-	v := newInventory(t, stadium(1, 1))
+	inv := newInventory(t, stadium(1, 1))
 	follow := func(first holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-		for u := first; int(u) < v.Len(); u = v.Next(u) {
+		for u := first; int(u) < inv.Len(); u = inv.Next(u) {
 			units = append(units, u)
 		}
 		return units
 	}
 	units := []holdfast.SeatIndex{7, 3, 0, 12}
 	for _, u := range units {
-		v.Transition(u, holdfast.Free, holdfast.Held, 1)
+		inv.Transition(u, holdfast.Free, holdfast.Held, 1)
 	}
-	v.Link(units)
+	inv.Link(units)
 	if got := follow(7); !slices.Equal(got, units) {
 		t.Errorf("followed %v, want %v", got, units)
 	}
 	swapped := []holdfast.SeatIndex{12, 7}
 	for _, u := range []holdfast.SeatIndex{3, 0} {
-		v.Transition(u, holdfast.Held, holdfast.Free, 1)
+		inv.Transition(u, holdfast.Held, holdfast.Free, 1)
 	}
-	v.Link(swapped)
+	inv.Link(swapped)
 	if got := follow(12); !slices.Equal(got, swapped) {
 		t.Errorf("after a swap followed %v, want %v", got, swapped)
 	}
-	v.check(t)
+	inv.check(t)
 }
 
 func TestFrozenInventoryDoesNotChange(t *testing.T) {
-	v := newInventory(t, stadium(1, 100))
-	v.hold(scattered(3))
-	before, l := v.AppendStates(nil), &container.Pin{}
-	frozen := v.Freeze(l)
-	v.hold(scattered(2))
-	v.setGeometry(newGeometry(stadium(2, 100), v.geometry, nil))
+	inv := newInventory(t, stadium(1, 100))
+	inv.hold(scattered(3))
+	before, l := inv.AppendStates(nil), &container.Pin{}
+	frozen := inv.Freeze(l)
+	inv.hold(scattered(2))
+	inv.setGeometry(newGeometry(stadium(2, 100), inv.geometry, nil))
 	if got := frozen.AppendStates(nil); !slices.Equal(got, before) {
 		t.Error("the state view changed")
 	}
-	if frozen.Owner(0) == v.Owner(0) && frozen.Len() == v.Len() {
+	if frozen.Owner(0) == inv.Owner(0) && frozen.Len() == inv.Len() {
 		t.Error("the inventory did not change")
 	}
 	l.Release()
 }
 
 func TestCheckFindsEveryDamage(t *testing.T) {
-	for what, damage := range map[string]func(v *Inventory){
-		"a bit of a state flips in memory":          func(v *Inventory) { v.units.Edit(3).packed ^= 1 },
-		"an unknown state":                          func(v *Inventory) { v.units.Edit(3).packed = 6 },
-		"a held seat loses its owner":               func(v *Inventory) { v.units.Edit(1).packed = pack(holdfast.Held, 0) },
-		"a free seat has an owner":                  func(v *Inventory) { v.units.Edit(3).packed = 9 << stateBits },
-		"a free seat is in a chain":                 func(v *Inventory) { v.units.Edit(3).next = 2 },
-		"a free seat is missing from the index":     func(v *Inventory) { v.free.clear(3) },
-		"a held seat is in the index of free seats": func(v *Inventory) { v.free.set(1) },
-		"a bound is too low for its row":            func(v *Inventory) { v.free.segmentMax[0] = 1 },
-		"a bound is too low for a block":            func(v *Inventory) { v.free.groupMax[0] = 1 },
-		"a bound is too low for a class":            func(v *Inventory) { v.free.zoneMax[0] = 1 },
-		"a counter is wrong":                        func(v *Inventory) { v.zoneCounts[0][holdfast.Sold]++ },
-		"a unit is missing":                         func(v *Inventory) { v.units = container.Array[unit]{} },
+	for what, damage := range map[string]func(inv *Inventory){
+		"a bit of a state flips in memory":          func(inv *Inventory) { inv.units.Edit(3).stateAndOwner ^= 1 },
+		"an unknown state":                          func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 6 },
+		"a held seat loses its owner":               func(inv *Inventory) { inv.units.Edit(1).stateAndOwner = pack(holdfast.Held, 0) },
+		"a free seat has an owner":                  func(inv *Inventory) { inv.units.Edit(3).stateAndOwner = 9 << stateBits },
+		"a free seat is in a chain":                 func(inv *Inventory) { inv.units.Edit(3).next = 2 },
+		"a free seat is missing from the index":     func(inv *Inventory) { inv.free.clear(3) },
+		"a held seat is in the index of free seats": func(inv *Inventory) { inv.free.set(1) },
+		"a bound is too low for its row":            func(inv *Inventory) { inv.free.segmentBounds[0] = 1 },
+		"a bound is too low for a block":            func(inv *Inventory) { inv.free.groupBounds[0] = 1 },
+		"a bound is too low for a class":            func(inv *Inventory) { inv.free.zoneBounds[0] = 1 },
+		"a counter is wrong":                        func(inv *Inventory) { inv.zoneCounts[0][holdfast.Sold]++ },
+		"a unit is missing":                         func(inv *Inventory) { inv.units = container.Array[unit]{} },
 	} {
-		v := newInventory(t, stadium(1, 1))
-		v.Transition(1, holdfast.Free, holdfast.Held, 7)
-		v.check(t)
-		damage(v)
-		if len(v.Check()) == 0 {
+		inv := newInventory(t, stadium(1, 1))
+		inv.Transition(1, holdfast.Free, holdfast.Held, 7)
+		inv.check(t)
+		damage(inv)
+		if len(inv.Check()) == 0 {
 			t.Errorf("not detected: %s", what)
 		}
 	}
@@ -173,13 +173,13 @@ func TestAMillionUnitsFitIn15MB(t *testing.T) {
 		return m.HeapAlloc
 	}
 	before := heap()
-	v := newInventory(t, spec)
-	v.hold(scattered(2))
-	if got := heap() - before; v.Len() != 1_000_000 || got > 15_000_000 {
-		t.Errorf("%d units cost %d bytes", v.Len(), got)
+	inv := newInventory(t, spec)
+	inv.hold(scattered(2))
+	if got := heap() - before; inv.Len() != 1_000_000 || got > 15_000_000 {
+		t.Errorf("%d units cost %d bytes", inv.Len(), got)
 	} else {
-		t.Logf("%d units cost %d bytes", v.Len(), got)
+		t.Logf("%d units cost %d bytes", inv.Len(), got)
 	}
-	runtime.KeepAlive(v)
+	runtime.KeepAlive(inv)
 	runtime.KeepAlive(spec)
 }

@@ -38,7 +38,7 @@ func TestOrphanRule(t *testing.T) {
 		{"two rows, one with an orphan: suggestions for both", []string{"....", "......"}, []string{"**..", ".**..."}, []string{"**..", "**...."}},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			d := drawHouse(t, c.rows...)
+			d := inventoryFromDrawing(t, c.rows...)
 			req := &Request{Own: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
 			want := holdfast.OK
 			if c.instead != nil {
@@ -80,7 +80,7 @@ func TestBestSeatsAvoidOrphans(t *testing.T) {
 		{"but not in another row", []string{"...", "...."}, []string{"**.", "...."}, 2},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			d := drawHouse(t, c.rows...)
+			d := inventoryFromDrawing(t, c.rows...)
 			req := bestOf(c.n, true)
 			var got Picker
 			if o := got.Pick(d.v, req); o != holdfast.OK {

@@ -29,24 +29,24 @@ func newInventory(tb rapid.TB, spec *command.EventSpec) *Inventory {
 	if err := spec.Validate(); err != nil {
 		tb.Fatal(err)
 	}
-	v := &Inventory{}
-	v.SetSpec(spec, nil)
-	return v
+	inv := &Inventory{}
+	inv.SetSpec(spec, nil)
+	return inv
 }
 
 // check fails the test if the inventory's counters or index are wrong.
-func (v *Inventory) check(t *testing.T) {
+func (inv *Inventory) check(t *testing.T) {
 	t.Helper()
-	if problems := v.Check(); len(problems) > 0 {
+	if problems := inv.Check(); len(problems) > 0 {
 		t.Fatal(problems)
 	}
 }
 
 // hold changes each free seat u to Held if taken(u) is true.
-func (v *Inventory) hold(taken func(u uint32) bool) {
-	for u := range uint32(v.Len()) {
-		if v.State(holdfast.SeatIndex(u)) == holdfast.Free && taken(u) {
-			v.Transition(holdfast.SeatIndex(u), holdfast.Free, holdfast.Held, 1)
+func (inv *Inventory) hold(taken func(u uint32) bool) {
+	for u := range uint32(inv.Len()) {
+		if inv.State(holdfast.SeatIndex(u)) == holdfast.Free && taken(u) {
+			inv.Transition(holdfast.SeatIndex(u), holdfast.Free, holdfast.Held, 1)
 		}
 	}
 }
@@ -74,14 +74,14 @@ func BenchmarkBest(b *testing.B) {
 		{"lastRowAndPairs", func(u uint32) bool { return u < 99_990 && u%20%3 == 0 }},
 		{"soldOut", func(uint32) bool { return true }},
 	} {
-		v := newInventory(b, stadium(1, 5000))
-		v.hold(house.taken)
+		inv := newInventory(b, stadium(1, 5000))
+		inv.hold(house.taken)
 		for _, req := range []*Request{bestOf(2, true), bestOf(4, true), bestOf(4, false)} {
 			b.Run(fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent), func(b *testing.B) {
 				b.ReportAllocs()
 				var c Picker
 				for b.Loop() {
-					c.Pick(v, req)
+					c.Pick(inv, req)
 				}
 			})
 		}
@@ -90,30 +90,30 @@ func BenchmarkBest(b *testing.B) {
 
 // BenchmarkBestOfManySections searches the maximum number of sections, of which only the last has free seats.
 func BenchmarkBestOfManySections(b *testing.B) {
-	v := newInventory(b, stadium(command.SectionsMax, 2))
-	v.hold(func(u uint32) bool { return int(u) < v.Len()-10 })
+	inv := newInventory(b, stadium(command.SectionsMax, 2))
+	inv.hold(func(u uint32) bool { return int(u) < inv.Len()-10 })
 	req := bestOf(2, true)
 	var c Picker
 	for b.Loop() {
-		c.Pick(v, req)
+		c.Pick(inv, req)
 	}
 }
 
 // BenchmarkNear searches alternatives to two taken seats in the first row, when only the last row has free seats.
 func BenchmarkNear(b *testing.B) {
-	v := newInventory(b, stadium(1, 5000))
-	v.hold(func(u uint32) bool { return u < 99_990 })
+	inv := newInventory(b, stadium(1, 5000))
+	inv.hold(func(u uint32) bool { return u < 99_990 })
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{8, 9}, Count: 2}}}
 	b.ReportAllocs()
 	var c Picker
 	for b.Loop() {
-		c.Explain(v, req, c.Pick(v, req))
+		c.Explain(inv, req, c.Pick(inv, req))
 	}
 }
 
 // BenchmarkNamed picks, holds and releases two explicitly requested seats.
 func BenchmarkNamed(b *testing.B) {
-	v := newInventory(b, stadium(10, 5000))
+	inv := newInventory(b, stadium(10, 5000))
 	seats := make([]holdfast.SeatIndex, 2)
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats, Count: 2}}}
 	b.ReportAllocs()
@@ -121,33 +121,33 @@ func BenchmarkNamed(b *testing.B) {
 	for i := 0; b.Loop(); i++ {
 		seats[0] = holdfast.SeatIndex(i*7919%500_000) * 2
 		seats[1] = seats[0] + 1
-		c.Pick(v, req)
+		c.Pick(inv, req)
 		for _, u := range c.Units {
-			v.Transition(u, holdfast.Free, holdfast.Held, 1)
+			inv.Transition(u, holdfast.Free, holdfast.Held, 1)
 		}
-		v.Link(c.Units)
+		inv.Link(c.Units)
 		for _, u := range c.Units {
-			v.Transition(u, holdfast.Held, holdfast.Free, 1)
+			inv.Transition(u, holdfast.Held, holdfast.Free, 1)
 		}
 	}
 }
 
 // BenchmarkSellThrough holds the best pair of free seats until all 1,000,000 are held, and reports the time per pair.
 func BenchmarkSellThrough(b *testing.B) {
-	v := newInventory(b, stadium(10, 5000))
+	inv := newInventory(b, stadium(10, 5000))
 	req := bestOf(2, true)
 	b.ReportAllocs()
 	var c Picker
 	for b.Loop() {
-		if c.Pick(v, req) != holdfast.OK {
+		if c.Pick(inv, req) != holdfast.OK {
 			b.StopTimer()
-			v = newInventory(b, stadium(10, 5000))
+			inv = newInventory(b, stadium(10, 5000))
 			b.StartTimer()
 		}
 		for _, u := range c.Units {
-			v.Transition(u, holdfast.Free, holdfast.Held, 1)
+			inv.Transition(u, holdfast.Free, holdfast.Held, 1)
 		}
-		v.Link(c.Units)
+		inv.Link(c.Units)
 	}
 }
 
@@ -155,9 +155,9 @@ func BenchmarkSellThrough(b *testing.B) {
 // restore.
 func BenchmarkRebuild(b *testing.B) {
 	spec := stadium(10, 5000)
-	v := newInventory(b, spec)
-	v.hold(scattered(2))
+	inv := newInventory(b, spec)
+	inv.hold(scattered(2))
 	for b.Loop() {
-		v.recomputeFor(newGeometry(spec, v.geometry, nil))
+		inv.recomputeFor(newGeometry(spec, inv.geometry, nil))
 	}
 }

@@ -21,13 +21,13 @@ import (
 
 // drawn is a test inventory built from an ASCII drawing of the seats.
 type drawn struct {
-	v     *Inventory
+	inv   *Inventory
 	spec  *command.EventSpec
 	lines []string
 	own   []holdfast.SeatIndex
 }
 
-func drawHouse(tb testing.TB, lines ...string) *drawn {
+func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	tb.Helper()
 	d := &drawn{lines: lines, spec: &command.EventSpec{Name: "play", Currency: "eur", Tiers: []command.Tier{{Name: "near"}, {Name: "far"}}}}
 	apart := command.Allocation{Name: "apart"}
@@ -54,10 +54,10 @@ func drawHouse(tb testing.TB, lines ...string) *drawn {
 	d.v = newInventory(tb, d.spec)
 	for u, mark := range d.marks() {
 		if i := strings.IndexRune("hpsb", mark); i >= 0 {
-			bring(d.v, holdfast.SeatIndex(u), []holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
+			putInState(d.v, holdfast.SeatIndex(u), []holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
 		}
 		if mark == 'o' {
-			bring(d.v, holdfast.SeatIndex(u), holdfast.Held, 8)
+			putInState(d.v, holdfast.SeatIndex(u), holdfast.Held, 8)
 			d.own = append(d.own, holdfast.SeatIndex(u))
 		}
 	}
@@ -139,7 +139,7 @@ func TestBestSeats(t *testing.T) {
 		{"own seats are not counted twice", any, 4, []string{".oos"}, []string{holdfast.SoldOut.String()}},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			d := drawHouse(t, c.rows...)
+			d := inventoryFromDrawing(t, c.rows...)
 			c.want.Count = c.n
 			var got Picker
 			o := got.Pick(d.v, &Request{Selections: []command.SeatSelection{c.want}, Own: d.own})
@@ -153,15 +153,15 @@ func TestBestSeats(t *testing.T) {
 	}
 }
 
-// TestRefusalsAndAlternatives requests seats that are unavailable. Each case has three drawings, in which * marks the
-// requested seats (named), the unavailable ones (taken) and the suggested ones (nearBy).
+// TestRefusalsAndAlternatives requests seats that are unavailable. Besides the rows, each case has three drawings, in
+// which * marks the requested, the unavailable and the suggested seats.
 func TestRefusalsAndAlternatives(t *testing.T) {
 	const notForYou, sold, paying, held = holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld
 	for _, c := range []struct {
-		rule                 string
-		rows                 []string
-		named, taken, nearBy []string
-		outcome              holdfast.Outcome
+		rule                              string
+		rows                              []string
+		requested, unavailable, suggested []string
+		outcome                           holdfast.Outcome
 	}{
 		{"the nearest seats in the row", []string{".......hh..."}, []string{".......**..."}, []string{".......**..."}, []string{".....**hh..."}, held},
 		{"one of two is unavailable: near both", []string{"...h...."}, []string{"..**...."}, []string{"...*...."}, []string{".**h...."}, held},
@@ -179,17 +179,17 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 		{"own seats are neither unavailable nor suggested", []string{"ooh..."}, []string{".**..."}, []string{"..*..."}, []string{"ooh**."}, held},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			d := drawHouse(t, c.rows...)
-			req := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.named...)}}}
+			d := inventoryFromDrawing(t, c.rows...)
+			req := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}}}
 			var got Picker
 			if o := got.Pick(d.v, req); o != c.outcome {
 				t.Errorf("got %s, want %s", o, c.outcome)
 			}
 			got.Explain(d.v, req, c.outcome)
-			if want := starred(c.taken...); !slices.Equal(got.Unavailable, want) {
+			if want := starred(c.unavailable...); !slices.Equal(got.Unavailable, want) {
 				t.Errorf("unavailable %v, want %v", got.Unavailable, want)
 			}
-			if want := starred(c.nearBy...); !slices.Equal(got.Alternatives, want) {
+			if want := starred(c.suggested...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 			}
 			d.v.check(t)
@@ -200,7 +200,7 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 // TestSelectionsDoNotOverlap: a request with several selections never gets the same seat twice. Explicitly requested
 // seats are picked first, and then the other selections in order.
 func TestSelectionsDoNotOverlap(t *testing.T) {
-	d := drawHouse(t, "......")
+	d := inventoryFromDrawing(t, "......")
 	best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}
 	var got Picker
 	o := got.Pick(d.v, &Request{Selections: []command.SeatSelection{best, {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}}, best}})
@@ -217,16 +217,16 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 	spec := &command.EventSpec{Name: "festival", Currency: "eur", Tiers: []command.Tier{{Name: "day"}},
 		Sections: []command.Section{{Name: "field", Capacity: 6}}}
-	v := newInventory(t, spec)
-	bring(v, 1, holdfast.Sold, 7)
-	bring(v, 4, holdfast.Held, 7)
+	inv := newInventory(t, spec)
+	putInState(inv, 1, holdfast.Sold, 7)
+	putInState(inv, 4, holdfast.Held, 7)
 	for _, c := range []struct {
 		n       uint8
 		outcome holdfast.Outcome
 		units   []holdfast.SeatIndex
 	}{{1, holdfast.OK, []holdfast.SeatIndex{0}}, {4, holdfast.OK, []holdfast.SeatIndex{0, 2, 3, 5}}, {5, holdfast.NotEnough, nil}, {6, holdfast.SoldOut, nil}} {
 		var got Picker
-		o := got.Pick(v, &Request{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: c.n}}})
+		o := got.Pick(inv, &Request{Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: c.n}}})
 		if o != c.outcome || !slices.Equal(got.Units, c.units) {
 			t.Errorf("%d units: %s, %v; want %s, %v", c.n, o, got.Units, c.outcome, c.units)
 		}
@@ -236,7 +236,7 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 	// suggests other free places of the section.
 	var got Picker
 	req := &Request{Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1, 2}}}}
-	got.Explain(v, req, got.Pick(v, req))
+	got.Explain(inv, req, got.Pick(inv, req))
 	if want := []holdfast.SeatIndex{0, 2}; !slices.Equal(got.Alternatives, want) {
 		t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 	}
@@ -244,8 +244,8 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 
 // TestPickAllocatesNothing checks that a reused Picker allocates no memory, for several kinds of selection.
 func TestPickAllocatesNothing(t *testing.T) {
-	v := newInventory(t, stadium(3, 200))
-	v.hold(scattered(3))
+	inv := newInventory(t, stadium(3, 200))
+	inv.hold(scattered(3))
 	asks := []*Request{bestOf(2, true), bestOf(7, false), bestOf(64, true)}
 	for u := range holdfast.SeatIndex(100) {
 		asks = append(asks, &Request{NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{u, u + 1}}}})
@@ -253,7 +253,7 @@ func TestPickAllocatesNothing(t *testing.T) {
 	var c Picker
 	all := func() {
 		for _, req := range asks {
-			c.Explain(v, req, c.Pick(v, req))
+			c.Explain(inv, req, c.Pick(inv, req))
 		}
 	}
 	all()

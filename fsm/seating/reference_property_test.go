@@ -17,21 +17,21 @@ func TestPickerAgainstTheReference(t *testing.T) { rapid.Check(t, comparePicks) 
 
 func comparePicks(t *rapid.T) {
 	versions := []*command.EventSpec{drawSpec(t)}
-	var v Inventory
-	v.setGeometry(newGeometry(versions[0], nil, nil))
-	h := newPlainHouse(versions...)
+	var inv Inventory
+	inv.setGeometry(newGeometry(versions[0], nil, nil))
+	h := newReferenceInventory(versions...)
 	var c Picker
 	for range rapid.IntRange(1, 12).Draw(t, "rounds") {
 		spec := versions[len(versions)-1]
 		switch rapid.IntRange(0, 9).Draw(t, "round") {
 		case 0:
 			versions = append(versions, drawUpdate(t, spec))
-			v.setGeometry(newGeometry(versions[len(versions)-1], v.geometry, nil))
+			inv.setGeometry(newGeometry(versions[len(versions)-1], inv.geometry, nil))
 			state := h.state
-			h = newPlainHouse(versions...)
+			h = newReferenceInventory(versions...)
 			copy(h.state, state)
 		case 1, 2, 3, 4:
-			moveAbout(t, &v, h)
+			changeRandomStates(t, &inv, h)
 		default:
 			var own []holdfast.SeatIndex
 			for u := range h.units {
@@ -39,23 +39,23 @@ func comparePicks(t *rapid.T) {
 					own = append(own, holdfast.SeatIndex(u))
 				}
 			}
-			compare(t, &v, h, &c, drawAsk(t, spec, h, own))
+			compare(t, &inv, h, &c, drawRequest(t, spec, h, own))
 		}
-		if problems := v.Check(); len(problems) > 0 {
+		if problems := inv.Check(); len(problems) > 0 {
 			t.Fatalf("%s%s", strings.Join(problems, "\n"), h.drawn())
 		}
 	}
 }
 
-// moveAbout changes the states of random seats, using only allowed transitions.
-func moveAbout(t *rapid.T, v *Inventory, h *plainHouse) {
+// changeRandomStates changes the states of random seats, using only allowed transitions.
+func changeRandomStates(t *rapid.T, inv *Inventory, h *referenceInventory) {
 	from := rapid.IntRange(0, len(h.units)-1).Draw(t, "move from")
 	to := min(len(h.units), from+rapid.IntRange(1, max(60, len(h.units))).Draw(t, "move"))
 	dense := rapid.IntRange(1, 4).Draw(t, "one in")
 	goal := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "into"))
 	for u := from; u < to; u++ {
 		if s := h.state[u]; allowedTransitions[s]>>goal&1 != 0 && (u*7+from)%dense == 0 {
-			v.Transition(holdfast.SeatIndex(u), s, goal, ownerIn(s, goal))
+			inv.Transition(holdfast.SeatIndex(u), s, goal, ownerIn(s, goal))
 			h.state[u] = goal
 		}
 	}
@@ -70,13 +70,13 @@ func ownerIn(from, to holdfast.SeatState) uint32 {
 }
 
 // compare applies the same request to both implementations.
-func compare(t *rapid.T, v *Inventory, h *plainHouse, p *Picker, req *Request) {
+func compare(t *rapid.T, inv *Inventory, h *referenceInventory, p *Picker, req *Request) {
 	o, units, taken, near := h.ask(req)
-	got := p.Pick(v, req)
+	got := p.Pick(inv, req)
 	if got != o || !sameUnits(p.Units, units) {
 		t.Fatalf("%+v: %s %v, in the reference %s %v%s", req, got, p.Units, o, units, h.drawn())
 	}
-	p.Explain(v, req, got)
+	p.Explain(inv, req, got)
 	if !sameUnits(p.Unavailable, taken) || !sameUnits(p.Alternatives, near) {
 		t.Fatalf("%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s", req, got, p.Unavailable, p.Alternatives, taken, near, h.drawn())
 	}
@@ -138,7 +138,7 @@ func drawRows(t *rapid.T, tiers []command.Tier, have, least int) (rows []command
 	if rapid.IntRange(0, 9).Draw(t, "deep") == 0 {
 		// Occasionally generate many rows, so that the free-seat index has to split them into several groups.
 		seats := rapid.IntRange(1, 3).Draw(t, "few seats")
-		for i := range 3*groupSegments + seats {
+		for i := range 3*segmentsPerGroup + seats {
 			rows = append(rows, command.Row{Label: fmt.Sprint(have + i), First: 1, Tier: holdfast.AnyTier, Seats: uint16(seats + i%2)})
 		}
 		return rows
@@ -192,8 +192,8 @@ func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 	}
 }
 
-// drawAsk generates a random valid request: it names only existing units, each at most once.
-func drawAsk(t *rapid.T, spec *command.EventSpec, h *plainHouse, own []holdfast.SeatIndex) *Request {
+// drawRequest generates a random valid request: it names only existing units, each at most once.
+func drawRequest(t *rapid.T, spec *command.EventSpec, h *referenceInventory, own []holdfast.SeatIndex) *Request {
 	req := &Request{Own: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
 		Allocation: holdfast.AllocationIndex(rapid.IntRange(0, len(spec.Allocations)).Draw(t, "allocation"))}
 	var named []holdfast.SeatIndex

@@ -12,26 +12,26 @@ import (
 // A reference implementation of the rules in geometry.go, pick.go and orphan.go. It is slow but simple: it has no indexes
 // and checks every seat of every row.
 
-// plainUnit is the location of one unit.
-type plainUnit struct {
+// referenceUnit is the location of one unit.
+type referenceUnit struct {
 	section, row, position int  // in general admission the row is 0
 	general, aisle         bool // whether the unit is general admission, and whether an aisle precedes it
 	tier                   holdfast.TierIndex
 	allocation             holdfast.AllocationIndex
 }
 
-// plainHouse is the reference implementation of Inventory. It stores a venue's seats in plain slices.
-type plainHouse struct {
-	units []plainUnit
+// referenceInventory is the reference implementation of Inventory. It stores a venue's seats in plain slices.
+type referenceInventory struct {
+	units []referenceUnit
 	rows  [][][]int // seat indexes, by section, row and position
 	state []holdfast.SeatState
 	mine  []bool // units of the buyer's own hold, which count as free
 	gone  []bool // units that are already chosen, which do not count as free
 }
 
-// newPlainHouse builds the reference inventory from successive versions of an event description, oldest first.
-func newPlainHouse(versions ...*command.EventSpec) *plainHouse {
-	h := &plainHouse{}
+// newReferenceInventory builds the reference inventory from successive versions of an event description, oldest first.
+func newReferenceInventory(versions ...*command.EventSpec) *referenceInventory {
+	h := &referenceInventory{}
 	for _, spec := range versions {
 		for s := range spec.Sections {
 			section := &spec.Sections[s]
@@ -42,7 +42,7 @@ func newPlainHouse(versions ...*command.EventSpec) *plainHouse {
 				h.rows[s] = [][]int{nil}
 			}
 			for section.General() && len(h.rows[s][0]) < int(section.Capacity) {
-				h.add(plainUnit{section: s, position: len(h.rows[s][0]), general: true, tier: section.Tier})
+				h.add(referenceUnit{section: s, position: len(h.rows[s][0]), general: true, tier: section.Tier})
 			}
 			for r := len(h.rows[s]); !section.General() && r < len(section.Rows); r++ {
 				h.rows[s] = append(h.rows[s], nil)
@@ -54,26 +54,26 @@ func newPlainHouse(versions ...*command.EventSpec) *plainHouse {
 					if seat.Tier == holdfast.AnyTier {
 						seat.Tier = tier
 					}
-					h.add(plainUnit{section: s, row: r, position: p, tier: seat.Tier, aisle: seat.Aisle})
+					h.add(referenceUnit{section: s, row: r, position: p, tier: seat.Tier, aisle: seat.Aisle})
 				}
 			}
 		}
 	}
 	last := versions[len(versions)-1]
 	for u := range h.units {
-		h.units[u].allocation = plainAllocation(last, h.units[u])
+		h.units[u].allocation = referenceAllocation(last, h.units[u])
 	}
 	h.state = make([]holdfast.SeatState, len(h.units))
 	h.mine, h.gone = make([]bool, len(h.units)), make([]bool, len(h.units))
 	return h
 }
 
-func (h *plainHouse) add(u plainUnit) {
+func (h *referenceInventory) add(u referenceUnit) {
 	h.rows[u.section][u.row] = append(h.rows[u.section][u.row], len(h.units))
 	h.units = append(h.units, u)
 }
 
-func plainAllocation(spec *command.EventSpec, u plainUnit) holdfast.AllocationIndex {
+func referenceAllocation(spec *command.EventSpec, u referenceUnit) holdfast.AllocationIndex {
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			if int(span.Section) == u.section && int(span.Row) == u.row && int(span.First) <= u.position && u.position <= int(span.Last) {
@@ -84,19 +84,21 @@ func plainAllocation(spec *command.EventSpec, u plainUnit) holdfast.AllocationIn
 	return holdfast.Public
 }
 
-func (h *plainHouse) free(u int) bool {
+func (h *referenceInventory) free(u int) bool {
 	return !h.gone[u] && (h.mine[u] || h.state[u] == holdfast.Free)
 }
 
 // at reports whether a row has a free seat at a position.
-func (h *plainHouse) at(row []int, p int) bool { return p >= 0 && p < len(row) && h.free(row[p]) }
+func (h *referenceInventory) at(row []int, p int) bool {
+	return p >= 0 && p < len(row) && h.free(row[p])
+}
 
-func (h *plainHouse) alone(row []int, p int) bool {
+func (h *referenceInventory) alone(row []int, p int) bool {
 	return h.at(row, p) && (h.units[row[p]].aisle || !h.at(row, p-1)) && (!h.at(row, p+1) || h.units[row[p+1]].aisle)
 }
 
 // orphaned reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
-func (h *plainHouse) orphaned(row []int, take []int) bool {
+func (h *referenceInventory) orphaned(row []int, take []int) bool {
 	before := make([]bool, len(row))
 	for p := range row {
 		before[p] = h.alone(row, p)
@@ -116,7 +118,7 @@ func (h *plainHouse) orphaned(row []int, take []int) bool {
 
 // run returns the best n adjacent free seats of the given tier in a row, or nil if there are none. middle is their
 // preferred midpoint, doubled so that it can lie between two seats.
-func (h *plainHouse) run(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
+func (h *referenceInventory) run(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
 		run := row[first : first+n]
@@ -137,7 +139,7 @@ func (h *plainHouse) run(row []int, req *Request, tier holdfast.TierIndex, n, mi
 }
 
 // ask decides like Picker.Pick, and returns the unavailable seats and alternatives like Picker.Explain.
-func (h *plainHouse) ask(req *Request) (o holdfast.Outcome, units, taken, near []int) {
+func (h *referenceInventory) ask(req *Request) (o holdfast.Outcome, units, taken, near []int) {
 	for _, u := range req.Own {
 		h.mine[u] = true
 	}
@@ -146,12 +148,12 @@ func (h *plainHouse) ask(req *Request) (o holdfast.Outcome, units, taken, near [
 	for _, sel := range req.Selections {
 		for _, u := range sel.Seats {
 			named = append(named, int(u))
-			if shade := h.shade(int(u), req); shade != holdfast.OK {
+			if availability := h.availability(int(u), req); availability != holdfast.OK {
 				if !slices.Contains(req.Own, u) {
 					taken = append(taken, int(u))
 				}
-				if o == holdfast.OK || shade < o {
-					o = shade
+				if o == holdfast.OK || availability < o {
+					o = availability
 				}
 			}
 		}
@@ -165,7 +167,7 @@ func (h *plainHouse) ask(req *Request) (o holdfast.Outcome, units, taken, near [
 	}
 	orphans := false
 	if req.NoOrphans {
-		near, orphans = h.tidier(req, named)
+		near, orphans = h.breaksOrphanRule(req, named)
 	}
 	units = slices.Clone(named)
 	for _, u := range named {
@@ -191,7 +193,7 @@ func (h *plainHouse) ask(req *Request) (o holdfast.Outcome, units, taken, near [
 	return o, units, nil, nil
 }
 
-func (h *plainHouse) shade(u int, req *Request) holdfast.Outcome {
+func (h *referenceInventory) availability(u int, req *Request) holdfast.Outcome {
 	switch {
 	case h.units[u].allocation != req.Allocation || h.state[u] == holdfast.Blocked:
 		return holdfast.SeatRestricted
@@ -205,7 +207,7 @@ func (h *plainHouse) shade(u int, req *Request) holdfast.Outcome {
 	return holdfast.SeatHeld
 }
 
-func (h *plainHouse) any(req *Request, sel *command.SeatSelection) (got []int) {
+func (h *referenceInventory) any(req *Request, sel *command.SeatSelection) (got []int) {
 	if sel.Kind == command.SelectGeneral {
 		for u := range h.units {
 			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.free(u) {
@@ -234,7 +236,7 @@ func (h *plainHouse) any(req *Request, sel *command.SeatSelection) (got []int) {
 }
 
 // front returns the first row with a run of n free seats that matches the selection.
-func (h *plainHouse) front(req *Request, sel *command.SeatSelection, n int) []int {
+func (h *referenceInventory) front(req *Request, sel *command.SeatSelection, n int) []int {
 	for _, section := range h.rows {
 		for _, row := range section {
 			if run, _ := h.run(row, req, sel.Tier, n, 0); run != nil && h.fits(req, sel, run[0]) {
@@ -246,14 +248,14 @@ func (h *plainHouse) front(req *Request, sel *command.SeatSelection, n int) []in
 }
 
 // fits reports whether a unit matches a selection, whatever the unit's state.
-func (h *plainHouse) fits(req *Request, sel *command.SeatSelection, u int) bool {
+func (h *referenceInventory) fits(req *Request, sel *command.SeatSelection, u int) bool {
 	at := &h.units[u]
 	return at.allocation == req.Allocation && at.general == (sel.Kind == command.SelectGeneral) &&
 		(sel.Section == holdfast.AnySection || int(sel.Section) == at.section) &&
 		(at.general || sel.Tier == holdfast.AnyTier || sel.Tier == at.tier)
 }
 
-func (h *plainHouse) shortage(req *Request, sel *command.SeatSelection, chosen []int) holdfast.Outcome {
+func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, chosen []int) holdfast.Outcome {
 	left, heldByOthers := 0, 0
 	for u := range h.units {
 		if !h.fits(req, sel, u) || slices.Contains(chosen, u) {
@@ -274,8 +276,8 @@ func (h *plainHouse) shortage(req *Request, sel *command.SeatSelection, chosen [
 	return holdfast.SoldOut
 }
 
-// tidier reports whether the buyer's chosen seats break the NoOrphans rule and, if so, suggests other seats.
-func (h *plainHouse) tidier(req *Request, named []int) (near []int, broken bool) {
+// breaksOrphanRule reports whether the buyer's chosen seats break the NoOrphans rule and, if so, suggests other seats.
+func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near []int, broken bool) {
 	for s := range h.rows {
 		for _, row := range h.rows[s] {
 			chosen := slices.DeleteFunc(slices.Clone(row), func(u int) bool { return !slices.Contains(named, u) })
@@ -295,8 +297,8 @@ func (h *plainHouse) tidier(req *Request, named []int) (near []int, broken bool)
 	return near, broken
 }
 
-// near suggests other seats near the requested ones. missed is the requested seat that was unavailable.
-func (h *plainHouse) near(req *Request, named []int, missed int) []int {
+// near suggests other seats near the requested ones. missed is the first requested seat that was unavailable.
+func (h *referenceInventory) near(req *Request, named []int, missed int) []int {
 	at, n := h.units[missed], len(named)
 	section := h.rows[at.section]
 	if at.general {
@@ -330,7 +332,7 @@ func (h *plainHouse) near(req *Request, named []int, missed int) []int {
 }
 
 // drawn formats the units of every row, for test failure messages.
-func (h *plainHouse) drawn() string {
+func (h *referenceInventory) drawn() string {
 	var b strings.Builder
 	for s, rows := range h.rows {
 		for r, row := range rows {

@@ -6,77 +6,82 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
+// An organizer can remove seats from an event. Their unit numbers must not shift, so removed seats stay in the
+// inventory as Blocked units. The spec records how many units are removed under each removal key
+// (command.Layout.RemovalKey): a numbered seat has a key of its own, and all places of a general-admission section
+// share one.
+
 // Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
-func (v *Inventory) Layout(spec *command.EventSpec) *command.Layout {
-	layout, err := command.NewLayout(spec, v.Grown())
+func (inv *Inventory) Layout(spec *command.EventSpec) *command.Layout {
+	layout, err := command.NewLayout(spec, inv.Grown())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)
 	return layout
 }
 
 // IsTaken reports whether a unit belongs to a hold or order.
-func (v *Inventory) IsTaken(u holdfast.SeatIndex) bool { return v.Owner(u) != 0 }
+func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool { return inv.Owner(u) != 0 }
 
-// PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. Seats that
-// an organizer removes from the event are stored as blocked units. ok is false if held or sold units prevent a removal.
-func (v *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, free []holdfast.SeatIndex, ok bool) {
-	// more counts, per row or section, how many additional units must be removed. It starts as the total in next; the
-	// loop below subtracts the units that are already removed.
-	before, more := spec.RemovedUnits(), next.RemovedUnits()
-	if v.Len() == 0 || len(before) == 0 && len(more) == 0 {
+// PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. ok is false
+// if held or sold units prevent a removal.
+func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock []holdfast.SeatIndex, ok bool) {
+	// toRemove counts, per removal key, how many more units must be removed; it is negative if next brings units back.
+	// It starts as the total in next, and the loop below subtracts the units that are already removed.
+	alreadyRemoved, toRemove := spec.RemovedUnits(), next.RemovedUnits()
+	if inv.Len() == 0 || len(alreadyRemoved) == 0 && len(toRemove) == 0 {
 		return nil, nil, true
 	}
-	// blocked counts the units that the organizer has blocked, as opposed to those that are blocked because they were
-	// removed.
-	blocked := map[command.SeatLocation]int{}
-	for p, units := range before {
-		more[p] -= units
-		blocked[p] -= units
+	// blockedByHand counts the units that are blocked for another reason than removal. They can serve as removed units
+	// if there are not enough free ones.
+	blockedByHand := map[command.SeatLocation]int{}
+	for key, units := range alreadyRemoved {
+		toRemove[key] -= units
+		blockedByHand[key] -= units
 	}
-	partOf := v.Layout(spec).RemovalKey
+	keyOf := inv.Layout(spec).RemovalKey
 	// Go backwards, so that the highest-numbered free units are removed first.
-	for unit := holdfast.SeatIndex(v.Len()); unit > 0; {
+	for unit := holdfast.SeatIndex(inv.Len()); unit > 0; {
 		unit--
-		switch p := partOf(unit); v.State(unit) {
+		switch key := keyOf(unit); inv.State(unit) {
 		case holdfast.Free:
-			if more[p] > 0 {
+			if toRemove[key] > 0 {
 				block = append(block, unit)
-				more[p]--
+				toRemove[key]--
 			}
 		case holdfast.Blocked:
-			if blocked[p]++; more[p] < 0 {
-				free = append(free, unit)
-				more[p]++
+			if blockedByHand[key]++; toRemove[key] < 0 {
+				unblock = append(unblock, unit)
+				toRemove[key]++
 			}
 		}
 	}
-	for p := range more {
-		if more[p] > max(blocked[p], 0) {
+	for key := range toRemove {
+		if toRemove[key] > max(blockedByHand[key], 0) {
 			return nil, nil, false
 		}
 	}
-	return block, free, true
+	return block, unblock, true
 }
 
-// CanUnblock reports whether the units may be unblocked. Removed seats are stored as blocked units, so each row or
-// section must keep at least as many blocked units as were removed from it.
-func (v *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
+// CanUnblock reports whether the units may be unblocked. Each removal key must keep at least as many blocked units as
+// the spec has removed under it.
+func (inv *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
 	removed := spec.RemovedUnits()
 	if len(removed) == 0 {
 		return true
 	}
-	partOf, blocked := v.Layout(spec).RemovalKey, map[command.SeatLocation]int{}
-	for unit := range holdfast.SeatIndex(v.Len()) {
-		if v.State(unit) == holdfast.Blocked {
-			blocked[partOf(unit)]++
+	keyOf, blocked := inv.Layout(spec).RemovalKey, map[command.SeatLocation]int{}
+	for unit := range holdfast.SeatIndex(inv.Len()) {
+		if inv.State(unit) == holdfast.Blocked {
+			blocked[keyOf(unit)]++
 		}
 	}
 	for _, unit := range units {
-		if v.State(unit) == holdfast.Blocked {
-			blocked[partOf(unit)]--
+		if inv.State(unit) == holdfast.Blocked {
+			blocked[keyOf(unit)]--
 		}
 	}
-	for p, units := range removed {
-		if blocked[p] < units {
+	for key, units := range removed {
+		if blocked[key] < units {
 			return false
 		}
 	}

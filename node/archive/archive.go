@@ -1,5 +1,9 @@
-// Package archive keeps a copy of every applied log entry of a shard, even after Raft has truncated its own log. Verify
-// replays an archive offline and compares the resulting state with the saved snapshots.
+// Package archive keeps a copy of every applied log entry of a shard, even after Raft has truncated its own log. The
+// entries are stored in a sequence of files called segments. A checkpoint is a file with a snapshot of the shard's
+// state, from which a replay of the entries can start.
+//
+// A node writes its archive through Archive. Verify replays an archive offline, checks all invariants, and compares the
+// replayed state with the checkpoints. Replay returns the state at a given time, and Export selects files for a backup.
 package archive
 
 import (
@@ -13,10 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Archive keeps every applied log entry of one shard for verification and audits. It stores the entries in segment
-// files, along with checkpoints: snapshots of the state from which a replay can start. When the archive exceeds its
-// size limit, the oldest files are deleted, but never the newest checkpoint or the entries after it. See segment.go for
-// the file formats. An Archive is safe for concurrent use.
+// Archive writes the segments and checkpoints of one shard; segment.go has their formats. When the archive exceeds its
+// size limit, the oldest files are deleted, but never the newest checkpoint or the entries after it. An Archive is safe
+// for concurrent use.
 //
 // Append is called for every applied entry, so it only copies the entry to a buffer, and blocks only if that is full. A
 // goroutine writes the buffer to disk and syncs every few MiB.
@@ -27,12 +30,12 @@ type Archive struct {
 	changed       sync.Cond   // signalled whenever a field in this block changes
 	pending       recordBatch // records not yet written; keeps the latest index and checksum even when empty
 	flushDue      bool        // the pending records should be written now
-	syncRequested uint64      // a Sync waits for the records up to this index
+	syncRequested uint64      // a call of Sync is waiting for the records up to this index
 	durable       uint64      // the records up to this index are on disk
-	closing       bool
-	err           error // first error of the writer goroutine; never cleared
+	closing       bool        // Close has been called
+	err           error       // first error of the writer goroutine; never cleared
 
-	flush      *time.Timer
+	flush      *time.Timer   // sets flushDue after flushInterval
 	writerDone chan struct{} // closed when the writing goroutine has ended
 }
 
@@ -47,6 +50,7 @@ const (
 )
 
 // Open opens an archive. New entries are appended after its last complete record.
+// shards is the cluster's initial number of shards, which a replay of the directory (shard 0) needs.
 func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Archive, error) {
 	files, err := openSegmentStore(dir, shard, shards, limits)
 	if err != nil {
@@ -114,7 +118,7 @@ func (a *Archive) NeedsCheckpoint() bool { return a.files.needsCheckpoint() }
 // If the node installs a snapshot that is newer than the last archived entry, it must write that snapshot as a
 // checkpoint before the next Append. Otherwise a replay could not get past the missing entries.
 func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
-	gap := index > a.Last()
+	skipsEntries := index > a.Last()
 	// Sync the entries first, so that a crash cannot leave a checkpoint without the entries that precede it.
 	if err := a.Sync(); err != nil {
 		return err
@@ -122,7 +126,7 @@ func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 	if err := a.files.writeCheckpoint(index, state); err != nil {
 		return fmt.Errorf("archive: write a checkpoint: %w", err)
 	}
-	if gap {
+	if skipsEntries {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.pending = recordBatch{last: index}
@@ -155,10 +159,10 @@ func (a *Archive) requestFlush() {
 func (a *Archive) runWriter() {
 	defer close(a.writerDone)
 	a.writeLoop()
-	closed := a.files.close() // waits for the disk, so it must run before the mutex is taken
+	closeErr := a.files.close() // waits for the disk, so it must run before the mutex is taken
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.err = errors.Join(a.err, closed)
+	a.err = errors.Join(a.err, closeErr)
 }
 
 func (a *Archive) writeLoop() {

@@ -22,9 +22,9 @@ type exportedFile struct {
 	disk.File
 }
 
-// Export opens the files for a backup, up to the last entry appended before the call. The "since" argument is the index
-// of the oldest entry to include, if the archive still has it. If it is 0, the backup starts at the newest checkpoint.
-// Export may run concurrently with Append.
+// Export opens the files for a backup, up to the last entry appended before the call. since is the index of the oldest
+// entry to include, if the archive still has it. If since is 0, the backup starts at the newest checkpoint. Export may
+// run concurrently with Append.
 func (a *Archive) Export(since uint64) (*Export, error) {
 	last := a.Last()
 	if err := a.Sync(); err != nil {
@@ -36,6 +36,7 @@ func (a *Archive) Export(since uint64) (*Export, error) {
 func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// Start at the newest checkpoint that is old enough. If there is none, start as early as the archive allows.
 	from := uint64(0)
 	for _, c := range s.checkpoints {
 		if since == 0 || c.index <= since || from == 0 && (len(s.segments) == 0 || s.segments[0].index > 0) {
@@ -51,8 +52,9 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 			e.files = append(e.files, exportedFile{name, size, f})
 		}
 	}
-	// Entries are missing wherever the node installed a snapshot, and a replay needs the checkpoint written at that
-	// point. That can only be at the start of a segment or at the end of the archive, so collect those indexes.
+	// When a node installs a snapshot from the leader, its archive skips the entries that the snapshot replaces. To
+	// cross such a gap, a replay needs the checkpoint at its end. A gap always ends at the start of a segment or at the
+	// end of the archive, so include the checkpoints at those indexes.
 	segmentStarts := map[uint64]bool{last: true}
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true
@@ -74,7 +76,7 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 
 // WriteTar writes the files as a tar stream. Verify and Replay accept the extracted folder.
 //
-// It checks the checksums of the bytes that it writes, and that no segment is missing. If not, the error wraps
+// It also verifies each file's checksums, and that no segment is missing. If a check fails, the error wraps
 // disk.ErrDamaged, and the caller must discard the stream.
 func (e *Export) WriteTar(w io.Writer) error {
 	out := tar.NewWriter(w)
@@ -98,7 +100,7 @@ func (e *Export) WriteTar(w io.Writer) error {
 }
 
 // checkSegment checks that a segment is complete, and that it starts where the previous one ended or at a checkpoint.
-// Pass its result as previous for the next segment.
+// previous is the result of the call for the preceding segment, or nil.
 func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentReader) (*segmentReader, error) {
 	r, err := newSegmentReader(content)
 	for err == nil {

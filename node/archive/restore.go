@@ -17,8 +17,8 @@ type State struct {
 	Snapshot    []byte
 }
 
-// errUntil stops a replay when it reaches an entry written after the requested time.
-var errUntil = errors.New("the next entry is later")
+// errTimeReached stops a replay when it reaches an entry written after the requested time.
+var errTimeReached = errors.New("the next entry is later")
 
 // Replay verifies an archive as Verify does, and returns the shard's state as of the given time. If the time is zero,
 // it returns the state at the end of the archive. If the archive does not cover that time, it returns an error of kind
@@ -29,7 +29,7 @@ func Replay(path string, until time.Time) (State, error) {
 		return State{}, err
 	}
 	v.until = until
-	if err := v.run(nil); err != nil && !errors.Is(err, errUntil) {
+	if err := v.run(nil); err != nil && !errors.Is(err, errTimeReached) {
 		return State{}, err
 	}
 	if err := v.checkInvariants(); err != nil {
@@ -38,7 +38,7 @@ func Replay(path string, until time.Time) (State, error) {
 	return State{Shards: v.shards, Index: v.machine.Index(), Term: v.term, Snapshot: v.machine.snapshot()}, nil
 }
 
-// checkTime returns errUntil if the entry was written after the requested point in time.
+// checkTime returns errTimeReached if the entry was written after the requested point in time.
 func (v *verifier) checkTime(entry command.Entry) error {
 	at := time.UnixMilli(entry.WallMs)
 	switch {
@@ -49,5 +49,5 @@ func (v *verifier) checkTime(entry command.Entry) error {
 		return &holdfast.Error{Kind: holdfast.NotFound, Op: "replay", Shard: v.report.Shard,
 			Message: fmt.Sprintf("there are no entries of that time; the next one is of %s", at.UTC().Format(time.RFC3339))}
 	}
-	return errUntil
+	return errTimeReached
 }

@@ -20,12 +20,12 @@ import (
 //	magic [8] | shard uint32 | shards uint32 | before uint64 | chain uint32 | crc32c of these uint32
 //	then for each entry: length uint32 | index uint64 | term uint64 | chain uint32 | entry
 //
-// The "shards" field is the number of shards, not counting the directory. It is needed to replay the directory.
+// The "shards" field is the cluster's initial number of shards. A replay of the directory (shard 0) needs it.
 //
 // The "before" field is the index of the entry or checkpoint that precedes the segment, or 0 at the start of the log.
 //
-// The "chain" field is a running CRC-32C over all records so far, which reveals a lost, moved or changed record. A gap
-// in the indexes would not prove a loss, because Raft's internal entries are not archived.
+// The "chain" field is a running CRC-32C over all records so far, which reveals a lost, moved or changed record. The
+// indexes cannot reveal a loss: they have gaps anyway, because Raft's internal entries are not archived.
 //
 // A checkpoint is a checksummed file: magic [8] | shard uint32 | index uint64 | snapshot of the state machine.
 const (

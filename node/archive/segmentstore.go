@@ -20,17 +20,17 @@ type segmentStore struct {
 	shards uint32 // number of shards, not counting the directory
 	limits Limits
 
-	mu              sync.Mutex
-	segments        []archiveFile // in log order; the last one is being written
-	checkpoints     []archiveFile // ordered by index
-	sinceCheckpoint int64         // bytes of records since the newest checkpoint
+	mu                   sync.Mutex
+	segments             []archiveFile // in log order; the last one is being written
+	checkpoints          []archiveFile // ordered by index
+	bytesSinceCheckpoint int64         // bytes of records since the newest checkpoint
 
 	// The fields below belong to the writing goroutine of the archive.
 	file     disk.File // the last segment; nil if the next records must begin a new one
-	size     int64
-	unsynced int64
-	last     uint64 // index of the last record in file
-	chain    uint32 // running checksum up to the last record in file
+	size     int64     // bytes in file
+	unsynced int64     // bytes written to file since the last sync
+	last     uint64    // index of the last record in file
+	chain    uint32    // running checksum up to the last record in file
 }
 
 // archiveFile is a segment or a checkpoint.
@@ -73,7 +73,7 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 	}
 	for _, seg := range s.segments {
 		if len(s.checkpoints) == 0 || seg.index >= s.checkpoints[len(s.checkpoints)-1].index {
-			s.sinceCheckpoint += seg.bytes
+			s.bytesSinceCheckpoint += seg.bytes
 		}
 	}
 	for len(s.segments) > 0 && s.file == nil {
@@ -102,9 +102,9 @@ func fileSize(dir disk.Dir, name string) (int64, error) {
 	return size, errors.Join(err, f.Close())
 }
 
-// reopenLast opens the last segment for appending after its last complete record. If even its header is incomplete, it
-// removes the segment, which is safe because the previous one was synced. It syncs the segment before use, because the
-// process that wrote it may have died before doing so.
+// reopenLast opens the last segment for appending after its last complete record. It syncs the segment first, because
+// the process that wrote it may have died before doing so. If even the segment's header is incomplete, reopenLast
+// removes the file and leaves s.file nil, so that the caller tries the previous segment.
 func (s *segmentStore) reopenLast() error {
 	n := len(s.segments) - 1
 	name := segmentName(s.segments[n].index)
@@ -175,7 +175,7 @@ func (s *segmentStore) addSize(bytes int64) {
 	s.size, s.unsynced = s.size+bytes, s.unsynced+bytes
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.segments[len(s.segments)-1].bytes, s.sinceCheckpoint = s.size, s.sinceCheckpoint+bytes
+	s.segments[len(s.segments)-1].bytes, s.bytesSinceCheckpoint = s.size, s.bytesSinceCheckpoint+bytes
 }
 
 // startSegment ends the current segment and begins another. The old one is synced first, so that only the last segment
@@ -214,12 +214,12 @@ func (s *segmentStore) sync() error {
 }
 
 // needsCheckpoint reports whether the records since the newest checkpoint take more than a quarter of the size limit.
-// addCheckpoint then deletes old files until at most three quarters of the limit are used, which leaves room for the
-// next quarter.
+// After each checkpoint, addCheckpoint shrinks the archive to three quarters of the limit, so the total stays near the
+// limit.
 func (s *segmentStore) needsCheckpoint() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.sinceCheckpoint > s.limits.TotalBytes/4
+	return s.bytesSinceCheckpoint > s.limits.TotalBytes/4
 }
 
 // writeCheckpoint writes the state at index. It may run concurrently with record writes, but not with itself.
@@ -257,7 +257,7 @@ func (s *segmentStore) writeCheckpoint(index uint64, state io.WriterTo) error {
 func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sinceCheckpoint = 0
+	s.bytesSinceCheckpoint = 0
 	s.checkpoints = slices.DeleteFunc(s.checkpoints, func(b archiveFile) bool { return b.index == checkpoint.index })
 	s.checkpoints = append(s.checkpoints, checkpoint)
 	slices.SortFunc(s.checkpoints, func(a, b archiveFile) int { return cmp.Compare(a.index, b.index) })

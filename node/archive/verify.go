@@ -21,29 +21,29 @@ import (
 // Report is the result of a replay.
 type Report struct {
 	Shard       holdfast.ShardID
-	Segments    int
-	From        uint64 // index of the checkpoint where the replay began; 0 for the start of the log
-	Index       uint64 // index of the last entry
-	Clock       holdfast.Clock
-	Entries     uint64 // number of replayed entries
-	Commands    uint64 // number of replayed commands
-	Checkpoints int    // saved states that were compared with the replayed one, and were equal
-	Checks      int    // number of times that all invariants were checked
-	Sold        uint64 // seats and other items sold by the end of the replay
+	Segments    int            // number of replayed segment files
+	From        uint64         // index of the checkpoint where the replay began; 0 for the start of the log
+	Index       uint64         // index of the last entry
+	Clock       holdfast.Clock // the hold clock after the last entry
+	Entries     uint64         // number of replayed entries
+	Commands    uint64         // number of replayed commands
+	Checkpoints int            // number of checkpoints that were compared with the replayed state, and matched
+	Checks      int            // number of times that all invariants were checked
+	Sold        uint64         // seats and other items sold by the end of the replay
 	// StateBytes is the size of the final state as a snapshot.
 	StateBytes int64
-	Digest     [32]byte
-	Gaps       []Gap // where the node received a snapshot instead of entries
+	Digest     [32]byte // hash of the final state
+	Gaps       []Gap    // where the node received a snapshot instead of entries
 	// TornTail is the size in bytes of a partly written last entry. It can occur if the node is running or was killed.
 	TornTail int64
 }
 
-// Gap is a range without archived entries: the entries after index After, up to index From, are missing. The replay
-// continued with the saved state at From.
+// Gap is a range of entries that are missing from an archive, because the node received a snapshot instead. After is
+// the index of the last entry before the gap. From is the index of the checkpoint from which a replay continues.
 type Gap struct{ After, From uint64 }
 
-// VerifyError reports that an archive violates the rules of the state machine, or that it is damaged. Other errors of
-// Verify mean that the archive could not be checked.
+// VerifyError reports that an archive violates the rules of the state machine, or that it is damaged. Any other error from
+// Verify means that the archive could not be checked.
 type VerifyError struct {
 	Index uint64 // index of the offending entry, or of the last entry before the damage
 	// Slot is the position of the offending command in the entry, or -1 if no single command is at fault.
@@ -64,10 +64,10 @@ func damagedError(after uint64, format string, args ...any) error {
 	return &VerifyError{Index: after, Slot: -1, Broken: []string{fmt.Sprintf(format, args...)}}
 }
 
-// checkInterval is the number of commands between two full checks of the invariants; an empty entry counts as one
+// commandsPerCheck is the number of commands between two full checks of the invariants; an empty entry counts as one
 // command. At this interval, a shard with a million seats takes about as long to check as to replay. The entries since
 // the last check stay in memory, so that locateViolation can replay them.
-const checkInterval = 1 << 18
+const commandsPerCheck = 1 << 18
 
 // Find lists the archives in a node's folder.
 func Find(path string) ([]string, error) {
@@ -79,20 +79,20 @@ func Find(path string) ([]string, error) {
 }
 
 // Verify replays archived log entries and checks all invariants. It works offline and changes nothing. path is an
-// archive folder or one segment (a file of consecutive entries). Unless that segment is the start of the log, its
-// replay begins at a checkpoint, a saved copy of the state. If progress is not nil, it is called after each segment.
+// archive folder or a single segment file. The replay begins at a checkpoint, unless the first segment is the start of
+// the log. If progress is not nil, it is called after each segment.
 func Verify(path string, progress func(Report)) (Report, error) {
 	st, err := os.Stat(path)
 	if err != nil {
 		return Report{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "verify", Err: err}
 	}
-	only := ""
+	onlySegment := ""
 	if !st.IsDir() {
-		path, only = filepath.Split(path)
+		path, onlySegment = filepath.Split(path)
 	} else if inner := filepath.Join(path, DirName); dirExists(inner) {
 		path = inner
 	}
-	return VerifyDir(disk.OSDir(path), only, progress)
+	return VerifyDir(disk.OSDir(path), onlySegment, progress)
 }
 
 // VerifyDisk verifies the archive of one shard on any Disk. No node may have the disk open.
@@ -120,15 +120,15 @@ type verifier struct {
 	machine    replayMachine
 	last       uint64 // index of the last record that was read
 	term       uint64 // term of the last replayed record
-	chain      uint32
+	chain      uint32 // running checksum up to the last record that was read
 
-	until        time.Time // time at which the replay stops; zero: replay everything
+	until        time.Time // time at which the replay stops; zero means no limit
 	atCheckpoint bool      // nothing was replayed since the last checkpoint was loaded
 
 	// locateViolation uses these fields to replay from the last state that passed the invariant check.
-	lastGoodState []byte // snapshot of that state; nil for an empty machine
-	sinceCheck    []Record
-	unchecked     int // commands since the check; an entry without commands counts as one
+	lastGoodState      []byte // snapshot of that state; nil for an empty machine
+	recordsSinceCheck  []Record
+	commandsSinceCheck int // an entry without commands counts as one
 }
 
 // archiveFiles holds the indexes parsed from an archive's file names, in ascending order.
@@ -146,9 +146,9 @@ func listArchive(dir disk.Dir) (files archiveFiles, err error) {
 	return files, err
 }
 
-// VerifyDir verifies the archive in dir. To verify a single segment, pass its file name as the second argument.
-func VerifyDir(dir disk.Dir, only string, progress func(Report)) (Report, error) {
-	v, err := newVerifier(dir, only)
+// VerifyDir verifies the archive in dir. To verify a single segment, pass its file name as onlySegment.
+func VerifyDir(dir disk.Dir, onlySegment string, progress func(Report)) (Report, error) {
+	v, err := newVerifier(dir, onlySegment)
 	if err != nil {
 		return Report{}, err
 	}
@@ -159,16 +159,16 @@ func VerifyDir(dir disk.Dir, only string, progress func(Report)) (Report, error)
 	return v.summary(), nil
 }
 
-func newVerifier(dir disk.Dir, only string) (*verifier, error) {
+func newVerifier(dir disk.Dir, onlySegment string) (*verifier, error) {
 	files, err := listArchive(dir)
 	if err != nil {
 		return nil, err
 	}
-	if only != "" {
-		index, ok := parseFileName(only, segmentSuffix)
+	if onlySegment != "" {
+		index, ok := parseFileName(onlySegment, segmentSuffix)
 		if files.segments = []uint64{index}; !ok {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "verify", Field: "path",
-				Message: only + " is not a segment of an archive"}
+				Message: onlySegment + " is not a segment of an archive"}
 		}
 	}
 	if len(files.segments) == 0 {
@@ -244,12 +244,12 @@ func (v *verifier) replaySegment(before uint64, isLast bool) error {
 		}
 	}
 	if errors.Is(err, errTorn) && isLast && v.machine != nil {
-		whole := int64(0)
+		validBytes := int64(0)
 		if r != nil {
-			whole = r.end
+			validBytes = r.end
 		}
 		size, err := f.Size()
-		v.report.TornTail = size - whole
+		v.report.TornTail = size - validBytes
 		return err
 	}
 	if errors.Is(err, errTorn) {
@@ -324,7 +324,7 @@ func (v *verifier) startMachine(snapshot []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	v.lastGoodState, v.sinceCheck, v.unchecked = snapshot, nil, 0
+	v.lastGoodState, v.recordsSinceCheck, v.commandsSinceCheck = snapshot, nil, 0
 	return v.checkInvariants()
 }
 
@@ -348,12 +348,12 @@ func (v *verifier) apply(rec Record) error {
 		return err
 	}
 	rec.Entry, v.term = slices.Clone(rec.Entry), rec.Term
-	v.sinceCheck = append(v.sinceCheck, rec)
-	if failed := applyRecord(v.machine, rec); failed != "" {
+	v.recordsSinceCheck = append(v.recordsSinceCheck, rec)
+	if failure := applyRecord(v.machine, rec); failure != "" {
 		return v.locateViolation()
 	}
 	v.report.Entries, v.report.Commands = v.report.Entries+1, v.report.Commands+uint64(entry.Count)
-	if v.unchecked += max(entry.Count, 1); v.unchecked >= checkInterval {
+	if v.commandsSinceCheck += max(entry.Count, 1); v.commandsSinceCheck >= commandsPerCheck {
 		if err := v.checkInvariants(); err != nil {
 			return err
 		}
@@ -395,28 +395,28 @@ func (v *verifier) checkInvariants() error {
 		return v.locateViolation()
 	}
 	v.report.Checks++
-	v.lastGoodState, v.sinceCheck, v.unchecked = v.machine.snapshot(), nil, 0
+	v.lastGoodState, v.recordsSinceCheck, v.commandsSinceCheck = v.machine.snapshot(), nil, 0
 	return nil
 }
 
 // locateViolation finds the command that violated an invariant since the last check. It uses binary search, first over
-// the entries and then over the commands of one entry. If the violation disappears and returns, the result is
-// one of the commands that caused it, not always the first.
+// the entries and then over the commands of one entry. If the invariant was broken, repaired and broken again, the
+// search may find the later of the two commands.
 func (v *verifier) locateViolation() error {
-	if broken := v.violationsAfter(v.sinceCheck, 0); len(broken) > 0 {
+	if broken := v.violationsAfter(v.recordsSinceCheck, 0); len(broken) > 0 {
 		// The starting state violates an invariant before any entry is applied.
 		return &VerifyError{Index: v.machine.Index(), Slot: -1, Broken: broken}
 	}
-	n := 1 + sort.Search(len(v.sinceCheck)-1, func(i int) bool { return len(v.violationsAfter(v.sinceCheck, i+1)) > 0 })
-	rec := v.sinceCheck[n-1]
+	n := 1 + sort.Search(len(v.recordsSinceCheck)-1, func(i int) bool { return len(v.violationsAfter(v.recordsSinceCheck, i+1)) > 0 })
+	rec := v.recordsSinceCheck[n-1]
 	entry, err := command.OpenEntry(rec.Entry)
 	if err != nil {
 		return err
 	}
 	slots := sort.Search(entry.Count, func(i int) bool {
-		return len(v.violationsAfter(append(slices.Clone(v.sinceCheck[:n-1]), truncateEntry(rec, entry, i)), n)) > 0
+		return len(v.violationsAfter(append(slices.Clone(v.recordsSinceCheck[:n-1]), truncateEntry(rec, entry, i)), n)) > 0
 	})
-	return &VerifyError{Index: rec.Index, Slot: slots - 1, Broken: v.violationsAfter(v.sinceCheck, n)}
+	return &VerifyError{Index: rec.Index, Slot: slots - 1, Broken: v.violationsAfter(v.recordsSinceCheck, n)}
 }
 
 // violationsAfter returns the violated invariants after the first n records.
@@ -426,8 +426,8 @@ func (v *verifier) violationsAfter(records []Record, n int) []string {
 		return []string{err.Error()}
 	}
 	for _, rec := range records[:n] {
-		if failed := applyRecord(m, rec); failed != "" {
-			return []string{failed}
+		if failure := applyRecord(m, rec); failure != "" {
+			return []string{failure}
 		}
 	}
 	return m.violations()
@@ -450,10 +450,10 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 }
 
 // applyRecord applies an entry and returns the message of a failed assertion, or "".
-func applyRecord(m replayMachine, rec Record) (failed string) {
+func applyRecord(m replayMachine, rec Record) (failure string) {
 	defer func() {
 		if r := recover(); r != nil {
-			failed = fmt.Sprint(r)
+			failure = fmt.Sprint(r)
 		}
 	}()
 	m.Apply(rec.Index, rec.Entry, new(command.Output))

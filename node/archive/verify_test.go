@@ -98,12 +98,12 @@ func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 		t.Fatal(err)
 	}
 	empty := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
-	for i := range uint64(checkInterval) {
+	for i := range uint64(commandsPerCheck) {
 		if err := v.apply(Record{Index: i + 1, Entry: empty}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if v.report.Checks != 2 || len(v.sinceCheck) != 0 {
-		t.Errorf("after %d empty entries: %d checks, %d entries kept", checkInterval, v.report.Checks, len(v.sinceCheck))
+	if v.report.Checks != 2 || len(v.recordsSinceCheck) != 0 {
+		t.Errorf("after %d empty entries: %d checks, %d entries kept", commandsPerCheck, v.report.Checks, len(v.recordsSinceCheck))
 	}
 }

@@ -22,12 +22,13 @@ const (
 	SyncBytes = 4 << 20
 
 	checksumBytes = 4
-	FileBuffer    = 256 << 10
+	FileBuffer    = 256 << 10 // buffer size for reading or writing a large file
 )
 
 // ErrDamaged reports a checksummed file whose content is not what was written.
 var ErrDamaged = errors.New("the file is damaged")
 
+// CRC32C is the table for the checksums in a node's files.
 var CRC32C = crc32.MakeTable(crc32.Castagnoli)
 
 // TempSuffix is the suffix of unfinished files. They are removed when their folder is opened.
@@ -37,14 +38,15 @@ const TempSuffix = ".tmp"
 type ChecksummedWriter struct {
 	dir  Dir
 	name string
-	// temp is the file's name until Commit. It has a random part, because Raft can write and receive the same snapshot
-	// at the same time.
+	// temp is the file's name until Commit. It has a random part, because a node may take a snapshot while it receives
+	// one with the same name from the leader.
 	temp   string
 	file   File
 	buffer *bufio.Writer
 	sum    hash.Hash32
 }
 
+// CreateChecksummed starts a checksummed file. It appears under name when the caller calls Commit.
 func CreateChecksummed(dir Dir, name string) (*ChecksummedWriter, error) {
 	temp := fmt.Sprintf("%s.%08x%s", name, rand.Uint32(), TempSuffix)
 	file, err := dir.Append(temp)

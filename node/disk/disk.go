@@ -1,8 +1,10 @@
-// Package disk is the storage interface of a cluster member and its implementation on a folder of the operating system.
+// Package disk is the interface through which a member of the cluster accesses its files.
 //
-// Disk, Dir and File are what a member needs of a file system; package node/sim implements them in memory, with power
-// failures and full disks. The rest of the package works on any Disk: files with checksums that appear under their name
-// only when they are complete, a fail-stop at the first write error, and a monitor of the free space.
+// The interfaces Disk, Dir and File cover what a member needs from a file system. folder.go implements them on the
+// operating system. Package node/sim implements them in memory, and can simulate power failures and full disks.
+//
+// The other files work on any Disk. checksummed.go writes files that appear only once they are complete. failstop.go
+// stops the member at the first write error, and space.go monitors the free space.
 package disk
 
 import (

@@ -17,37 +17,37 @@ type FailStop struct {
 }
 
 // Fail records err if it is the first error, and returns the first error.
-func (l *FailStop) Fail(err error) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.err == nil {
-		l.err = err
-		go l.Fatal(err)
+func (s *FailStop) Fail(err error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err == nil {
+		s.err = err
+		go s.Fatal(err)
 	}
-	return l.err
+	return s.err
 }
 
 // Failed returns the error that stopped the member, or nil.
-func (l *FailStop) Failed() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.err
+func (s *FailStop) Failed() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err
 }
 
 // Run performs the disk write f and passes any error to Fail. After an earlier failure, it returns that error without
 // calling f.
-func (l *FailStop) Run(f func() error) error {
-	if err := l.Failed(); err != nil {
+func (s *FailStop) Run(f func() error) error {
+	if err := s.Failed(); err != nil {
 		return err
 	}
 	if err := f(); err != nil {
-		return l.Fail(err)
+		return s.Fail(err)
 	}
 	return nil
 }
 
 // Guard wraps dir so that any failed write stops the member.
-func (l *FailStop) Guard(dir Dir) Dir { return failStopDir{dir, l} }
+func (s *FailStop) Guard(dir Dir) Dir { return failStopDir{dir, s} }
 
 // failStopDir stops the member when a change fails. Read errors are only returned: the caller knows whether a missing
 // file is an error.

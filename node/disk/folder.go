@@ -21,8 +21,8 @@ const (
 	ballastFile = "ballast"
 )
 
-// mmapBytes is the initial size of the memory map of each log. bbolt blocks all readers while it grows a map; between
-// two snapshots a log stays far below this size.
+// mmapBytes is the initial size of the memory map of each bbolt file. It is large so that the map rarely has to grow,
+// because bbolt blocks all readers while it does.
 const mmapBytes = 512 << 20
 
 // lockTimeout is how long to wait for the file lock of another process. The lock of a killed process is released at
@@ -127,8 +127,9 @@ func createRaftFile(path string) error {
 	return os.Rename(temp, path)
 }
 
-// checkPages reads every page of a bbolt file that is in use. bbolt does the same when it opens a file for writing, but
-// in a goroutine of its own, where a damaged page ends the process without naming the file.
+// checkPages reads every used page of a bbolt file, and reports damage with the file's name. Without this check, bbolt
+// would find the damage when it opens the file for writing. It would then panic in a goroutine of its own, which ends
+// the process without naming the file.
 func checkPages(path string) (err error) {
 	if _, err := os.Stat(path); err != nil {
 		return err
@@ -252,9 +253,9 @@ func (f osFile) Size() (int64, error) {
 	return st.Size(), nil
 }
 
-// makeDir creates a folder and any missing parents, and syncs them so that they survive a power failure. It syncs the
-// parent even if the folder exists, because an earlier run may have been killed between creating and syncing. In that
-// case a parent that cannot be synced, such as a read-only one, is not an error.
+// makeDir creates a folder and any missing parents, and syncs them so that they survive a power failure. If the folder
+// already exists, makeDir still tries to sync its parent, because an earlier run may have been killed between creating
+// and syncing. If that parent does not allow a sync, for example because it is read-only, the error is ignored.
 func makeDir(path string) error {
 	parent := filepath.Dir(path)
 	if _, err := os.Stat(path); err == nil {

@@ -16,8 +16,8 @@ import (
 // is opened.
 type LogStore string
 
-// The available log stores. Both keep Raft's votes in a bbolt file. That file's name shows which store holds the log,
-// so renaming it completes a conversion atomically.
+// The available log stores. Both keep Raft's votes in a bbolt file, but under different names (votesFile and raftFile).
+// The name thus shows which store has the log, and renaming the file completes a conversion atomically.
 const (
 	WAL  LogStore = "wal"  // raft-wal: one sync for each append
 	Bolt LogStore = "bolt" // raft-boltdb: two syncs for each append
@@ -31,15 +31,15 @@ const (
 
 func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 	dir := filepath.Join(d.path, filepath.FromSlash(name))
-	has, file := WAL, votesFile
+	current, file := WAL, votesFile
 	if _, err := os.Stat(filepath.Join(dir, votesFile)); errors.Is(err, fs.ErrNotExist) {
-		has, file = Bolt, raftFile
+		current, file = Bolt, raftFile
 	}
 	bolt, err := openBolt(filepath.Join(dir, file), create)
 	if err != nil {
 		return nil, err
 	}
-	store, err := openLog(dir, bolt, has, d.logStore())
+	store, err := openLog(dir, bolt, current, d.logStore())
 	if err != nil {
 		return nil, errors.Join(err, bolt.Close())
 	}
@@ -47,9 +47,9 @@ func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 }
 
 // openLog opens the log in the requested store, converting it if needed, and removes leftovers of the other store.
-func openLog(dir string, bolt boltStore, has, want LogStore) (RaftStore, error) {
+func openLog(dir string, bolt boltStore, current, want LogStore) (RaftStore, error) {
 	segments := filepath.Join(dir, walDir)
-	if has == Bolt {
+	if current == Bolt {
 		if err := os.RemoveAll(segments); err != nil || want == Bolt {
 			return bolt, err
 		}
@@ -66,7 +66,7 @@ func openLog(dir string, bolt boltStore, has, want LogStore) (RaftStore, error) 
 	if err != nil {
 		return nil, err
 	}
-	if has == Bolt {
+	if current == Bolt {
 		err = convert(dir, bolt, log, raftFile, votesFile)
 	}
 	if err == nil {

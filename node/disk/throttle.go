@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// throttle limits background work, such as writing a snapshot or truncating the log behind it, to a fraction of the CPU
-// and disk time. After each chunk it sleeps for a multiple of the chunk's duration, so it also slows down on a slow
-// disk.
+// throttle limits background work, such as writing a snapshot or truncating the log, to a fraction of the CPU and disk
+// time. After each chunk of work it sleeps for a multiple of the time that the chunk took, so the pauses are longer on
+// a slow disk.
 type throttle struct {
-	enabled func() bool // returns false to skip the pauses, when a caller is waiting for the work
-	resumed time.Time
+	enabled func() bool // returns false to skip the pauses, such as when a caller is waiting for the work
+	resumed time.Time   // when the last pause ended
 }
 
 const (
@@ -21,8 +21,9 @@ const (
 	throttleBytes = 256 << 10
 )
 
-func NewThrottle(unhurried func() bool) *throttle {
-	return &throttle{enabled: unhurried, resumed: time.Now()}
+// NewThrottle returns a throttle that pauses only while enabled returns true.
+func NewThrottle(enabled func() bool) *throttle {
+	return &throttle{enabled: enabled, resumed: time.Now()}
 }
 
 // Pause sleeps in proportion to the time since the previous pause, if throttling is enabled. Call it after each chunk

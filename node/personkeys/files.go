@@ -20,15 +20,16 @@ import (
 //	segment:   "HFKEYS02", then for each key  event uint32 | hold [16] | salt [8] | wrapped [64] | crc32c
 //	forgotten: "HFGONE02", then for each hold  hold [16] | crc32c
 //
-// The CRC-32C covers the file offset (uint32) at which the write of the record began, and the record. A power failure
-// can leave a hole in the last write, followed by complete records. A hole before a record of a later write is damage,
-// because writes are synced one by one.
+// One write may append several records, and each write is synced before the next begins. A record's CRC-32C covers the
+// record and the file offset (uint32) at which its write began. This lets a reader tell a power failure from damage. A
+// power failure can leave invalid records only in the last write. If an invalid record is followed by a record of a
+// later write, the file is damaged.
 //
 // A key is acknowledged when its segment is synced. An erasure is confirmed when the file of erased holds is synced and
 // the segments are rewritten. After a crash in between, the segments are rewritten at the next start.
 type keyFiles struct {
 	dir         disk.Dir
-	erased      disk.File
+	erased      disk.File // the file of erased holds, "forgotten"
 	erasedCount int       // number of records in the file of erased holds
 	active      disk.File // the last segment, to which new keys are appended
 	number      uint32    // number of the last segment, from 1
@@ -67,14 +68,14 @@ func readKey(b []byte) (k holdfast.PersonKey) {
 	return k
 }
 
-// appendChecksum appends the checksum of the record b[at:] to b. The checksum also covers start, the file offset at
-// which b will be written.
-func appendChecksum(b []byte, at, start int) []byte {
-	return binary.LittleEndian.AppendUint32(b, recordChecksum(b[at:], start))
+// appendChecksum appends the checksum of the record b[recordStart:] to b. The checksum also covers writeStart, the file
+// offset at which the record's write begins.
+func appendChecksum(b []byte, recordStart, writeStart int) []byte {
+	return binary.LittleEndian.AppendUint32(b, recordChecksum(b[recordStart:], writeStart))
 }
 
-func recordChecksum(record []byte, start int) uint32 {
-	return crc32.Update(crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(start)), disk.CRC32C), disk.CRC32C, record)
+func recordChecksum(record []byte, writeStart int) uint32 {
+	return crc32.Update(crc32.Checksum(binary.LittleEndian.AppendUint32(nil, uint32(writeStart)), disk.CRC32C), disk.CRC32C, record)
 }
 
 func segmentFileName(number uint32) string { return fmt.Sprintf("%s%08d", segmentPrefix, number) }
@@ -126,12 +127,12 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	}
 	slices.Sort(numbers)
 	for i, number := range numbers {
-		void := false
-		take := func(record []byte) {
+		hasErasedKeys := false
+		visit := func(record []byte) {
 			k := readKey(record)
 			switch index.status(&k) {
 			case holdErased:
-				void = true
+				hasErasedKeys = true
 			case keyUnknown, holdFull, indexFull: // load every stored key, even if that exceeds the limits
 				index.add(&k, number)
 			}
@@ -140,11 +141,11 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 		var err error
 		if last {
 			f.number = number
-			f.active, f.records, err = openRecords(f.dir, segmentFileName(number), keyMagic, keyRecordBytes, take)
+			f.active, f.records, err = openRecords(f.dir, segmentFileName(number), keyMagic, keyRecordBytes, visit)
 		} else {
-			err = readSegment(f.dir, segmentFileName(number), take)
+			err = readSegment(f.dir, segmentFileName(number), visit)
 		}
-		if err == nil && void {
+		if err == nil && hasErasedKeys {
 			err = f.rewriteSegment(number, index)
 		}
 		if err != nil {
@@ -154,14 +155,14 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	return nil
 }
 
-// readSegment calls take for each record of a segment file. An incomplete record is an error.
-func readSegment(dir disk.Dir, name string, take func(record []byte)) error {
+// readSegment calls visit for each record of a segment file. An incomplete record is an error.
+func readSegment(dir disk.Dir, name string, visit func(record []byte)) error {
 	data, err := readWhole(dir, name)
 	if err != nil {
 		return err
 	}
-	whole, err := splitRecords(name, data, keyMagic, keyRecordBytes, take)
-	if err == nil && whole != len(data) {
+	validBytes, err := splitRecords(name, data, keyMagic, keyRecordBytes, visit)
+	if err == nil && validBytes != len(data) {
 		err = damagedFileError(name)
 	}
 	return err
@@ -180,21 +181,22 @@ func readWhole(dir disk.Dir, name string) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-// openRecords opens a file for appending, and truncates incomplete records at its end.
-func openRecords(dir disk.Dir, name, magic string, size int, take func(record []byte)) (disk.File, int, error) {
+// openRecords opens a file for appending, calls visit for each record, and truncates incomplete records at its end. It
+// returns the file and its number of records.
+func openRecords(dir disk.Dir, name, magic string, recordBytes int, visit func(record []byte)) (disk.File, int, error) {
 	file, err := dir.Append(name)
 	if err != nil {
 		return nil, 0, err
 	}
 	data, err := io.ReadAll(file)
-	var whole int
+	var validBytes int
 	if err == nil {
-		whole, err = splitRecords(name, data, magic, size, take)
+		validBytes, err = splitRecords(name, data, magic, recordBytes, visit)
 	}
-	if err == nil && whole != len(data) {
-		err = file.Truncate(int64(whole))
+	if err == nil && validBytes != len(data) {
+		err = file.Truncate(int64(validBytes))
 	}
-	if err == nil && whole == 0 {
+	if err == nil && validBytes == 0 {
 		_, err = file.Write([]byte(magic))
 	}
 	if err == nil {
@@ -203,13 +205,13 @@ func openRecords(dir disk.Dir, name, magic string, size int, take func(record []
 	if err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}
-	return file, max(whole-magicBytes, 0) / size, nil
+	return file, max(validBytes-magicBytes, 0) / recordBytes, nil
 }
 
-// splitRecords calls take for each valid record at the start of data, and returns the length of that valid prefix,
+// splitRecords calls visit for each valid record at the start of data, and returns the length of that valid prefix,
 // including the magic. An invalid tail is accepted as an interrupted last write. If a later write follows the invalid
 // part, the file is reported as damaged.
-func splitRecords(name string, data []byte, magic string, size int, take func(record []byte)) (whole int, err error) {
+func splitRecords(name string, data []byte, magic string, recordBytes int, visit func(record []byte)) (validBytes int, err error) {
 	if len(data) < magicBytes {
 		return 0, nil
 	}
@@ -219,24 +221,24 @@ func splitRecords(name string, data []byte, magic string, size int, take func(re
 		}
 		return 0, damagedFileError(name)
 	}
-	whole = magicBytes
-	start := magicBytes // offset at which the write of the last complete record began
-	for at := magicBytes; at+size <= len(data); at += size {
-		record := data[at : at+size]
-		sum := binary.LittleEndian.Uint32(record[size-4:])
-		begins := recordChecksum(record[:size-4], at) == sum
+	validBytes = magicBytes
+	writeStart := magicBytes // offset at which the write of the last complete record began
+	for at := magicBytes; at+recordBytes <= len(data); at += recordBytes {
+		record := data[at : at+recordBytes]
+		sum := binary.LittleEndian.Uint32(record[recordBytes-4:])
+		startsWrite := recordChecksum(record[:recordBytes-4], at) == sum
 		switch {
-		case begins && at != whole:
+		case startsWrite && at != validBytes:
 			return 0, damagedFileError(name)
-		case at == whole && (begins || recordChecksum(record[:size-4], start) == sum):
-			if begins {
-				start = at
+		case at == validBytes && (startsWrite || recordChecksum(record[:recordBytes-4], writeStart) == sum):
+			if startsWrite {
+				writeStart = at
 			}
-			take(record)
-			whole += size
+			visit(record)
+			validBytes += recordBytes
 		}
 	}
-	return whole, nil
+	return validBytes, nil
 }
 
 // addKeys appends keys to the last segment, syncs it, and returns the segment's number.

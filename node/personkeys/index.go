@@ -13,22 +13,22 @@ import (
 // not affect the result, so members can replicate them without Raft.
 type keyIndex struct {
 	mu     sync.Mutex
-	heads  map[holdfast.HoldID]int32 // the slot of a hold's newest key
+	heads  map[holdfast.HoldID]int32 // the slot of each hold's newest key
 	slots  []*[slotsPerPage]keySlot  // pages of slots; a slot has no pointers, so the GC skips the pages
 	used   int32                     // number of slots allocated so far, including freed ones
 	free   []int32                   // indexes of freed slots, for reuse
 	erased map[holdfast.HoldID]struct{}
 
-	// Holds are distributed over buckets by their hash. The digest of a bucket covers all its keys and erased holds.
-	// Members compare digests to find differences.
+	// Holds are distributed over buckets by the hash of their id. A bucket's digest is the XOR of the hashes of its
+	// records. Members compare digests to find the buckets in which they differ.
 	digests [buckets]uint64
-	counts  [buckets]int32
+	counts  [buckets]int32 // number of records in each bucket
 }
 
 // keySlot stores one key. The slots of a hold form a linked list, newest first.
 type keySlot struct {
 	key     holdfast.PersonKey
-	segment uint32 // the file that contains the key; 0: the slot is free
+	segment uint32 // number of the segment file that contains the key; 0 if the slot is free
 	next    int32  // the slot of the hold's previous key, or noSlot
 }
 
@@ -68,28 +68,28 @@ func erasedDigest(hold holdfast.HoldID) uint64 {
 	return binary.LittleEndian.Uint64(sum[:])
 }
 
-func (r *keyIndex) slot(i int32) *keySlot { return &r.slots[i/slotsPerPage][i%slotsPerPage] }
+func (x *keyIndex) slot(i int32) *keySlot { return &x.slots[i/slotsPerPage][i%slotsPerPage] }
 
 // keyStatus is the result of looking up a key.
 type keyStatus uint8
 
 const (
-	keyUnknown  keyStatus = iota
-	keyPresent            // the key is already stored
-	keyConflict           // another key is stored with the same salt: one of them is damaged or forged
-	holdErased            // the hold was erased
-	holdFull              // the hold has the maximum number of keys
-	indexFull
+	keyUnknown  keyStatus = iota // the key is not stored
+	keyPresent                   // the key is already stored
+	keyConflict                  // another key is stored with the same salt: one of them is damaged or forged
+	holdErased                   // the hold was erased
+	holdFull                     // the hold has the maximum number of keys
+	indexFull                    // the index has keysMax keys
 )
 
 // status looks up k. If k is not stored and adding it would exceed a limit, it returns holdFull or indexFull.
-func (r *keyIndex) status(k *holdfast.PersonKey) keyStatus {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, gone := r.erased[k.Hold]; gone {
+func (x *keyIndex) status(k *holdfast.PersonKey) keyStatus {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if _, gone := x.erased[k.Hold]; gone {
 		return holdErased
 	}
-	found, n := r.find(k.Hold, k.Salt)
+	found, n := x.find(k.Hold, k.Salt)
 	switch {
 	case found != nil && found.key == *k:
 		return keyPresent
@@ -97,18 +97,18 @@ func (r *keyIndex) status(k *holdfast.PersonKey) keyStatus {
 		return keyConflict
 	case n >= keysPerHoldMax:
 		return holdFull
-	case r.keyCount() >= keysMax:
+	case x.keyCount() >= keysMax:
 		return indexFull
 	}
 	return keyUnknown
 }
 
 // find returns the slot of the key with this hold and salt. If there is none, it returns nil and the number of keys
-// that the hold has. The caller holds r.mu.
-func (r *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (found *keySlot, others int) {
-	head, ok := r.heads[hold]
-	for i := head; ok && i != noSlot; i = r.slot(i).next {
-		if s := r.slot(i); s.key.Salt == salt {
+// that the hold has. The caller holds x.mu.
+func (x *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (found *keySlot, others int) {
+	head, ok := x.heads[hold]
+	for i := head; ok && i != noSlot; i = x.slot(i).next {
+		if s := x.slot(i); s.key.Salt == salt {
 			return s, others
 		}
 		others++
@@ -117,71 +117,71 @@ func (r *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byt
 }
 
 // get returns the key with this hold and salt. The key is valid only if the status is keyPresent.
-func (r *keyIndex) get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, keyStatus) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, gone := r.erased[hold]; gone {
+func (x *keyIndex) get(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, keyStatus) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if _, gone := x.erased[hold]; gone {
 		return holdfast.PersonKey{}, holdErased
 	}
-	if s, _ := r.find(hold, salt); s != nil {
+	if s, _ := x.find(hold, salt); s != nil {
 		return s.key, keyPresent
 	}
 	return holdfast.PersonKey{}, keyUnknown
 }
 
-func (r *keyIndex) isErased(hold holdfast.HoldID) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	_, gone := r.erased[hold]
+func (x *keyIndex) isErased(hold holdfast.HoldID) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	_, gone := x.erased[hold]
 	return gone
 }
 
-// keyCount returns the number of keys. The caller holds r.mu.
-func (r *keyIndex) keyCount() int { return int(r.used) - len(r.free) }
+// keyCount returns the number of keys. The caller holds x.mu.
+func (x *keyIndex) keyCount() int { return int(x.used) - len(x.free) }
 
 // add stores a key for which status returned keyUnknown.
-func (r *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	i := r.used
-	if n := len(r.free); n > 0 {
-		i, r.free = r.free[n-1], r.free[:n-1]
+func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	i := x.used
+	if n := len(x.free); n > 0 {
+		i, x.free = x.free[n-1], x.free[:n-1]
 	} else {
-		if int(i)/slotsPerPage == len(r.slots) {
-			r.slots = append(r.slots, new([slotsPerPage]keySlot))
+		if int(i)/slotsPerPage == len(x.slots) {
+			x.slots = append(x.slots, new([slotsPerPage]keySlot))
 		}
-		r.used++
+		x.used++
 	}
-	next, had := r.heads[k.Hold]
+	next, had := x.heads[k.Hold]
 	if !had {
 		next = noSlot
 	}
-	*r.slot(i) = keySlot{key: *k, segment: segment, next: next}
-	r.heads[k.Hold] = i
-	r.updateBucket(k.Hold, keyDigest(k), 1)
+	*x.slot(i) = keySlot{key: *k, segment: segment, next: next}
+	x.heads[k.Hold] = i
+	x.updateBucket(k.Hold, keyDigest(k), 1)
 }
 
 // erase removes a hold's keys from the index and marks the hold as erased. It returns the segment files that still
 // contain the keys.
-func (r *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, gone := r.erased[hold]; gone {
+func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if _, gone := x.erased[hold]; gone {
 		return nil
 	}
-	head, ok := r.heads[hold]
+	head, ok := x.heads[hold]
 	for i := head; ok && i != noSlot; {
-		s := r.slot(i)
+		s := x.slot(i)
 		segments = append(segments, s.segment)
-		r.updateBucket(hold, keyDigest(&s.key), -1)
+		x.updateBucket(hold, keyDigest(&s.key), -1)
 		next := s.next
 		*s = keySlot{}
-		r.free = append(r.free, i)
+		x.free = append(x.free, i)
 		i = next
 	}
-	delete(r.heads, hold)
-	r.erased[hold] = struct{}{}
-	r.updateBucket(hold, erasedDigest(hold), 1)
+	delete(x.heads, hold)
+	x.erased[hold] = struct{}{}
+	x.updateBucket(hold, erasedDigest(hold), 1)
 	return segments
 }
 
@@ -191,60 +191,60 @@ const (
 	pagesPerCallMax = 64
 )
 
-// holdsOfEvent returns one page of the event's holds that have keys, starting at the given slot. next is the starting
+// holdsOfEvent returns a batch of the event's holds that have keys, starting at the given slot. next is the starting
 // slot for the following call, or 0 at the end. Concurrent changes may be missed.
-func (r *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdfast.HoldID, next int32) {
+func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdfast.HoldID, next int32) {
 	from -= from % slotsPerPage
 	for page := int32(0); page < pagesPerCallMax && len(out) < holdsPerCallMax; page++ {
-		r.mu.Lock()
-		if from < 0 || from >= r.used {
-			r.mu.Unlock()
+		x.mu.Lock()
+		if from < 0 || from >= x.used {
+			x.mu.Unlock()
 			return out, 0
 		}
-		for i := range r.slots[from/slotsPerPage] {
-			s := &r.slots[from/slotsPerPage][i]
+		for i := range x.slots[from/slotsPerPage] {
+			s := &x.slots[from/slotsPerPage][i]
 			// A hold may have several keys. List it only once, at its oldest key, which has no next slot.
 			if s.segment != 0 && s.key.Event == event && s.next == noSlot {
 				out = append(out, s.key.Hold)
 			}
 		}
-		r.mu.Unlock()
+		x.mu.Unlock()
 		from += slotsPerPage
 	}
 	return out, from
 }
 
-// updateBucket changes the digest and count of a bucket. The caller holds r.mu.
-func (r *keyIndex) updateBucket(hold holdfast.HoldID, digest uint64, count int32) {
+// updateBucket adds a record to the hold's bucket (count 1) or removes it (count -1). The caller holds x.mu.
+func (x *keyIndex) updateBucket(hold holdfast.HoldID, digest uint64, count int32) {
 	b := bucketOf(hold)
-	r.digests[b] ^= digest
-	r.counts[b] += count
+	x.digests[b] ^= digest
+	x.counts[b] += count
 }
 
-// Status summarizes the keys to personal data on one member. Members with the same digest hold the same records.
+// Status summarizes the keys and erasures that one member stores. Members with the same digest hold the same records.
 type Status struct {
 	Keys, Erased int
 	Digest       [32]byte
 }
 
-func (r *keyIndex) summary() Status {
-	sums := r.bucketDigests()
+func (x *keyIndex) summary() Status {
+	sums := x.bucketDigests()
 	var all []byte
 	for _, sum := range sums {
 		all = binary.LittleEndian.AppendUint64(all, sum)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return Status{Keys: r.keyCount(), Erased: len(r.erased), Digest: sha256.Sum256(all)}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return Status{Keys: x.keyCount(), Erased: len(x.erased), Digest: sha256.Sum256(all)}
 }
 
-func (r *keyIndex) bucketDigests() digests {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.digests
+func (x *keyIndex) bucketDigests() digests {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.digests
 }
 
-// syncBatch is the answer to a sync request: the records of whole buckets.
+// syncBatch is the answer to a sync request: all records of some of the buckets that differ.
 type syncBatch struct {
 	erased []holdfast.HoldID
 	keys   []holdfast.PersonKey
@@ -257,39 +257,39 @@ const syncBatchRecords = 8192
 
 // diff returns a batch with the records of the buckets whose digests differ from another member's. The comparison
 // starts at the given bucket number.
-func (r *keyIndex) diff(theirs *digests, from uint16) syncBatch {
+func (x *keyIndex) diff(theirs *digests, from uint16) syncBatch {
 	out := syncBatch{next: from % buckets}
 	var chosen [buckets]bool
 	total := int32(0)
-	r.mu.Lock()
+	x.mu.Lock()
 	for i := range uint16(buckets) {
 		b := (from + i) % buckets
-		if r.digests[b] == theirs[b] || r.counts[b] == 0 {
+		if x.digests[b] == theirs[b] || x.counts[b] == 0 {
 			continue
 		}
-		if total > 0 && total+r.counts[b] > syncBatchRecords {
+		if total > 0 && total+x.counts[b] > syncBatchRecords {
 			out.more = true
 			break
 		}
-		chosen[b], total, out.next = true, total+r.counts[b], (b+1)%buckets
+		chosen[b], total, out.next = true, total+x.counts[b], (b+1)%buckets
 	}
 	if total > 0 {
-		for hold := range r.erased {
+		for hold := range x.erased {
 			if chosen[bucketOf(hold)] {
 				out.erased = append(out.erased, hold)
 			}
 		}
 	}
-	used := r.used
-	r.mu.Unlock()
+	used := x.used
+	x.mu.Unlock()
 	for at := int32(0); at < used && total > 0; at += slotsPerPage {
-		r.mu.Lock()
-		for _, s := range r.slots[at/slotsPerPage] {
+		x.mu.Lock()
+		for _, s := range x.slots[at/slotsPerPage] {
 			if s.segment != 0 && chosen[bucketOf(s.key.Hold)] {
 				out.keys = append(out.keys, s.key)
 			}
 		}
-		r.mu.Unlock()
+		x.mu.Unlock()
 	}
 	return out
 }

@@ -1,7 +1,12 @@
 // Package personkeys stores the encryption keys (holdfast.PersonKey) for buyers' personal data. The encrypted data is
 // in the Raft log, from which it cannot be deleted. The keys are kept outside the log, so that destroying them on every
-// member erases the data. See keyIndex for why the keys need no consensus, keyFiles for the file format, and sync.go
-// for replication.
+// member erases the data.
+//
+// Each key belongs to one hold (a reservation, or the order that it became). A hold gets a new key whenever its buyer
+// enters different data, and a random salt tells its keys apart. To erase a hold means to destroy all its keys.
+//
+// Start with Store. See keyIndex for why the keys need no consensus, keyFiles for the file format, and sync.go for
+// replication.
 package personkeys
 
 import (
@@ -30,7 +35,7 @@ type Store struct {
 	stopped  chan struct{} // closed when Run returns
 }
 
-// changeRequest is one change to the store. It is answered exactly once, on a buffered channel.
+// changeRequest is one change to the store. Run answers it exactly once, on the buffered channel done.
 type changeRequest struct {
 	key    *holdfast.PersonKey // a new key, from Put
 	erase  []holdfast.HoldID
@@ -66,14 +71,14 @@ func Open(cfg Config) (*Store, error) {
 }
 
 // Run applies change requests until its context is cancelled. It must be running while the store is in use.
-func (s *Store) Run(life context.Context) {
+func (s *Store) Run(ctx context.Context) {
 	defer close(s.stopped)
 	for {
 		select {
-		case <-life.Done():
+		case <-ctx.Done():
 			return
-		case w := <-s.requests:
-			batch := []changeRequest{w}
+		case req := <-s.requests:
+			batch := []changeRequest{req}
 			for len(batch) < requestsMax && len(s.requests) > 0 {
 				batch = append(batch, <-s.requests)
 			}
@@ -83,23 +88,23 @@ func (s *Store) Run(life context.Context) {
 }
 
 // submit passes a change to the Run goroutine and waits for the result.
-func (s *Store) submit(ctx context.Context, w changeRequest) error {
-	closing := &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node is stopping; the request can be repeated safely"}
-	w.done = make(chan error, 1)
+func (s *Store) submit(ctx context.Context, req changeRequest) error {
+	errStopping := &holdfast.Error{Kind: holdfast.Unavailable, Message: "the node is stopping; the request can be repeated safely"}
+	req.done = make(chan error, 1)
 	select {
-	case s.requests <- w:
+	case s.requests <- req:
 	case <-ctx.Done():
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the store of keys to personal data is overloaded; nothing was attempted", Err: ctx.Err()}
 	case <-s.stopped:
-		return closing
+		return errStopping
 	}
 	select {
-	case err := <-w.done:
+	case err := <-req.done:
 		return err
 	case <-ctx.Done():
 		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the store of keys to personal data did not answer in time; the request can be repeated safely", Err: ctx.Err()}
 	case <-s.stopped:
-		return closing
+		return errStopping
 	}
 }
 
@@ -108,60 +113,61 @@ func (s *Store) submit(ctx context.Context, w changeRequest) error {
 func (s *Store) applyBatch(batch []changeRequest) {
 	failure := s.eraseAll(batch)
 	answers := make([]error, len(batch))
-	var fresh []holdfast.PersonKey
+	var newKeys []holdfast.PersonKey
 	pending := map[holdfast.HoldID]int{} // number of new keys per hold in this batch, not yet in the index
-	for i, w := range batch {
-		if w.key != nil {
-			answers[i] = s.checkKey(w.key, pending[w.key.Hold], &fresh)
-			pending[w.key.Hold]++
+	for i, req := range batch {
+		if req.key != nil {
+			answers[i] = s.checkKey(req.key, pending[req.key.Hold], &newKeys)
+			pending[req.key.Hold]++
 		}
-		for j := range w.synced {
+		for j := range req.synced {
 			// Keys that another member acknowledged are kept even if they exceed the limit per hold. Otherwise the
 			// members would never agree.
-			if f := s.index.status(&w.synced[j]); f == keyUnknown || f == holdFull {
-				fresh = append(fresh, w.synced[j])
+			if status := s.index.status(&req.synced[j]); status == keyUnknown || status == holdFull {
+				newKeys = append(newKeys, req.synced[j])
 			}
 		}
 	}
-	if failure == nil && len(fresh) > 0 {
-		failure = s.addKeys(fresh)
+	if failure == nil && len(newKeys) > 0 {
+		failure = s.addKeys(newKeys)
 	}
-	for i, w := range batch {
-		w.done <- cmp.Or(answers[i], failure)
+	for i, req := range batch {
+		req.done <- cmp.Or(answers[i], failure)
 	}
 }
 
-// checkKey returns an error if k must be refused. Otherwise it appends k to fresh, unless k is already stored.
-func (s *Store) checkKey(k *holdfast.PersonKey, pending int, fresh *[]holdfast.PersonKey) error {
-	switch f := s.index.status(k); {
-	case f == holdErased:
+// checkKey returns an error if k must be refused. Otherwise it appends k to newKeys, unless k is already stored.
+// pending is the number of earlier requests in this batch with a key for the same hold.
+func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast.PersonKey) error {
+	switch status := s.index.status(k); {
+	case status == holdErased:
 		return errErased
-	case f == keyPresent:
+	case status == keyPresent:
 		return nil
-	case f == keyConflict:
+	case status == keyConflict:
 		return invalid("key", "the hold already has a different key with this salt")
-	case f == holdFull || pending >= keysPerHoldMax:
+	case status == holdFull || pending >= keysPerHoldMax:
 		return &holdfast.Error{Kind: holdfast.Denied, Message: fmt.Sprintf("the hold already has the maximum of %d keys", keysPerHoldMax)}
-	case f == indexFull:
+	case status == indexFull:
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax)}
 	case s.Low():
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
 	}
-	*fresh = append(*fresh, *k)
+	*newKeys = append(*newKeys, *k)
 	return nil
 }
 
 // errErased is returned for the keys of an erased hold.
 var errErased = &holdfast.Error{Kind: holdfast.Denied, Message: "the personal data of this hold was erased; the key was not stored", Err: holdfast.ErrErased}
 
-func (s *Store) addKeys(fresh []holdfast.PersonKey) error {
-	segment, err := s.files.addKeys(fresh)
+func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
+	segment, err := s.files.addKeys(newKeys)
 	if err != nil {
 		return s.diskFailed(err)
 	}
-	for i := range fresh {
-		if s.index.status(&fresh[i]) != keyPresent { // the same key may come twice in a batch
-			s.index.add(&fresh[i], segment)
+	for i := range newKeys {
+		if s.index.status(&newKeys[i]) != keyPresent { // the same key may come twice in a batch
+			s.index.add(&newKeys[i], segment)
 		}
 	}
 	return nil
@@ -169,37 +175,37 @@ func (s *Store) addKeys(fresh []holdfast.PersonKey) error {
 
 // eraseAll erases the holds of a batch. When it returns, no file contains their keys.
 func (s *Store) eraseAll(batch []changeRequest) error {
-	var news []holdfast.HoldID
+	var holds []holdfast.HoldID
 	seen := map[holdfast.HoldID]bool{}
-	for _, w := range batch {
-		for _, hold := range w.erase {
+	for _, req := range batch {
+		for _, hold := range req.erase {
 			if !seen[hold] && !s.index.isErased(hold) {
 				seen[hold] = true
-				news = append(news, hold)
+				holds = append(holds, hold)
 			}
 		}
 	}
-	if len(news) == 0 {
+	if len(holds) == 0 {
 		return nil
 	}
-	if n := s.index.summary().Erased + len(news); n > erasedMax {
-		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("%d holds are erased, which is the maximum that can be recorded", n-len(news))}
+	if n := s.index.summary().Erased + len(holds); n > erasedMax {
+		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("%d holds are erased, which is the maximum that can be recorded", n-len(holds))}
 	}
-	if err := s.files.addErased(news); err != nil {
+	if err := s.files.addErased(holds); err != nil {
 		return s.diskFailed(err)
 	}
-	void := map[uint32]bool{}
-	for _, hold := range news {
+	segmentsToRewrite := map[uint32]bool{}
+	for _, hold := range holds {
 		for _, segment := range s.index.erase(hold) {
-			void[segment] = true
+			segmentsToRewrite[segment] = true
 		}
 	}
-	for segment := range void {
+	for segment := range segmentsToRewrite {
 		if err := s.files.rewriteSegment(segment, s.index); err != nil {
 			return s.diskFailed(err)
 		}
 	}
-	s.Log.Info("erased keys to personal data", "holds", len(news), "segments", len(void))
+	s.Log.Info("erased keys to personal data", "holds", len(holds), "segments", len(segmentsToRewrite))
 	return nil
 }
 
@@ -252,7 +258,7 @@ func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []h
 	return s.submit(ctx, changeRequest{synced: keys, erase: erased})
 }
 
-// HoldsOfEvent returns one page of the event's holds that have keys on this member. next is the starting position for
+// HoldsOfEvent returns a batch of the event's holds that have keys on this member. next is the starting position for
 // the following call, or 0 at the end.
 func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdfast.HoldID, next uint32) {
 	holds, slot := s.index.holdsOfEvent(event, int32(min(from, keysMax+slotsPerPage)))
@@ -261,7 +267,7 @@ func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdf
 
 // All visits all keys and erased holds, in batches of about 1 MiB. It may miss changes that are made at the same time.
 func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error) error {
-	// Reuse the sync algorithm: treat the caller as an empty member, and track the digests of the buckets sent to it.
+	// Reuse the sync algorithm: compare with an imaginary member that starts empty and receives each batch.
 	var sent digests
 	for more := true; more; {
 		now := s.index.bucketDigests()

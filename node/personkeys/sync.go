@@ -26,9 +26,9 @@ const (
 
 	syncRequestBytes   = 2 + buckets*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
-	// syncBatchRecordsMax is the maximum number of records accepted in a sync answer. It is larger than
+	// syncAnswerRecordsMax is the maximum number of records accepted in a sync answer. It is larger than
 	// syncBatchRecords, because buckets are never split, and a single bucket may exceed that limit.
-	syncBatchRecordsMax = 4 * syncBatchRecords
+	syncAnswerRecordsMax = 4 * syncBatchRecords
 )
 
 // Member is another member of the cluster.
@@ -39,17 +39,17 @@ type Member struct {
 
 // RunSync syncs with the other members until its context is cancelled. interval is the time between two syncs while all
 // members agree.
-func (s *Store) RunSync(life context.Context, interval time.Duration, members func() []Member) {
+func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
 	from := map[string]uint16{} // by member id: the bucket at which the next request starts
-	for pause := syncPause; timing.Sleep(life, pause); {
+	for pause := syncPause; timing.Sleep(ctx, pause); {
 		pause = interval
 		others := members()
 		complete := len(others) > 0
 		for _, m := range others {
-			if life.Err() != nil {
+			if ctx.Err() != nil {
 				return
 			}
-			next, more, err := s.syncFrom(life, m, from[m.ID])
+			next, more, err := s.syncFrom(ctx, m, from[m.ID])
 			from[m.ID] = next
 			complete = complete && err == nil && !more
 			if err != nil {
@@ -70,7 +70,7 @@ func (s *Store) RunSync(life context.Context, interval time.Duration, members fu
 func (s *Store) Synced() bool { return s.synced.Load() }
 
 // syncFrom fetches one batch of records from m and merges it. The boolean result is true if further buckets differ.
-func (s *Store) syncFrom(life context.Context, m Member, from uint16) (next uint16, more bool, err error) {
+func (s *Store) syncFrom(ctx context.Context, m Member, from uint16) (next uint16, more bool, err error) {
 	conn, err := m.Dial()
 	if err != nil {
 		return from, false, err
@@ -89,42 +89,42 @@ func (s *Store) syncFrom(life context.Context, m Member, from uint16) (next uint
 		return from, false, err
 	}
 	if len(batch.erased)+len(batch.keys) > 0 {
-		if err := s.Merge(life, batch.keys, batch.erased); err != nil {
+		if err := s.Merge(ctx, batch.keys, batch.erased); err != nil {
 			return from, false, err
 		}
 	}
 	return batch.next, batch.more, nil
 }
 
-func readSyncBatch(r io.Reader) (l syncBatch, err error) {
+func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
 	var head [syncReplyHeadBytes]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return l, err
+		return batch, err
 	}
-	l.next, l.more = binary.LittleEndian.Uint16(head[:])%buckets, head[2] != 0
+	batch.next, batch.more = binary.LittleEndian.Uint16(head[:])%buckets, head[2] != 0
 	holds, keys := binary.LittleEndian.Uint32(head[3:]), binary.LittleEndian.Uint32(head[7:])
-	if holds > syncBatchRecordsMax || keys > syncBatchRecordsMax {
-		return l, errSyncTooLong
+	if holds > syncAnswerRecordsMax || keys > syncAnswerRecordsMax {
+		return batch, errSyncTooLong
 	}
 	for range holds {
 		var hold holdfast.HoldID
 		if _, err := io.ReadFull(r, hold[:]); err != nil {
-			return l, err
+			return batch, err
 		}
-		l.erased = append(l.erased, hold)
+		batch.erased = append(batch.erased, hold)
 	}
 	for range keys {
 		var b [keyBytes]byte
 		if _, err := io.ReadFull(r, b[:]); err != nil {
-			return l, err
+			return batch, err
 		}
 		k := readKey(b[:])
 		if k.Hold.IsZero() {
-			return l, errors.New("a key without a hold")
+			return batch, errors.New("a key without a hold")
 		}
-		l.keys = append(l.keys, k)
+		batch.keys = append(batch.keys, k)
 	}
-	return l, nil
+	return batch, nil
 }
 
 // ServeSync answers one sync request of another member. The caller closes the connection.
@@ -141,20 +141,20 @@ func (s *Store) ServeSync(conn net.Conn) error {
 	return writeSyncBatch(conn, s.index.diff(&theirs, binary.LittleEndian.Uint16(request)))
 }
 
-func writeSyncBatch(w io.Writer, l syncBatch) error {
-	out := binary.LittleEndian.AppendUint16(nil, l.next)
+func writeSyncBatch(w io.Writer, batch syncBatch) error {
+	out := binary.LittleEndian.AppendUint16(nil, batch.next)
 	more := byte(0)
-	if l.more {
+	if batch.more {
 		more = 1
 	}
 	out = append(out, more)
-	out = binary.LittleEndian.AppendUint32(out, uint32(len(l.erased)))
-	out = binary.LittleEndian.AppendUint32(out, uint32(len(l.keys)))
-	for _, hold := range l.erased {
+	out = binary.LittleEndian.AppendUint32(out, uint32(len(batch.erased)))
+	out = binary.LittleEndian.AppendUint32(out, uint32(len(batch.keys)))
+	for _, hold := range batch.erased {
 		out = append(out, hold[:]...)
 	}
-	for i := range l.keys {
-		out = appendKey(out, &l.keys[i])
+	for i := range batch.keys {
+		out = appendKey(out, &batch.keys[i])
 	}
 	_, err := w.Write(out)
 	return err

@@ -17,10 +17,10 @@ import (
 // Computer is test storage that keeps its data across simulated restarts. Each call of Mount opens it again.
 type Computer struct {
 	Mount  func(t testing.TB) disk.Disk
-	Remove func(t testing.TB, name string) // removes a file, or the Raft log of a folder
+	Remove func(t testing.TB, name string) // removes a file; for a folder, removes the bbolt file of its Raft store
 }
 
-// Each runs a test on a folder with each log store, and on a simulated disk.
+// Each runs a test three times: on a real folder with each of the two log stores, and on a simulated disk.
 func Each(t *testing.T, test func(t *testing.T, c Computer)) {
 	t.Run("wal", func(t *testing.T) { test(t, folder(t, disk.WAL, "votes.db")) })
 	t.Run("bolt", func(t *testing.T) { test(t, folder(t, disk.Bolt, "raft.db")) })

@@ -15,9 +15,9 @@ import (
 
 // segmentList stores which files make up the log. It implements raft-wal's MetaStore on top of Raft's stable store.
 type segmentList struct {
-	store   raft.StableStore
-	filer   *segment.Filer
-	reached uint64 // last index known to be durable (see Log.mark); a shorter log has lost entries
+	store        raft.StableStore
+	filer        *segment.Filer
+	durableIndex uint64 // last index known to be durable (see Log.mark); a shorter log has lost entries
 }
 
 var segmentsKey = []byte("Segments")
@@ -40,9 +40,9 @@ func (s *segmentList) GetStable(key []byte) ([]byte, error) { return s.store.Get
 func (s *segmentList) SetStable(key, value []byte) error    { return s.store.Set(key, value) }
 func (s *segmentList) Close() error                         { return nil }
 
-// Load returns the list of segment files when the log is opened. It first copies the complete entries of the last
-// segment into a new, synced file. After a crash, the old file may be unsynced or end in a partial write. It may also
-// be full, which would make raft-wal refuse every append.
+// Load returns the list of segment files when the log is opened. It first replaces the last file with a synced copy of
+// its complete entries. This repairs three things that a crash can leave behind: unsynced data, a partial write, and a
+// last file that is already full, to which raft-wal would refuse every append.
 func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	value, err := s.store.Get(segmentsKey)
 	if err == nil {
@@ -71,11 +71,11 @@ func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 }
 
 func (s *segmentList) checkEnd(last uint64) error {
-	if last >= s.reached {
+	if last >= s.durableIndex {
 		return nil
 	}
 	return fmt.Errorf("the log is damaged: it ends at entry %d, but had reached %d: move the node's data folder away "+
-		"and start the node again, so that it joins as a new member", last, s.reached)
+		"and start the node again, so that it joins as a new member", last, s.durableIndex)
 }
 
 // read returns the complete entries of the last segment. Its file may not have been created yet.

@@ -40,9 +40,9 @@ func Open(dir string, meta raft.StableStore) (*Log, error) {
 		return nil, err
 	}
 	l, filer := &Log{mark: mark}, segment.NewFiler(dir, files{walfs.New()})
-	reached, err := l.readMark()
+	durableIndex, err := l.readMark()
 	if err == nil {
-		list := &segmentList{store: meta, filer: filer, reached: reached}
+		list := &segmentList{store: meta, filer: filer, durableIndex: durableIndex}
 		l.wal, err = raftwal.Open(dir, raftwal.WithSegmentFiler(filer), raftwal.WithMetaStore(list),
 			raftwal.WithSegmentSize(segmentBytes), raftwal.WithLogger(hclog.NewNullLogger()))
 	}
