@@ -45,25 +45,25 @@ func TestOrphanRule(t *testing.T) {
 				want = holdfast.SeatOrphaned
 			}
 			var got Picker
-			o := got.Pick(d.v, req)
+			o := got.Pick(d.inv, req)
 			if o != want {
 				t.Fatalf("got %s, want %s", o, want)
 			}
-			got.Explain(d.v, req, o)
+			got.Explain(d.inv, req, o)
 			if want := starred(c.instead...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("suggested %v, want %v", got.Alternatives, want)
 			}
 			if o != holdfast.OK {
 				again := &Request{Own: d.own, NoOrphans: true, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: got.Alternatives}}}
-				if o := new(Picker).Pick(d.v, again); o != holdfast.OK {
+				if o := new(Picker).Pick(d.inv, again); o != holdfast.OK {
 					t.Errorf("the suggested seats are refused: %s", o)
 				}
 			}
 			req.NoOrphans = false
-			if o := got.Pick(d.v, req); o != holdfast.OK {
+			if o := got.Pick(d.inv, req); o != holdfast.OK {
 				t.Errorf("without the rule: %s", o)
 			}
-			d.v.check(t)
+			d.inv.check(t)
 		})
 	}
 }
@@ -83,7 +83,7 @@ func TestBestSeatsAvoidOrphans(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
 			req := bestOf(c.n, true)
 			var got Picker
-			if o := got.Pick(d.v, req); o != holdfast.OK {
+			if o := got.Pick(d.inv, req); o != holdfast.OK {
 				t.Fatal(o)
 			}
 			if want := starred(c.best...); !slices.Equal(got.Units, want) {

@@ -51,13 +51,13 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 		section.Rows = append(section.Rows, row)
 	}
 	d.spec.Allocations = []command.Allocation{apart}
-	d.v = newInventory(tb, d.spec)
+	d.inv = newInventory(tb, d.spec)
 	for u, mark := range d.marks() {
 		if i := strings.IndexRune("hpsb", mark); i >= 0 {
-			putInState(d.v, holdfast.SeatIndex(u), []holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
+			putInState(d.inv, holdfast.SeatIndex(u), []holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
 		}
 		if mark == 'o' {
-			putInState(d.v, holdfast.SeatIndex(u), holdfast.Held, 8)
+			putInState(d.inv, holdfast.SeatIndex(u), holdfast.Held, 8)
 			d.own = append(d.own, holdfast.SeatIndex(u))
 		}
 	}
@@ -142,13 +142,13 @@ func TestBestSeats(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
 			c.want.Count = c.n
 			var got Picker
-			o := got.Pick(d.v, &Request{Selections: []command.SeatSelection{c.want}, Own: d.own})
+			o := got.Pick(d.inv, &Request{Selections: []command.SeatSelection{c.want}, Own: d.own})
 			if drawing := d.with(got.Units); o == holdfast.OK && !slices.Equal(drawing, c.get) {
 				t.Errorf("got\n%s\nwant\n%s", strings.Join(drawing, "\n"), strings.Join(c.get, "\n"))
 			} else if o != holdfast.OK && o.String() != c.get[0] {
 				t.Errorf("got %s, want %s", o, strings.Join(c.get, "\n"))
 			}
-			d.v.check(t)
+			d.inv.check(t)
 		})
 	}
 }
@@ -182,17 +182,17 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
 			req := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}}}
 			var got Picker
-			if o := got.Pick(d.v, req); o != c.outcome {
+			if o := got.Pick(d.inv, req); o != c.outcome {
 				t.Errorf("got %s, want %s", o, c.outcome)
 			}
-			got.Explain(d.v, req, c.outcome)
+			got.Explain(d.inv, req, c.outcome)
 			if want := starred(c.unavailable...); !slices.Equal(got.Unavailable, want) {
 				t.Errorf("unavailable %v, want %v", got.Unavailable, want)
 			}
 			if want := starred(c.suggested...); !slices.Equal(got.Alternatives, want) {
 				t.Errorf("alternatives %v, want %v", got.Alternatives, want)
 			}
-			d.v.check(t)
+			d.inv.check(t)
 		})
 	}
 }
@@ -203,15 +203,15 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 	d := inventoryFromDrawing(t, "......")
 	best := command.SeatSelection{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2, Adjacent: true}
 	var got Picker
-	o := got.Pick(d.v, &Request{Selections: []command.SeatSelection{best, {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}}, best}})
+	o := got.Pick(d.inv, &Request{Selections: []command.SeatSelection{best, {Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}}, best}})
 	if want := []holdfast.SeatIndex{3, 1, 2, 4, 5}; o != holdfast.OK || !slices.Equal(got.Units, want) {
 		t.Errorf("%s, %v; want %v", o, got.Units, want)
 	}
-	o = got.Pick(d.v, &Request{Selections: []command.SeatSelection{best, best, best, best}})
+	o = got.Pick(d.inv, &Request{Selections: []command.SeatSelection{best, best, best, best}})
 	if o != holdfast.SoldOut || len(got.Units) != 0 {
 		t.Errorf("%s, %v; four pairs do not fit in six seats", o, got.Units)
 	}
-	d.v.check(t)
+	d.inv.check(t)
 }
 
 func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
