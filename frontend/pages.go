@@ -36,7 +36,7 @@ func (s *Server) form(next func(*pageRequest) error) handler {
 func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec) }
 
 func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
-	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.Clock(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
+	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
 	if text := spec.Details.Description; text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}

@@ -52,7 +52,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		}
 	}
 	var shows []page.ListedShow
-	for _, dates := range eventinfo.Group(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
+	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
 		listed := page.ListedShow{EventHead: p.headOf(&dates[0].Event.Spec)}
 		for _, v := range dates {
 			date := page.ListedEvent{EventHead: p.headOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
@@ -107,7 +107,7 @@ func isNewcomer(r *request) bool {
 func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
-	v := page.EventView{Ends: eventinfo.Clock(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
+	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
 		Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {

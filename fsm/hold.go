@@ -148,7 +148,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	m.transferPriceTypes(e)
 	m.applyCodePrice(e, codeSlot, m.codeOf(slot))
 	amount := e.price(h.Prices, m.picker.Units)
-	oldTickets, newTickets := e.tickets(h), e.units.Tickets(m.picker.Units)
+	oldTickets, newTickets := e.tickets(h), e.units.TicketsAmong(m.picker.Units)
 
 	for _, unit := range m.ownUnits {
 		if !slices.Contains(m.picker.Units, unit) {
@@ -173,7 +173,7 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	if h != nil && h.State == holdfast.HoldHeld {
 		m.ownUnits = e.unitsOf(h, m.ownUnits)
 	}
-	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, Own: m.ownUnits}
+	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.ownUnits}
 }
 
 // fillSwapResult fills in the result of a Swap command. It reveals the hold's details only to the hold's owner. It

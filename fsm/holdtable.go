@@ -62,7 +62,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 
 	m.abandonAttempt(&h)
 	if h.UsesCode {
-		m.state.codes.Return(h.ID)
+		m.state.codes.Release(h.ID)
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].tickets(&h)
@@ -296,7 +296,7 @@ func (m *Machine) pricesNow(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.currentPrices
 	}
-	lists, current, ok := addPriceList(e.prices, e.spec.PriceList(m.state.wallMs, e.units.Taken))
+	lists, current, ok := addPriceList(e.prices, e.spec.PriceList(m.state.wallMs, e.units.TakenInTier))
 	if !ok {
 		return e.currentPrices
 	}

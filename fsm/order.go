@@ -96,7 +96,7 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) 
 		e.units.Link(stay)
 		changed.First = stay[0]
 	}
-	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.Tickets(gone)
+	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.TicketsAmong(gone)
 }
 
 // refund records a refund for some or all seats of an order. If c.ReturnSeats is set, the seats go back on sale

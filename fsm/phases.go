@@ -282,7 +282,7 @@ func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, r *seating.R
 		}
 	}
 	for _, u := range all {
-		if free := e.units.State(u) == holdfast.Free || slices.Contains(r.Own, u); count > 0 && free && !slices.Contains(seats, u) {
+		if free := e.units.State(u) == holdfast.Free || slices.Contains(r.CurrentUnits, u); count > 0 && free && !slices.Contains(seats, u) {
 			seats, count = append(seats, u), count-1
 		}
 	}
@@ -373,7 +373,7 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 			if e.id != event {
 				continue
 			}
-			for found := range c.state.codes.Event(e.index) {
+			for found := range c.state.codes.OfEvent(e.index) {
 				if !yield(CodeView{found, codeOutcome(&found, e.phase)}) {
 					return
 				}

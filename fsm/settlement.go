@@ -122,7 +122,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
 		return false
 	}
-	selections, tickets := e.units.Reselect(seats), e.units.Tickets(seats)
+	selections, tickets := e.units.Reselect(seats), e.units.TicketsAmong(seats)
 	allocation := e.units.Allocation(seats[0])
 	buyerSlot := m.findBuyer(e, p.Buyer)
 	if o := m.checkBuyer(e, buyerSlot, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {

@@ -156,14 +156,14 @@ func (m *Machine) Descriptions() (all []EventView) {
 // eventView returns the current state of an event with the prices for new holds.
 func (m *Machine) eventView(e *event) EventView {
 	v := e.view()
-	v.Prices = e.spec.PriceList(m.state.wallMs, e.units.Taken)
+	v.Prices = e.spec.PriceList(m.state.wallMs, e.units.TakenInTier)
 	return v
 }
 
 func (e *event) view() EventView {
 	return EventView{
-		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.Grown(),
-		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.ByDescribedAllocation(),
+		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.GrowthSteps(),
+		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.BySpecAllocation(),
 		Holds: int(e.holds), Orders: int(e.orders), Waitlist: len(e.waitlist),
 	}
 }

@@ -73,7 +73,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 	n.log = n.log.With("id", id)
 	// Include the shards that were added to the cluster before this restart.
 	n.addShards(len(n.storage.Identity().Stores) - 1)
-	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), Low: n.storage.Low, Log: n.log})
+	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), IsDiskLow: n.storage.Low, Log: n.log})
 	if err != nil {
 		return err
 	}

@@ -308,7 +308,7 @@ func openPowerStores(dir string) (p *powerStores, err error) {
 		return nil, errors.Join(err, disk.Close())
 	}
 	if p.one, err = p.storage.OpenShard(1); err == nil {
-		if p.persons, err = personkeys.Open(personkeys.Config{Disk: disk, FailStop: p.storage.FailStop(), Low: p.storage.Low,
+		if p.persons, err = personkeys.Open(personkeys.Config{Disk: disk, FailStop: p.storage.FailStop(), IsDiskLow: p.storage.Low,
 			Log: slog.New(slog.DiscardHandler)}); err == nil {
 			var ctx context.Context
 			ctx, p.cancel = context.WithCancel(context.Background())

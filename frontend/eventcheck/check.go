@@ -29,15 +29,15 @@ type Result struct {
 // signs in to sender's mail server. sender may be nil. If a check has to be skipped, its Advice says so.
 func Run(ctx context.Context, c *client.Client, e *client.Event, endpoints []string, sender mail.Sender, now time.Time) []Result {
 	return []Result{
-		{Check: "description", Problem: description(&e.Spec)},
-		{Check: "prices", Problem: text(e.Spec.ValidateNew())},
-		{Check: "payment account", Problem: text(Payable(&e.Spec, e.PaymentAccounts, true))},
-		{Check: "access codes", Problem: codes(ctx, c, e, now)},
-		mailServer(ctx, sender),
-		mails(ctx, c, e),
-		{Check: "times", Problem: times(&e.Spec)},
-		cluster(ctx, c, endpoints),
-		{Check: "wheelchair spaces", Advice: wheelchairs(&e.Spec)},
+		{Check: "description", Problem: checkDescription(&e.Spec)},
+		{Check: "prices", Problem: errorText(e.Spec.ValidateNew())},
+		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
+		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
+		checkMailServer(ctx, sender),
+		checkFailedMails(ctx, c, e),
+		{Check: "times", Problem: checkLocalTimes(&e.Spec)},
+		checkCluster(ctx, c, endpoints),
+		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
 }
 
@@ -48,14 +48,14 @@ func Problems(results []Result) []Result {
 	return slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Problem == "" })
 }
 
-func text(err error) string {
+func errorText(err error) string {
 	if err == nil {
 		return ""
 	}
 	return err.Error()
 }
 
-func description(s *command.EventSpec) string {
+func checkDescription(s *command.EventSpec) string {
 	if missing := s.MissingFields(); len(missing) > 0 {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
@@ -87,8 +87,8 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFr
 		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", problem, served)}
 }
 
-// codes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for it.
-func codes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
+// checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for it.
+func checkAccessCodes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
 		if p.Audience != command.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
@@ -107,8 +107,8 @@ phases:
 	return ""
 }
 
-// wheelchairs returns advice that lists the tiers that have numbered seats but no wheelchair space.
-func wheelchairs(stored *command.EventSpec) string {
+// checkWheelchairSpaces returns advice that lists the tiers that have numbered seats but no wheelchair space.
+func checkWheelchairSpaces(stored *command.EventSpec) string {
 	spec, hasSpace := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
 	for _, sec := range spec.Sections {
 		for _, row := range sec.Rows {
@@ -131,20 +131,20 @@ func wheelchairs(stored *command.EventSpec) string {
 	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
 }
 
-// mailServer checks that the mail server is reachable and accepts the password.
-func mailServer(ctx context.Context, sender mail.Sender) Result {
+// checkMailServer checks that the mail server is reachable and accepts the password.
+func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 	r := Result{Check: "mail server"}
 	if server, ok := sender.(*mail.SMTP); ok {
-		r.Problem = text(server.Probe(ctx))
+		r.Problem = errorText(server.Probe(ctx))
 	} else {
 		r.Advice = "not checked: this needs --mail-config"
 	}
 	return r
 }
 
-// mails reports a problem if receipts could not be sent. All events of the shard count, because they share the mail
+// checkFailedMails reports a problem if receipts could not be sent. All events of the shard count, because they share the mail
 // server.
-func mails(ctx context.Context, c *client.Client, e *client.Event) Result {
+func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
 		switch {
@@ -164,9 +164,9 @@ func mails(ctx context.Context, c *client.Client, e *client.Event) Result {
 	return r
 }
 
-// times reports a problem if a scheduled local time no longer matches its stored timestamp, which happens when time
+// checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens when time
 // zone rules change.
-func times(s *command.EventSpec) string {
+func checkLocalTimes(s *command.EventSpec) string {
 	for _, f := range s.TimeFields() {
 		if *f.Local == "" {
 			continue
@@ -183,8 +183,8 @@ func times(s *command.EventSpec) string {
 	return ""
 }
 
-// cluster checks that every member answers, is ready, and has enough disk space.
-func cluster(ctx context.Context, c *client.Client, endpoints []string) Result {
+// checkCluster checks that every member answers, is ready, and has enough disk space.
+func checkCluster(ctx context.Context, c *client.Client, endpoints []string) Result {
 	r := Result{Check: "cluster"}
 	if len(endpoints) == 0 {
 		r.Advice = needsOperator

@@ -71,7 +71,7 @@ func (w *Watcher) Tick(ctx context.Context) error {
 			return err
 		}
 		for _, opening := range openings(&e) {
-			if key := due(&e, opening, now); key != "" && w.checked[key].IsZero() {
+			if key := dueCheck(&e, opening, now); key != "" && w.checked[key].IsZero() {
 				problems := Problems(Run(ctx, w.Client, &e, w.Endpoints, w.Sender, now))
 				if len(problems) == 0 || w.alert(ctx, &e, opening, key, problems) {
 					w.checked[key] = now
@@ -98,9 +98,9 @@ func openings(e *client.Event) (all []opening) {
 	return all
 }
 
-// due returns a key that identifies the check now due for o: the one a day before, or the one an hour before. It
+// dueCheck returns a key that identifies the check now due for o: the one a day before, or the one an hour before. It
 // returns "" if neither is due.
-func due(e *client.Event, o opening, now time.Time) (key string) {
+func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
 	for _, d := range leadTimes {
 		if left := o.at.Sub(now); left > 0 && left <= d {
 			key = fmt.Sprintf("check.%d.%d.%d", e.ID, o.at.Unix(), int(d.Hours()))

@@ -38,8 +38,8 @@ func When(spec *command.EventSpec, l *locale.Locale) string {
 	return l.Date(VenueTime(spec.Details.Starts, spec.TimeZone.Name))
 }
 
-// Clock formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
-func Clock(t command.LocalTime, spec *command.EventSpec) string {
+// TimeOfDay formats t as the time of day at the venue, such as "19:30". It returns "" if t is not set.
+func TimeOfDay(t command.LocalTime, spec *command.EventSpec) string {
 	if !t.IsSet() {
 		return ""
 	}
@@ -63,9 +63,9 @@ func IsOver(spec *command.EventSpec, now time.Time) bool {
 	return ends != 0 && now.UnixMilli() > ends
 }
 
-// Group groups the events that belong to the same show, such as the performances of a play. Each group is sorted by
+// GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted by
 // date, and the groups by their first date. Events without a date come last.
-func Group[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
+func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
 	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })

@@ -28,7 +28,7 @@ func TestDatesAreLocalTimesOfTheVenue(t *testing.T) {
 	if got := When(spec, locale.English); got != "Friday, 12 March 2027, 19:30" {
 		t.Errorf("an instant is shown as %q", got)
 	}
-	if got := Clock(spec.Details.Doors, spec); got != "18:45" {
+	if got := TimeOfDay(spec.Details.Doors, spec); got != "18:45" {
 		t.Errorf("doors: %q", got)
 	}
 }
@@ -95,7 +95,7 @@ func TestGroupPutsTheDatesOfAShowTogether(t *testing.T) {
 	}
 	events := []*command.EventSpec{event("undated", "", 0), event("hamlet-2", "hamlet", 30), event("gala", "", 20), event("hamlet-1", "hamlet", 10), event("party", "", 25)}
 	var got []string
-	for _, dates := range Group(events, func(e *command.EventSpec) *command.EventSpec { return e }) {
+	for _, dates := range GroupByShow(events, func(e *command.EventSpec) *command.EventSpec { return e }) {
 		for _, e := range dates {
 			got = append(got, e.Name)
 		}

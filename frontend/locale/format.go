@@ -10,8 +10,8 @@ import (
 
 var currencySigns = map[holdfast.Currency]string{"eur": "€", "usd": "$", "gbp": "£", "jpy": "¥"}
 
-// Around returns the currency text to print before and after an amount, such as "€" and "" in English.
-func (l *Locale) Around(c holdfast.Currency) (before, after string) {
+// CurrencyAffixes returns the currency text to print before and after an amount, such as "€" and "" in English.
+func (l *Locale) CurrencyAffixes(c holdfast.Currency) (before, after string) {
 	sign, known := currencySigns[c]
 	switch {
 	case c == "":
@@ -31,10 +31,10 @@ func (l *Locale) Around(c holdfast.Currency) (before, after string) {
 func (l *Locale) Money(m holdfast.Money) string {
 	digits, negative := strings.CutPrefix(m.Decimal(), "-")
 	whole, fraction, hasFraction := strings.Cut(digits, ".")
-	before, after := l.Around(m.Currency)
+	before, after := l.CurrencyAffixes(m.Currency)
 	text := before + l.groupDigits(whole)
 	if hasFraction {
-		text += l.decimal + fraction
+		text += l.decimalSeparator + fraction
 	}
 	if negative {
 		text = "−" + text
@@ -53,7 +53,7 @@ func (l *Locale) Count(n int64) string {
 
 func (l *Locale) groupDigits(digits string) string {
 	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + l.group + digits[i:]
+		digits = digits[:i] + l.thousandsSeparator + digits[i:]
 	}
 	return digits
 }

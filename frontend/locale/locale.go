@@ -20,8 +20,8 @@ var files embed.FS
 type Locale struct {
 	Tag  string // BCP 47 language tag, such as "de"
 	Name string // the language's native name, such as Deutsch
-	// The decimal separator and the thousands separator.
-	decimal, group string
+
+	decimalSeparator, thousandsSeparator string
 	// currencyLast puts the currency after the amount, as in 49,00 €.
 	currencyLast bool
 	catalogue    *gotext.Po                     // empty for English
@@ -29,10 +29,10 @@ type Locale struct {
 }
 
 // English is the language in which messages are written in the code and templates.
-var English = &Locale{Tag: "en", Name: "English", decimal: ".", group: ","}
+var English = &Locale{Tag: "en", Name: "English", decimalSeparator: ".", thousandsSeparator: ","}
 
 // All lists the supported languages. To add one, add an entry here and a PO file with its translations.
-var All = []*Locale{English, {Tag: "de", Name: "Deutsch", decimal: ",", group: ".", currencyLast: true}}
+var All = []*Locale{English, {Tag: "de", Name: "Deutsch", decimalSeparator: ",", thousandsSeparator: ".", currencyLast: true}}
 
 var matcher language.Matcher
 

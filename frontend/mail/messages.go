@@ -115,7 +115,7 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	if s.Refunded.AmountMinor > 0 {
 		v.Refunded = tr.Money(s.Refunded)
 	}
-	v.When, v.Doors, v.Where = eventinfo.When(s.Spec, tr), eventinfo.Clock(s.Spec.Details.Doors, s.Spec), eventinfo.Where(s.Spec)
+	v.When, v.Doors, v.Where = eventinfo.When(s.Spec, tr), eventinfo.TimeOfDay(s.Spec.Details.Doors, s.Spec), eventinfo.Where(s.Spec)
 	d := &s.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if reason == holdfast.NotificationPaid {

@@ -110,7 +110,7 @@ func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 		for m, texts := range amounts {
 			if text := texts[l]; text != "" {
 				_, part, _ := strings.Cut(texts[locale.English], ".")
-				before, after := l.Around(m.Currency)
+				before, after := l.CurrencyAffixes(m.Currency)
 				// The script takes the currency format as strings, which it normally reads from the page's data
 				// attributes.
 				call(text, "money", m.AmountMinor, map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))})

@@ -18,8 +18,8 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 	return template.FuncMap{
 		"asset":    func(name string) string { return a.urls[name] },
 		"money":    l.Money,
-		"prefix":   func(c holdfast.Currency) string { before, _ := l.Around(c); return before },
-		"suffix":   func(c holdfast.Currency) string { _, after := l.Around(c); return after },
+		"prefix":   func(c holdfast.Currency) string { before, _ := l.CurrencyAffixes(c); return before },
+		"suffix":   func(c holdfast.Currency) string { _, after := l.CurrencyAffixes(c); return after },
 		"decimals": holdfast.CurrencyDecimals,
 		"charge":   holdfast.Money.ProviderAmount,
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },

@@ -197,13 +197,13 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 
 // Use records that a hold uses the code in slot, in place of any code that it used before.
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
-	t.Return(hold)
+	t.Release(hold)
 	t.codes.Edit(slot).Uses++
 	t.byHold.Add(container.HashID(t.seed, hold), t.uses.Add(use{Hold: hold, Code: slot}))
 }
 
-// Return undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
-func (t *Table) Return(hold holdfast.HoldID) {
+// Release undoes Use: the hold no longer counts toward its access code's uses. It does nothing if the hold has no code.
+func (t *Table) Release(hold holdfast.HoldID) {
 	slot := t.findUse(hold)
 	if slot == 0 {
 		return
@@ -224,8 +224,8 @@ func (t *Table) Holds() iter.Seq[holdfast.HoldID] {
 	}
 }
 
-// Event returns the codes of an event in the order of creation.
-func (t *Table) Event(event uint16) iter.Seq[Code] {
+// OfEvent returns the codes of an event in the order of creation.
+func (t *Table) OfEvent(event uint16) iter.Seq[Code] {
 	return func(yield func(Code) bool) {
 		for slot, r := range t.codes.All() {
 			if r.Event == event && !yield(t.At(slot)) {

@@ -26,8 +26,8 @@ func TestUsesAreCounted(t *testing.T) {
 	table.Use(first, holdNo(1))
 	table.Use(second, holdNo(1)) // replaces the hold's first code
 	table.Use(first, holdNo(2))
-	table.Return(holdNo(2))
-	table.Return(holdNo(3)) // must do nothing, since hold 3 uses no code
+	table.Release(holdNo(2))
+	table.Release(holdNo(3)) // must do nothing, since hold 3 uses no code
 	if a, b := table.At(first), table.At(second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second || table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}
@@ -61,8 +61,8 @@ func TestUsesAreCounted(t *testing.T) {
 	same := func(a, b Code) bool {
 		return a.Hash == b.Hash && a.Uses == b.Uses && a.Revoked == b.Revoked && slices.Equal(a.Seats, b.Seats)
 	}
-	if !slices.EqualFunc(slices.Collect(table.Event(7)), slices.Collect(again.Event(7)), same) {
-		t.Errorf("got %+v, want %+v", slices.Collect(again.Event(7)), slices.Collect(table.Event(7)))
+	if !slices.EqualFunc(slices.Collect(table.OfEvent(7)), slices.Collect(again.OfEvent(7)), same) {
+		t.Errorf("got %+v, want %+v", slices.Collect(again.OfEvent(7)), slices.Collect(table.OfEvent(7)))
 	}
 	if wrong := again.Check(func(holdfast.HoldID) bool { return false }); len(wrong) != 1 {
 		t.Errorf("without the hold: %v", wrong)

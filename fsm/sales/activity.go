@@ -13,8 +13,8 @@ type Activity struct {
 	DropOuts DropOuts
 	Message  string // the organizer's message to the waiting room
 
-	earlier []Sample // samples of the queue before latest, oldest first; replaced, never modified
-	latest  Sample   // the newest sample; zero if there is none
+	earlierSamples []Sample // samples of the queue before latest, oldest first; replaced, never modified
+	latestSample   Sample   // the newest sample; zero if there is none
 }
 
 // DropOuts counts the holds that ended without an order.
@@ -59,7 +59,7 @@ const (
 
 // Record adds the current state of the queue. It allocates at most once a second.
 func (a *Activity) Record(s Sample) {
-	if a.latest != (Sample{}) && s.AtMs/1000 != a.latest.AtMs/1000 {
+	if a.latestSample != (Sample{}) && s.AtMs/1000 != a.latestSample.AtMs/1000 {
 		all := a.Samples()
 		if len(all) == samplesMax {
 			gap := func(i int) int64 { return all[i+1].AtMs - all[i-1].AtMs }
@@ -71,9 +71,9 @@ func (a *Activity) Record(s Sample) {
 			}
 			all = slices.Delete(all, densest, densest+1)
 		}
-		a.earlier = all
+		a.earlierSamples = all
 	}
-	a.latest = s
+	a.latestSample = s
 }
 
 // EndQueue clears the queue's samples and message. Call it when the sale phase that used the queue ends.
@@ -81,15 +81,15 @@ func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
 
 // Samples returns the history of the queue, oldest first.
 func (a *Activity) Samples() []Sample {
-	if a.latest == (Sample{}) {
+	if a.latestSample == (Sample{}) {
 		return nil
 	}
-	return slices.Concat(a.earlier, []Sample{a.latest})
+	return slices.Concat(a.earlierSamples, []Sample{a.latestSample})
 }
 
 // IsZero reports whether nothing is recorded.
 func (a *Activity) IsZero() bool {
-	return a.DropOuts == DropOuts{} && a.latest == Sample{} && a.Message == ""
+	return a.DropOuts == DropOuts{} && a.latestSample == Sample{} && a.Message == ""
 }
 
 // Write writes the activity to a snapshot.
@@ -116,9 +116,9 @@ func (a *Activity) Read(f *frame.Reader) {
 	a.DropOuts = DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
 	for i := range f.Count("samples of the queue", samplesMax) {
 		if i > 0 {
-			a.earlier = append(a.earlier, a.latest)
+			a.earlierSamples = append(a.earlierSamples, a.latestSample)
 		}
-		a.latest = Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
+		a.latestSample = Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
 	}
 	a.Message = string(f.Long(int(f.U8())))
 }

@@ -160,10 +160,10 @@ type Tally struct {
 	Figures
 	Seats []Heat // heat map value of each unit
 
-	spec    *command.EventSpec
-	layout  *command.Layout
-	sold    int       // tickets in all orders, including those not yet added; scales the heat map
-	tickets []Amounts // buffer for Order.Split
+	spec         *command.EventSpec
+	layout       *command.Layout
+	ticketsTotal int       // tickets in all orders, including those not yet added; scales the heat map
+	tickets      []Amounts // buffer for Order.Split
 }
 
 // NewTally returns an empty tally as of nowMs. states holds one holdfast.SeatState per unit; the tally reuses and
@@ -173,7 +173,7 @@ func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, no
 	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
 	for unit, state := range states {
 		if holdfast.SeatState(state) == holdfast.Sold && !layout.IsExtra(holdfast.SeatIndex(unit)) {
-			t.sold++
+			t.ticketsTotal++
 		}
 	}
 	for _, tier := range spec.Tiers {
@@ -213,7 +213,7 @@ func (t *Tally) AddOrder(o *Order, day string) {
 		if slices.Contains(o.Refunded, o.Seats[i]) {
 			g.Refunded = 1
 		}
-		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(HeatLevels-FirstSold)/max(t.sold, t.Total.Sold+1))
+		t.Seats[o.Seats[i]] = FirstSold + Heat(t.Total.Sold*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.Total.Sold+1))
 		t.Days[len(t.Days)-1].add(t.addSeat(o.Seats[i], o.Prices[i].Type, o.SoldAtMs, g))
 	}
 	sold := t.Total.Sold - before

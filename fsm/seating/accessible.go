@@ -27,11 +27,11 @@ func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	}
 	for i := range inv.geometry.zones {
 		if z := &inv.geometry.zones[i]; z.allocation != accessibleZone.allocation && z.allocation != Extras {
-			countSeats(z, int(z.units), int(inv.zoneCounts[i][holdfast.Sold]))
+			countSeats(z, int(z.unitCount), int(inv.zoneCounts[i][holdfast.Sold]))
 		}
 	}
 	if req.ignoreRemoved {
-		for z, units := range inv.geometry.removed {
+		for z, units := range inv.geometry.removedUnits {
 			countSeats(&z, -units, 0) // subtract them: the loop above counted them as unsold
 		}
 	}

@@ -17,8 +17,8 @@ func (inv *Inventory) IsExtra(u holdfast.SeatIndex) bool {
 	return inv.geometry.hasExtras && inv.geometry.allocation(u) == Extras
 }
 
-// Tickets returns how many of the units are not extras.
-func (inv *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
+// TicketsAmong returns how many of the units are not extras.
+func (inv *Inventory) TicketsAmong(units []holdfast.SeatIndex) (count uint32) {
 	for _, u := range units {
 		if !inv.IsExtra(u) {
 			count++
@@ -27,9 +27,9 @@ func (inv *Inventory) Tickets(units []holdfast.SeatIndex) (count uint32) {
 	return count
 }
 
-// CountTickets is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units (see
+// TicketsInHold is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units (see
 // Link).
-func (inv *Inventory) CountTickets(first holdfast.SeatIndex, count uint8) uint32 {
+func (inv *Inventory) TicketsInHold(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
 	for u := first; inv.geometry.hasExtras && count > 0 && int(u) < inv.Len(); u, count = inv.Next(u), count-1 {
 		if inv.IsExtra(u) {
@@ -75,7 +75,7 @@ func (inv *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelecti
 // does not mention: the hold's seats if it asks only for extras, and each extra for which it gives no quantity.
 func (p *Picker) pickExtras(inv *Inventory, req *Request) holdfast.Outcome {
 	keepSeats := len(p.Units) == 0
-	for _, u := range req.Own {
+	for _, u := range req.CurrentUnits {
 		if extra := inv.IsExtra(u); !extra && keepSeats || extra && !SelectsExtra(req.Selections, inv.Section(u)) {
 			p.Units = append(p.Units, u)
 		}

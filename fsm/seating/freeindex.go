@@ -34,7 +34,7 @@ func newFreeIndex(g *geometry) freeIndex {
 		last := &g.zones[n-1]
 		groups = last.group(last.to-1) + 1
 	}
-	return freeIndex{bits: make([]uint64, (g.units+63)/64), segmentBounds: make([]uint8, len(g.searchOrder)),
+	return freeIndex{bits: make([]uint64, (g.unitCount+63)/64), segmentBounds: make([]uint8, len(g.searchOrder)),
 		groupBounds: make([]uint8, groups), zoneBounds: make([]uint8, len(g.zones))}
 }
 

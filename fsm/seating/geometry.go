@@ -22,17 +22,17 @@ type geometry struct {
 	zoneKeys           []uint32         // the zoneKey of each zone, for binary search
 	searchOrder        []uint32         // indexes into segments, zone by zone, and front to back within each zone
 	segmentHints       []uint32         // element i is the segment of unit i*unitsPerHint: see segmentOf
-	units              uint32
-	tiers              int
+	unitCount          uint32
+	tierCount          int
 	isGeneralAdmission []bool // indexed by section
-	allocations        int    // includes Public
+	allocationCount    int    // includes Public
 	hasExtras          bool
 	accessible         command.Accessible // how wheelchair spaces and companion seats are sold
 	afterAisle         unitSet            // seats with an aisle between them and the seat before
 	wheelchairs        unitSet            // wheelchair spaces
 
-	// removed counts the seats that the organizer has removed (see removal.go). Keys set only section and tier.
-	removed map[zone]int
+	// removedUnits counts the seats that the organizer has removed (see removal.go). Keys set only section and tier.
+	removedUnits map[zone]int
 
 	// soldAs says under which allocation the seats of each allocation are sold now: see Inventory.SetSpec. Zones use
 	// the result of this mapping.
@@ -72,13 +72,13 @@ type segment struct {
 
 // zone is the set of all segments that have the same allocation, section and tier.
 type zone struct {
-	section    holdfast.SectionIndex
-	tier       holdfast.TierIndex
-	allocation holdfast.AllocationIndex
-	general    bool
-	from, to   uint32 // the zone's segments are geometry.searchOrder[from:to]
-	firstGroup uint32 // index of the zone's first segment group in freeIndex.groupBounds
-	units      uint32
+	section            holdfast.SectionIndex
+	tier               holdfast.TierIndex
+	allocation         holdfast.AllocationIndex
+	isGeneralAdmission bool
+	from, to           uint32 // the zone's segments are geometry.searchOrder[from:to]
+	firstGroup         uint32 // index of the zone's first segment group in freeIndex.groupBounds
+	unitCount          uint32
 }
 
 const (
@@ -158,14 +158,14 @@ func appendGrowth(growthSteps []command.Growth, g command.Growth) []command.Grow
 }
 
 func buildGeometry(spec *command.EventSpec, growthSteps []command.Growth, soldAs []holdfast.AllocationIndex) *geometry {
-	g := &geometry{growthSteps: growthSteps, soldAs: soldAs, tiers: len(spec.Tiers), allocations: 1 + len(spec.Allocations), accessible: spec.Accessible}
+	g := &geometry{growthSteps: growthSteps, soldAs: soldAs, tierCount: len(spec.Tiers), allocationCount: 1 + len(spec.Allocations), accessible: spec.Accessible}
 	for i := range spec.Sections {
 		g.isGeneralAdmission = append(g.isGeneralAdmission, spec.Sections[i].General())
 	}
-	g.removed = map[zone]int{}
+	g.removedUnits = map[zone]int{}
 	for at, units := range spec.RemovedUnits() {
 		if !spec.IsExtra(at.Section) {
-			g.removed[zone{section: at.Section, tier: spec.TierAt(at)}] += units
+			g.removedUnits[zone{section: at.Section, tier: spec.TierAt(at)}] += units
 		}
 	}
 	bySection := g.numberRows(spec)
@@ -174,7 +174,7 @@ func buildGeometry(spec *command.EventSpec, growthSteps []command.Growth, soldAs
 		g.specAllocations, allocation = allocation, slices.Clone(allocation)
 		for u, inSpec := range allocation {
 			allocation[u] = soldAs[inSpec]
-			g.allocations = max(g.allocations, 1+int(soldAs[inSpec]))
+			g.allocationCount = max(g.allocationCount, 1+int(soldAs[inSpec]))
 		}
 	}
 	for _, section := range spec.Extras() {
@@ -197,7 +197,7 @@ func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 		s := step.Section
 		section := &spec.Sections[s]
 		for left := step.Count; left > 0; {
-			r := row{first: g.units, section: s, tier: section.Tier, ordinal: uint32(len(bySection[s]))}
+			r := row{first: g.unitCount, section: s, tier: section.Tier, ordinal: uint32(len(bySection[s]))}
 			if section.General() {
 				r.count = uint16(min(left, unitsPerGeneralRow))
 				left -= uint32(r.count)
@@ -211,7 +211,7 @@ func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 			}
 			bySection[s] = append(bySection[s], uint32(len(g.rows)))
 			g.rows = append(g.rows, r)
-			g.units += uint32(r.count)
+			g.unitCount += uint32(r.count)
 		}
 	}
 	return bySection
@@ -219,7 +219,7 @@ func (g *geometry) numberRows(spec *command.EventSpec) [][]uint32 {
 
 // assignAllocations returns the allocation of every unit.
 func (g *geometry) assignAllocations(spec *command.EventSpec, bySection [][]uint32) []holdfast.AllocationIndex {
-	allocation := make([]holdfast.AllocationIndex, g.units) // units start as holdfast.Public, the zero value
+	allocation := make([]holdfast.AllocationIndex, g.unitCount) // units start as holdfast.Public, the zero value
 	for i, a := range spec.Allocations {
 		for _, span := range a.Spans {
 			rows := bySection[span.Section]
@@ -269,7 +269,7 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 			}
 		}
 	}
-	g.segments = append(g.segments, segment{first: g.units, row: uint32(len(g.rows))})
+	g.segments = append(g.segments, segment{first: g.unitCount, row: uint32(len(g.rows))})
 }
 
 // beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and wheelchair
@@ -277,10 +277,10 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 // an aisle or a change of tier.
 func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
 	if seats.Aisle {
-		g.afterAisle.add(u, g.units)
+		g.afterAisle.add(u, g.unitCount)
 	}
 	for i := uint32(0); i < uint32(seats.Seats) && seats.Access == command.WheelchairSpace; i++ {
-		g.wheelchairs.add(u+i, g.units)
+		g.wheelchairs.add(u+i, g.unitCount)
 	}
 	previousTier := *tier
 	if *tier = seats.Tier; seats.Tier == holdfast.AnyTier {
@@ -313,7 +313,7 @@ func (g *geometry) groupByZone() {
 		count := g.zones[zoneIndex].to
 		section := holdfast.SectionIndex(key >> 8)
 		g.zones[zoneIndex] = zone{section: section, tier: holdfast.TierIndex(key), allocation: holdfast.AllocationIndex(key >> 24),
-			general: g.isGeneralAdmission[section], from: position, to: position, firstGroup: groups}
+			isGeneralAdmission: g.isGeneralAdmission[section], from: position, to: position, firstGroup: groups}
 		position += count
 		groups += (count + segmentsPerGroup - 1) / segmentsPerGroup
 	}
@@ -323,12 +323,12 @@ func (g *geometry) groupByZone() {
 		segments[i].searchPosition = z.to
 		g.searchOrder[z.to] = uint32(i)
 		z.to++
-		z.units += g.segments[i+1].first - segments[i].first
+		z.unitCount += g.segments[i+1].first - segments[i].first
 	}
 }
 
 // len returns the number of units.
-func (g *geometry) len() int { return int(g.units) }
+func (g *geometry) len() int { return int(g.unitCount) }
 
 // segmentOf returns the index of the unit's segment. To save memory, segmentHints has the answer only for every 16th
 // unit. The lookup starts there and scans forward, usually by one or two segments.

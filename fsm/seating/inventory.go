@@ -222,9 +222,9 @@ func (inv *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex 
 	return inv.geometry.allocation(u)
 }
 
-// Grown lists the event's rows and general-admission places in the order they were added. That order determines the
+// GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines the
 // unit numbers: see command.NewLayout.
-func (inv *Inventory) Grown() []command.Growth { return inv.geometry.growthSteps }
+func (inv *Inventory) GrowthSteps() []command.Growth { return inv.geometry.growthSteps }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
 func (inv *Inventory) Next(u holdfast.SeatIndex) holdfast.SeatIndex {
@@ -269,15 +269,15 @@ func (inv *Inventory) BySection() []Counts {
 
 // ByTier returns the number of units in each state, per price tier.
 func (inv *Inventory) ByTier() []Counts {
-	sums := make([]Counts, inv.geometry.tiers)
+	sums := make([]Counts, inv.geometry.tierCount)
 	for zoneIndex := range inv.zoneCounts {
 		sums[inv.geometry.zones[zoneIndex].tier].add(&inv.zoneCounts[zoneIndex])
 	}
 	return sums
 }
 
-// Taken returns how many units of a tier are held, in payment or sold.
-func (inv *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
+// TakenInTier returns how many units of a tier are held, in payment or sold.
+func (inv *Inventory) TakenInTier(t holdfast.TierIndex) (count uint32) {
 	for zoneIndex := range inv.zoneCounts {
 		if inv.geometry.zones[zoneIndex].tier == t {
 			count += inv.zoneCounts[zoneIndex][holdfast.Held] + inv.zoneCounts[zoneIndex][holdfast.Paying] + inv.zoneCounts[zoneIndex][holdfast.Sold]
@@ -289,7 +289,7 @@ func (inv *Inventory) Taken(t holdfast.TierIndex) (count uint32) {
 // ByAllocation returns the number of seats in each state, per allocation. Seats count under the allocation that they are
 // sold as now (see SetSpec), so sponsors' seats that have gone on general sale count as holdfast.Public.
 func (inv *Inventory) ByAllocation() []Counts {
-	sums := make([]Counts, inv.geometry.allocations)
+	sums := make([]Counts, inv.geometry.allocationCount)
 	for zoneIndex := range inv.zoneCounts {
 		if a := inv.geometry.zones[zoneIndex].allocation; a != Extras {
 			sums[a].add(&inv.zoneCounts[zoneIndex])
@@ -298,9 +298,9 @@ func (inv *Inventory) ByAllocation() []Counts {
 	return sums
 }
 
-// ByDescribedAllocation is like ByAllocation, but counts each seat under the allocation that the spec gives it,
+// BySpecAllocation is like ByAllocation, but counts each seat under the allocation that the spec gives it,
 // ignoring soldAs. Unless soldAs is nil, it has to scan the whole inventory.
-func (inv *Inventory) ByDescribedAllocation() []Counts {
+func (inv *Inventory) BySpecAllocation() []Counts {
 	if inv.geometry.soldAs == nil {
 		return inv.ByAllocation()
 	}

@@ -80,7 +80,7 @@ func (inv *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.
 	for _, u := range chosen {
 		inv.free.clear(uint32(u))
 	}
-	instead.found = instead.found && !instead.orphans
+	instead.found = instead.found && !instead.leavesOrphan
 	return instead
 }
 

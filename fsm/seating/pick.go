@@ -30,10 +30,10 @@ import (
 
 // Request asks for the units of one hold.
 type Request struct {
-	Allocation holdfast.AllocationIndex // the allocation to pick from
-	Selections []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
-	NoOrphans  bool                     // apply the rule against leaving single free seats: see orphan.go
-	Own        []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
+	Allocation   holdfast.AllocationIndex // the allocation to pick from
+	Selections   []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
+	NoOrphans    bool                     // apply the rule against leaving single free seats: see orphan.go
+	CurrentUnits []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 
 	onlyOnGeneralSale bool // search only accessible seats that are on general sale
 	ignoreRemoved     bool // copied from Picker.IgnoreRemoved
@@ -58,7 +58,7 @@ type Picker struct {
 func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 	req.ignoreRemoved = p.IgnoreRemoved
 	p.Units, p.Alternatives = p.Units[:0], p.Alternatives[:0]
-	inv.treatAsFree(req.Own)
+	inv.treatAsFree(req.CurrentUnits)
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
 	for i := range req.Selections {
@@ -73,7 +73,7 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 		outcome = p.pickExtras(inv, req)
 	}
 	inv.resyncFreeBits(p.Units)
-	inv.resyncFreeBits(req.Own)
+	inv.resyncFreeBits(req.CurrentUnits)
 	if outcome != holdfast.OK {
 		p.Units = p.Units[:0]
 	}
@@ -89,7 +89,7 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
 			for _, u := range req.Selections[i].Seats {
-				if inv.availability(u, req) != holdfast.OK && !slices.Contains(req.Own, u) && len(p.Unavailable) < command.ResultSeatsMax {
+				if inv.availability(u, req) != holdfast.OK && !slices.Contains(req.CurrentUnits, u) && len(p.Unavailable) < command.ResultSeatsMax {
 					p.Unavailable = append(p.Unavailable, u)
 				}
 			}
@@ -99,12 +99,12 @@ func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome)
 			p.suggestNear(inv, req, p.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:
-		inv.treatAsFree(req.Own)
+		inv.treatAsFree(req.CurrentUnits)
 		if p.pickSpecificSeats(inv, req) != holdfast.OK || !req.NoOrphans || !p.breaksOrphanRule(inv, req) {
 			p.Alternatives = p.Alternatives[:0]
 		}
 		inv.resyncFreeBits(p.Units)
-		inv.resyncFreeBits(req.Own)
+		inv.resyncFreeBits(req.CurrentUnits)
 	}
 }
 
@@ -201,7 +201,7 @@ func (inv *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, 
 		}
 	}
 	obtainable -= inv.countMatching(req, sel, picked)
-	heldByOthers -= inv.countMatching(req, sel, req.Own)
+	heldByOthers -= inv.countMatching(req, sel, req.CurrentUnits)
 	if heldByOthers > 0 && obtainable >= int(sel.Count) {
 		return holdfast.NotEnough
 	}
@@ -223,9 +223,9 @@ func (inv *Inventory) countMatching(req *Request, sel *command.SeatSelection, un
 // allocation and section.
 func (z *zone) matches(sel *command.SeatSelection) bool {
 	if sel.Kind == command.SelectGeneral {
-		return z.general
+		return z.isGeneralAdmission
 	}
-	return !z.general && (sel.Tier == holdfast.AnyTier || sel.Tier == z.tier)
+	return !z.isGeneralAdmission && (sel.Tier == holdfast.AnyTier || sel.Tier == z.tier)
 }
 
 // pickGeneral appends count free places of general-admission section s to units, or fewer if there are not enough.
@@ -307,10 +307,10 @@ type runTarget struct {
 
 // candidate is the result of a search in a row: runTarget.count adjacent free seats.
 type candidate struct {
-	found     bool
-	first     uint32 // the lowest unit number among the seats
-	orphans   bool   // only set if runTarget.noOrphans is
-	offCenter uint32 // distance from the seats' midpoint to the preferred one, doubled
+	found        bool
+	first        uint32 // the lowest unit number among the seats
+	leavesOrphan bool   // only set if runTarget.noOrphans is
+	offCenter    uint32 // distance from the seats' midpoint to the preferred one, doubled
 }
 
 // bestRunInRow finds the best target.count adjacent free seats in a row.
@@ -335,7 +335,7 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 // betterCandidate returns the better of two candidates. a.found may be false, but b.found must be true. Ties go to a, so the
 // caller must pass the candidate with the lower unit numbers as a.
 func betterCandidate(a, b candidate) candidate {
-	if !a.found || a.orphans && !b.orphans || a.orphans == b.orphans && b.offCenter < a.offCenter {
+	if !a.found || a.leavesOrphan && !b.leavesOrphan || a.leavesOrphan == b.leavesOrphan && b.offCenter < a.offCenter {
 		return b
 	}
 	return a
@@ -349,7 +349,7 @@ func (inv *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32
 	// last-1, so the best start is at most two seats away from ideal.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
 		run := candidate{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.doubledMidpoint)}
-		run.orphans = target.noOrphans && inv.leavesOrphan(r, uint32(first), uint32(first)+target.count)
+		run.leavesOrphan = target.noOrphans && inv.leavesOrphan(r, uint32(first), uint32(first)+target.count)
 		best = betterCandidate(best, run)
 	}
 	return best

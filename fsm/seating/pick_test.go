@@ -142,7 +142,7 @@ func TestBestSeats(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
 			c.want.Count = c.n
 			var got Picker
-			o := got.Pick(d.inv, &Request{Selections: []command.SeatSelection{c.want}, Own: d.own})
+			o := got.Pick(d.inv, &Request{Selections: []command.SeatSelection{c.want}, CurrentUnits: d.own})
 			if drawing := d.with(got.Units); o == holdfast.OK && !slices.Equal(drawing, c.get) {
 				t.Errorf("got\n%s\nwant\n%s", strings.Join(drawing, "\n"), strings.Join(c.get, "\n"))
 			} else if o != holdfast.OK && o.String() != c.get[0] {
@@ -180,7 +180,7 @@ func TestRefusalsAndAlternatives(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			d := inventoryFromDrawing(t, c.rows...)
-			req := &Request{Own: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}}}
+			req := &Request{CurrentUnits: d.own, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: starred(c.requested...)}}}
 			var got Picker
 			if o := got.Pick(d.inv, req); o != c.outcome {
 				t.Errorf("got %s, want %s", o, c.outcome)

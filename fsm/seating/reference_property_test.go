@@ -71,7 +71,7 @@ func ownerIn(from, to holdfast.SeatState) uint32 {
 
 // compare applies the same request to both implementations.
 func compare(t *rapid.T, inv *Inventory, h *referenceInventory, p *Picker, req *Request) {
-	o, units, taken, near := h.ask(req)
+	o, units, taken, near := h.pick(req)
 	got := p.Pick(inv, req)
 	if got != o || !sameUnits(p.Units, units) {
 		t.Fatalf("%+v: %s %v, in the reference %s %v%s", req, got, p.Units, o, units, h.drawn())
@@ -194,7 +194,7 @@ func drawAllocations(t *rapid.T, spec *command.EventSpec) {
 
 // drawRequest generates a random valid request: it names only existing units, each at most once.
 func drawRequest(t *rapid.T, spec *command.EventSpec, h *referenceInventory, own []holdfast.SeatIndex) *Request {
-	req := &Request{Own: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
+	req := &Request{CurrentUnits: own, NoOrphans: rapid.Bool().Draw(t, "no orphans"),
 		Allocation: holdfast.AllocationIndex(rapid.IntRange(0, len(spec.Allocations)).Draw(t, "allocation"))}
 	var named []holdfast.SeatIndex
 	for range rapid.IntRange(1, 3).Draw(t, "wants") {

@@ -22,11 +22,11 @@ type referenceUnit struct {
 
 // referenceInventory is the reference implementation of Inventory. It stores a venue's seats in plain slices.
 type referenceInventory struct {
-	units []referenceUnit
-	rows  [][][]int // seat indexes, by section, row and position
-	state []holdfast.SeatState
-	mine  []bool // units of the buyer's own hold, which count as free
-	gone  []bool // units that are already chosen, which do not count as free
+	units  []referenceUnit
+	rows   [][][]int // seat indexes, by section, row and position
+	state  []holdfast.SeatState
+	own    []bool // units of the buyer's own hold, which count as free
+	picked []bool // units that are already chosen, which do not count as free
 }
 
 // newReferenceInventory builds the reference inventory from successive versions of an event description, oldest first.
@@ -64,7 +64,7 @@ func newReferenceInventory(versions ...*command.EventSpec) *referenceInventory {
 		h.units[u].allocation = referenceAllocation(last, h.units[u])
 	}
 	h.state = make([]holdfast.SeatState, len(h.units))
-	h.mine, h.gone = make([]bool, len(h.units)), make([]bool, len(h.units))
+	h.own, h.picked = make([]bool, len(h.units)), make([]bool, len(h.units))
 	return h
 }
 
@@ -85,40 +85,40 @@ func referenceAllocation(spec *command.EventSpec, u referenceUnit) holdfast.Allo
 }
 
 func (h *referenceInventory) free(u int) bool {
-	return !h.gone[u] && (h.mine[u] || h.state[u] == holdfast.Free)
+	return !h.picked[u] && (h.own[u] || h.state[u] == holdfast.Free)
 }
 
-// at reports whether a row has a free seat at a position.
-func (h *referenceInventory) at(row []int, p int) bool {
+// freeAt reports whether a row has a free seat at a position.
+func (h *referenceInventory) freeAt(row []int, p int) bool {
 	return p >= 0 && p < len(row) && h.free(row[p])
 }
 
-func (h *referenceInventory) alone(row []int, p int) bool {
-	return h.at(row, p) && (h.units[row[p]].aisle || !h.at(row, p-1)) && (!h.at(row, p+1) || h.units[row[p+1]].aisle)
+func (h *referenceInventory) isOrphan(row []int, p int) bool {
+	return h.freeAt(row, p) && (h.units[row[p]].aisle || !h.freeAt(row, p-1)) && (!h.freeAt(row, p+1) || h.units[row[p+1]].aisle)
 }
 
-// orphaned reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
-func (h *referenceInventory) orphaned(row []int, take []int) bool {
+// createsOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
+func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	before := make([]bool, len(row))
 	for p := range row {
-		before[p] = h.alone(row, p)
+		before[p] = h.isOrphan(row, p)
 	}
 	for _, u := range take {
-		h.gone[u] = true
+		h.picked[u] = true
 	}
 	found := false
 	for p := range row {
-		found = found || h.alone(row, p) && !before[p]
+		found = found || h.isOrphan(row, p) && !before[p]
 	}
 	for _, u := range take {
-		h.gone[u] = false
+		h.picked[u] = false
 	}
 	return found
 }
 
-// run returns the best n adjacent free seats of the given tier in a row, or nil if there are none. middle is their
+// bestRun returns the best n adjacent free seats of the given tier in a row, or nil if there are none. middle is their
 // preferred midpoint, doubled so that it can lie between two seats.
-func (h *referenceInventory) run(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
+func (h *referenceInventory) bestRun(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
 		run := row[first : first+n]
@@ -130,7 +130,7 @@ func (h *referenceInventory) run(row []int, req *Request, tier holdfast.TierInde
 			continue
 		}
 		far := max(2*first+n-1-middle, middle-2*first-n+1)
-		alone := req.NoOrphans && h.orphaned(row, run)
+		alone := req.NoOrphans && h.createsOrphan(row, run)
 		if best == nil || orphans && !alone || orphans == alone && far < bestFar {
 			best, orphans, bestFar = run, alone, far
 		}
@@ -138,10 +138,10 @@ func (h *referenceInventory) run(row []int, req *Request, tier holdfast.TierInde
 	return best, orphans
 }
 
-// ask decides like Picker.Pick, and returns the unavailable seats and alternatives like Picker.Explain.
-func (h *referenceInventory) ask(req *Request) (o holdfast.Outcome, units, taken, near []int) {
-	for _, u := range req.Own {
-		h.mine[u] = true
+// pick decides like Picker.Pick, and returns the unavailable seats and alternatives like Picker.Explain.
+func (h *referenceInventory) pick(req *Request) (o holdfast.Outcome, units, taken, near []int) {
+	for _, u := range req.CurrentUnits {
+		h.own[u] = true
 	}
 	var named []int
 	o = holdfast.OK
@@ -149,7 +149,7 @@ func (h *referenceInventory) ask(req *Request) (o holdfast.Outcome, units, taken
 		for _, u := range sel.Seats {
 			named = append(named, int(u))
 			if availability := h.availability(int(u), req); availability != holdfast.OK {
-				if !slices.Contains(req.Own, u) {
+				if !slices.Contains(req.CurrentUnits, u) {
 					taken = append(taken, int(u))
 				}
 				if o == holdfast.OK || availability < o {
@@ -159,9 +159,9 @@ func (h *referenceInventory) ask(req *Request) (o holdfast.Outcome, units, taken
 		}
 	}
 	if o != holdfast.OK {
-		clear(h.mine)
+		clear(h.own)
 		if len(taken) > 0 {
-			near = h.near(req, named, taken[0])
+			near = h.suggestNear(req, named, taken[0])
 		}
 		return o, nil, taken, near
 	}
@@ -171,19 +171,19 @@ func (h *referenceInventory) ask(req *Request) (o holdfast.Outcome, units, taken
 	}
 	units = slices.Clone(named)
 	for _, u := range named {
-		h.gone[u] = true
+		h.picked[u] = true
 	}
 	for i := range req.Selections {
 		if sel := &req.Selections[i]; o == holdfast.OK && sel.Kind != command.SelectSeats {
-			got := h.any(req, sel)
+			got := h.pickByQuantity(req, sel)
 			if len(got) < int(sel.Count) {
 				o = h.shortage(req, sel, units)
 			}
 			units = append(units, got...)
 		}
 	}
-	clear(h.mine)
-	clear(h.gone)
+	clear(h.own)
+	clear(h.picked)
 	switch {
 	case o != holdfast.OK:
 		return o, nil, nil, nil
@@ -207,39 +207,39 @@ func (h *referenceInventory) availability(u int, req *Request) holdfast.Outcome 
 	return holdfast.SeatHeld
 }
 
-func (h *referenceInventory) any(req *Request, sel *command.SeatSelection) (got []int) {
+func (h *referenceInventory) pickByQuantity(req *Request, sel *command.SeatSelection) (got []int) {
 	if sel.Kind == command.SelectGeneral {
 		for u := range h.units {
 			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.free(u) {
-				got, h.gone[u] = append(got, u), true
+				got, h.picked[u] = append(got, u), true
 			}
 		}
 		return got
 	}
 	for left := int(sel.Count); left > 0; left = int(sel.Count) - len(got) {
 		n := left
-		row := h.front(req, sel, n)
+		row := h.firstRowWithRun(req, sel, n)
 		for row == nil && n > 1 && !sel.Adjacent {
 			n--
-			row = h.front(req, sel, n)
+			row = h.firstRowWithRun(req, sel, n)
 		}
 		if row == nil {
 			break
 		}
-		run, _ := h.run(row, req, sel.Tier, n, len(row)-1)
+		run, _ := h.bestRun(row, req, sel.Tier, n, len(row)-1)
 		got = append(got, run...)
 		for _, u := range run {
-			h.gone[u] = true
+			h.picked[u] = true
 		}
 	}
 	return got
 }
 
-// front returns the first row with a run of n free seats that matches the selection.
-func (h *referenceInventory) front(req *Request, sel *command.SeatSelection, n int) []int {
+// firstRowWithRun returns the first row with a run of n free seats that matches the selection.
+func (h *referenceInventory) firstRowWithRun(req *Request, sel *command.SeatSelection, n int) []int {
 	for _, section := range h.rows {
 		for _, row := range section {
-			if run, _ := h.run(row, req, sel.Tier, n, 0); run != nil && h.fits(req, sel, run[0]) {
+			if run, _ := h.bestRun(row, req, sel.Tier, n, 0); run != nil && h.fits(req, sel, run[0]) {
 				return row
 			}
 		}
@@ -261,7 +261,7 @@ func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, 
 		if !h.fits(req, sel, u) || slices.Contains(chosen, u) {
 			continue
 		}
-		mine := slices.Contains(req.Own, holdfast.SeatIndex(u))
+		mine := slices.Contains(req.CurrentUnits, holdfast.SeatIndex(u))
 		switch s := h.state[u]; {
 		case s == holdfast.Free || mine:
 			left++
@@ -284,9 +284,9 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 			if len(chosen) == 0 {
 				continue
 			}
-			if !h.units[row[0]].general && h.orphaned(row, chosen) {
+			if !h.units[row[0]].general && h.createsOrphan(row, chosen) {
 				middle := h.units[chosen[0]].position + h.units[chosen[len(chosen)-1]].position
-				if instead, orphans := h.run(row, req, holdfast.AnyTier, len(chosen), middle); instead != nil && !orphans {
+				if instead, orphans := h.bestRun(row, req, holdfast.AnyTier, len(chosen), middle); instead != nil && !orphans {
 					chosen, broken = instead, true
 				}
 			}
@@ -297,13 +297,13 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 	return near, broken
 }
 
-// near suggests other seats near the requested ones. missed is the first requested seat that was unavailable.
-func (h *referenceInventory) near(req *Request, named []int, missed int) []int {
+// suggestNear suggests other seats near the requested ones. missed is the first requested seat that was unavailable.
+func (h *referenceInventory) suggestNear(req *Request, named []int, missed int) []int {
 	at, n := h.units[missed], len(named)
 	section := h.rows[at.section]
 	if at.general {
-		got := h.any(req, &command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(n)})
-		clear(h.gone)
+		got := h.pickByQuantity(req, &command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(n)})
+		clear(h.picked)
 		if len(got) < n {
 			return nil
 		}
@@ -315,7 +315,7 @@ func (h *referenceInventory) near(req *Request, named []int, missed int) []int {
 			low, high = min(low, p), max(high, p)
 		}
 	}
-	if run, _ := h.run(section[at.row], req, at.tier, n, low+high); run != nil {
+	if run, _ := h.bestRun(section[at.row], req, at.tier, n, low+high); run != nil {
 		return run
 	}
 	for d := 1; d < len(section); d++ {
@@ -323,7 +323,7 @@ func (h *referenceInventory) near(req *Request, named []int, missed int) []int {
 			if r < 0 || r >= len(section) {
 				continue
 			}
-			if run, _ := h.run(section[r], req, at.tier, n, len(section[r])-1); run != nil {
+			if run, _ := h.bestRun(section[r], req, at.tier, n, len(section[r])-1); run != nil {
 				return run
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 // Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
 func (inv *Inventory) Layout(spec *command.EventSpec) *command.Layout {
-	layout, err := command.NewLayout(spec, inv.Grown())
+	layout, err := command.NewLayout(spec, inv.GrowthSteps())
 	invariant.Require(err == nil, "the description does not fit the units: %v", err)
 	return layout
 }

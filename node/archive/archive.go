@@ -26,16 +26,16 @@ import (
 type Archive struct {
 	files *segmentStore
 
-	mu            sync.Mutex
-	changed       sync.Cond   // signalled whenever a field in this block changes
-	pending       recordBatch // records not yet written; keeps the latest index and checksum even when empty
-	flushDue      bool        // the pending records should be written now
-	syncRequested uint64      // a call of Sync is waiting for the records up to this index
-	durable       uint64      // the records up to this index are on disk
-	closing       bool        // Close has been called
-	err           error       // first error of the writer goroutine; never cleared
+	mu                 sync.Mutex
+	changed            sync.Cond   // signalled whenever a field in this block changes
+	pending            recordBatch // records not yet written; keeps the latest index and checksum even when empty
+	flushDue           bool        // the pending records should be written now
+	syncRequestedIndex uint64      // a call of Sync is waiting for the records up to this index
+	durableIndex       uint64      // the records up to this index are on disk
+	closeRequested     bool        // Close has been called
+	err                error       // first error of the writer goroutine; never cleared
 
-	flush      *time.Timer   // sets flushDue after flushInterval
+	flushTimer *time.Timer   // sets flushDue after flushInterval
 	writerDone chan struct{} // closed when the writing goroutine has ended
 }
 
@@ -56,10 +56,10 @@ func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Arc
 	if err != nil {
 		return nil, fmt.Errorf("archive: %w", err)
 	}
-	a := &Archive{files: files, durable: files.last, writerDone: make(chan struct{})}
-	a.pending.last, a.pending.chain = files.last, files.chain
+	a := &Archive{files: files, durableIndex: files.lastIndex, writerDone: make(chan struct{})}
+	a.pending.lastIndex, a.pending.chain = files.lastIndex, files.chain
 	a.changed.L = &a.mu
-	a.flush = time.AfterFunc(flushInterval, a.requestFlush)
+	a.flushTimer = time.AfterFunc(flushInterval, a.requestFlush)
 	go a.runWriter()
 	return a, nil
 }
@@ -68,7 +68,7 @@ func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Arc
 func (a *Archive) Last() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.pending.last
+	return a.pending.lastIndex
 }
 
 // Append adds a copy of an applied entry, which becomes durable with the next Sync. Entries that are already archived
@@ -80,15 +80,15 @@ func (a *Archive) Append(index, term uint64, entry []byte) error {
 		a.changed.Wait()
 	}
 	p := &a.pending
-	if a.err != nil || index <= p.last {
+	if a.err != nil || index <= p.lastIndex {
 		return a.err
 	}
 	if len(p.records) == 0 {
-		p.head = segmentHead{Shard: a.files.shard, Shards: a.files.shards, Before: p.last, Chain: p.chain}
-		a.flush.Reset(flushInterval)
+		p.head = segmentHead{Shard: a.files.shard, Shards: a.files.shards, Before: p.lastIndex, Chain: p.chain}
+		a.flushTimer.Reset(flushInterval)
 	}
 	p.records, p.chain = Record{index, term, entry}.append(p.records, p.chain)
-	p.last = index
+	p.lastIndex = index
 	if len(p.records) >= flushBytes && !a.flushDue {
 		a.flushDue = true
 		a.changed.Broadcast()
@@ -100,10 +100,10 @@ func (a *Archive) Append(index, term uint64, entry []byte) error {
 func (a *Archive) Sync() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	want := a.pending.last
-	a.syncRequested, a.flushDue = max(a.syncRequested, want), true
+	want := a.pending.lastIndex
+	a.syncRequestedIndex, a.flushDue = max(a.syncRequestedIndex, want), true
 	a.changed.Broadcast()
-	for a.durable < want && a.err == nil {
+	for a.durableIndex < want && a.err == nil {
 		a.changed.Wait()
 	}
 	return a.err
@@ -129,8 +129,8 @@ func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 	if skipsEntries {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		a.pending = recordBatch{last: index}
-		a.durable = index
+		a.pending = recordBatch{lastIndex: index}
+		a.durableIndex = index
 	}
 	return nil
 }
@@ -138,11 +138,11 @@ func (a *Archive) WriteCheckpoint(index uint64, state io.WriterTo) error {
 // Close writes and syncs the buffered records, and closes the archive.
 func (a *Archive) Close() error {
 	a.mu.Lock()
-	a.closing = true
+	a.closeRequested = true
 	a.changed.Broadcast()
 	a.mu.Unlock()
 	<-a.writerDone
-	a.flush.Stop()
+	a.flushTimer.Stop()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.err
@@ -170,12 +170,12 @@ func (a *Archive) writeLoop() {
 	defer a.mu.Unlock()
 	var spare []byte
 	for a.err == nil {
-		for !a.flushDue && !a.closing {
+		for !a.flushDue && !a.closeRequested {
 			a.changed.Wait()
 		}
-		closing, sync := a.closing, a.syncRequested > a.durable
+		closing, sync := a.closeRequested, a.syncRequestedIndex > a.durableIndex
 		b := a.pending
-		a.pending, a.flushDue = recordBatch{records: spare[:0], last: b.last, chain: b.chain}, false
+		a.pending, a.flushDue = recordBatch{records: spare[:0], lastIndex: b.lastIndex, chain: b.chain}, false
 		a.mu.Unlock()
 		err := a.files.write(b)
 		if err == nil && (sync || closing) {
@@ -184,7 +184,7 @@ func (a *Archive) writeLoop() {
 		a.mu.Lock()
 		a.err, spare = err, b.records
 		if err == nil && (sync || closing) {
-			a.durable = b.last
+			a.durableIndex = b.lastIndex
 		}
 		a.changed.Broadcast()
 		if closing {

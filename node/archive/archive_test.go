@@ -391,7 +391,7 @@ func TestVerifyNamesTheFailedCommand(t *testing.T) {
 	disktest.Must(t, a.Close())
 	_, err := archive.VerifyDir(dir, "", nil)
 	var broken *archive.VerifyError
-	if !errors.As(err, &broken) || broken.Index != bad || broken.Slot != 2 || len(broken.Broken) == 0 || !strings.HasPrefix(err.Error(), fmt.Sprintf("entry %d, slot 2: ", bad)) {
+	if !errors.As(err, &broken) || broken.Index != bad || broken.CommandIndex != 2 || len(broken.Violations) == 0 || !strings.HasPrefix(err.Error(), fmt.Sprintf("entry %d, slot 2: ", bad)) {
 		t.Errorf("got %v, want entry %d, slot 2", err, bad)
 	}
 }

@@ -112,9 +112,9 @@ func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentRe
 	case !errors.Is(err, io.EOF):
 		return nil, err
 	case r.end < size:
-		return nil, fmt.Errorf("%w: the entries after %d are missing", disk.ErrDamaged, r.last)
+		return nil, fmt.Errorf("%w: the entries after %d are missing", disk.ErrDamaged, r.lastIndex)
 	case previous == nil && r.head.Before <= e.from:
-	case previous != nil && r.head.Before == previous.last && r.head.Chain == previous.chain:
+	case previous != nil && r.head.Before == previous.lastIndex && r.head.Chain == previous.chain:
 	case !slices.ContainsFunc(e.files, func(f exportedFile) bool { return f.name == checkpointName(r.head.Before) }):
 		return nil, fmt.Errorf("%w: entries up to %d are missing", disk.ErrDamaged, r.head.Before)
 	}

@@ -35,7 +35,7 @@ func Read(path string, after uint64, visit func(Record) error) (gaps []Gap, err 
 		if r.head.Before > last {
 			gaps = append(gaps, Gap{After: last, From: r.head.Before})
 		}
-		last = max(last, r.last)
+		last = max(last, r.lastIndex)
 	}
 	return gaps, nil
 }

@@ -87,16 +87,16 @@ func (r Record) append(b []byte, chain uint32) ([]byte, uint32) {
 
 // segmentReader reads a segment from its beginning.
 type segmentReader struct {
-	r     *bufio.Reader
-	head  segmentHead
-	chain uint32 // running checksum up to the last record
-	last  uint64 // index of the last record; head.Before if there is none
-	end   int64  // offset of the end of the last record
-	entry []byte // buffer reused for each record
+	r         *bufio.Reader
+	head      segmentHead
+	chain     uint32 // running checksum up to the last record
+	lastIndex uint64 // index of the last record; head.Before if there is none
+	end       int64  // offset of the end of the last record
+	entry     []byte // buffer reused for each record
 }
 
 func newSegmentReader(r io.Reader) (*segmentReader, error) {
-	s := &segmentReader{r: bufio.NewReaderSize(r, disk.FileBuffer), end: segmentHeadBytes}
+	s := &segmentReader{r: bufio.NewReaderSize(r, disk.FileBufferBytes), end: segmentHeadBytes}
 	b := make([]byte, segmentHeadBytes)
 	if _, err := io.ReadFull(s.r, b); err != nil {
 		return nil, asTorn(err)
@@ -109,7 +109,7 @@ func newSegmentReader(r io.Reader) (*segmentReader, error) {
 		Shard: holdfast.ShardID(binary.LittleEndian.Uint32(b[8:])), Shards: binary.LittleEndian.Uint32(b[12:]),
 		Before: binary.LittleEndian.Uint64(b[16:]), Chain: binary.LittleEndian.Uint32(b[24:]),
 	}
-	s.chain, s.last = s.head.Chain, s.head.Before
+	s.chain, s.lastIndex = s.head.Chain, s.head.Before
 	return s, nil
 }
 
@@ -124,8 +124,8 @@ func (s *segmentReader) next() (Record, error) {
 	}
 	length := binary.LittleEndian.Uint32(b[:])
 	r := Record{Index: binary.LittleEndian.Uint64(b[4:]), Term: binary.LittleEndian.Uint64(b[12:])}
-	if length > entryBytesMax || r.Index <= s.last {
-		return Record{}, fmt.Errorf("%w after entry %d", errTorn, s.last)
+	if length > entryBytesMax || r.Index <= s.lastIndex {
+		return Record{}, fmt.Errorf("%w after entry %d", errTorn, s.lastIndex)
 	}
 	s.entry = slices.Grow(s.entry[:0], int(length))
 	r.Entry = s.entry[:length]
@@ -135,9 +135,9 @@ func (s *segmentReader) next() (Record, error) {
 	chain := crc32.Update(s.chain, disk.CRC32C, b[:20])
 	chain = crc32.Update(chain, disk.CRC32C, r.Entry)
 	if chain != binary.LittleEndian.Uint32(b[20:]) {
-		return Record{}, fmt.Errorf("%w after entry %d: the checksum does not match", errTorn, s.last)
+		return Record{}, fmt.Errorf("%w after entry %d: the checksum does not match", errTorn, s.lastIndex)
 	}
-	s.chain, s.last = chain, r.Index
+	s.chain, s.lastIndex = chain, r.Index
 	s.end += recordHeadBytes + int64(length)
 	return r, nil
 }

@@ -26,11 +26,11 @@ type segmentStore struct {
 	bytesSinceCheckpoint int64         // bytes of records since the newest checkpoint
 
 	// The fields below belong to the writing goroutine of the archive.
-	file     disk.File // the last segment; nil if the next records must begin a new one
-	size     int64     // bytes in file
-	unsynced int64     // bytes written to file since the last sync
-	last     uint64    // index of the last record in file
-	chain    uint32    // running checksum up to the last record in file
+	file      disk.File // the last segment; nil if the next records must begin a new one
+	size      int64     // bytes in file
+	unsynced  int64     // bytes written to file since the last sync
+	lastIndex uint64    // index of the last record in file
+	chain     uint32    // running checksum up to the last record in file
 }
 
 // archiveFile is a segment or a checkpoint.
@@ -82,8 +82,8 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 		}
 	}
 	// A checkpoint beyond the last record means that the node installed a snapshot. Continue from it in a new segment.
-	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.last {
-		s.last, s.chain = s.checkpoints[n-1].index, 0
+	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.lastIndex {
+		s.lastIndex, s.chain = s.checkpoints[n-1].index, 0
 		if s.file != nil {
 			f := s.file
 			s.file = nil
@@ -135,16 +135,16 @@ func (s *segmentStore) reopenLast() error {
 		return errors.Join(err, f.Close())
 	}
 	s.segments[n].bytes = r.end
-	s.file, s.size, s.last, s.chain = f, r.end, r.last, r.chain
+	s.file, s.size, s.lastIndex, s.chain = f, r.end, r.lastIndex, r.chain
 	return nil
 }
 
 // recordBatch is a group of records that are written to a segment together.
 type recordBatch struct {
-	head    segmentHead // the header to write if this batch starts a new segment
-	records []byte
-	last    uint64 // index of the last record
-	chain   uint32 // running checksum up to the last record
+	head      segmentHead // the header to write if this batch starts a new segment
+	records   []byte
+	lastIndex uint64 // index of the last record
+	chain     uint32 // running checksum up to the last record
 }
 
 // write appends a batch of records, starting a new segment if needed. They are durable only after a call to sync.
@@ -154,7 +154,7 @@ func (s *segmentStore) write(b recordBatch) error {
 	}
 	// A segment without records never counts as full, because its successor would get the same file name.
 	full := s.size >= s.limits.SegmentBytes && s.size > segmentHeadBytes
-	if s.file == nil || full || b.head.Before != s.last || b.head.Chain != s.chain {
+	if s.file == nil || full || b.head.Before != s.lastIndex || b.head.Chain != s.chain {
 		if err := s.startSegment(b.head); err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func (s *segmentStore) write(b recordBatch) error {
 	if _, err := s.file.Write(b.records); err != nil {
 		return err
 	}
-	s.last, s.chain = b.last, b.chain
+	s.lastIndex, s.chain = b.lastIndex, b.chain
 	s.addSize(int64(len(b.records)))
 	if s.unsynced >= disk.SyncBytes {
 		return s.sync()

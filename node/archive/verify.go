@@ -46,22 +46,22 @@ type Gap struct{ After, From uint64 }
 // Verify means that the archive could not be checked.
 type VerifyError struct {
 	Index uint64 // index of the offending entry, or of the last entry before the damage
-	// Slot is the position of the offending command in the entry, or -1 if no single command is at fault.
-	Slot   int
-	Broken []string // the violated invariants, as text
+	// CommandIndex is the position of the offending command in the entry, or -1 if no single command is at fault.
+	CommandIndex int
+	Violations   []string // the violated invariants, as text
 }
 
 func (e *VerifyError) Error() string {
 	at := fmt.Sprintf("entry %d", e.Index)
-	if e.Slot >= 0 {
-		at += fmt.Sprintf(", slot %d", e.Slot)
+	if e.CommandIndex >= 0 {
+		at += fmt.Sprintf(", slot %d", e.CommandIndex)
 	}
-	return at + ": " + strings.Join(e.Broken, "; ")
+	return at + ": " + strings.Join(e.Violations, "; ")
 }
 
 // damagedError returns a VerifyError about a damaged file.
 func damagedError(after uint64, format string, args ...any) error {
-	return &VerifyError{Index: after, Slot: -1, Broken: []string{fmt.Sprintf(format, args...)}}
+	return &VerifyError{Index: after, CommandIndex: -1, Violations: []string{fmt.Sprintf(format, args...)}}
 }
 
 // commandsPerCheck is the number of commands between two full checks of the invariants; an empty entry counts as one
@@ -118,7 +118,7 @@ type verifier struct {
 
 	newMachine func(snapshot []byte) (replayMachine, error) // restores a snapshot; nil gives an empty machine
 	machine    replayMachine
-	last       uint64 // index of the last record that was read
+	lastIndex  uint64 // index of the last record that was read
 	term       uint64 // term of the last replayed record
 	chain      uint32 // running checksum up to the last record that was read
 
@@ -253,12 +253,12 @@ func (v *verifier) replaySegment(before uint64, isLast bool) error {
 		return err
 	}
 	if errors.Is(err, errTorn) {
-		return damagedError(v.last, "%s: %v", name, err)
+		return damagedError(v.lastIndex, "%s: %v", name, err)
 	}
 	if !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	v.last, v.chain = r.last, r.chain
+	v.lastIndex, v.chain = r.lastIndex, r.chain
 	return nil
 }
 
@@ -275,15 +275,15 @@ func (v *verifier) checkContinuity(head segmentHead) error {
 		return v.startMachine(nil)
 	case first:
 		return v.startAtCheckpoint(head.Before)
-	case head.Before == v.last && head.Chain == v.chain:
+	case head.Before == v.lastIndex && head.Chain == v.chain:
 		return nil
-	case head.Before > v.last && slices.Contains(v.files.checkpoints, head.Before):
+	case head.Before > v.lastIndex && slices.Contains(v.files.checkpoints, head.Before):
 		if err := v.checkInvariants(); err != nil {
 			return err
 		}
 		return v.skipTo(head.Before)
 	}
-	return damagedError(v.last, "the next segment continues after entry %d: a file is missing or was changed", head.Before)
+	return damagedError(v.lastIndex, "the next segment continues after entry %d: a file is missing or was changed", head.Before)
 }
 
 // startAtCheckpoint starts the replay from the oldest checkpoint whose following entries are all in the archive.
@@ -342,7 +342,7 @@ func (v *verifier) apply(rec Record) error {
 	}
 	entry, err := command.OpenEntry(rec.Entry)
 	if err != nil {
-		return &VerifyError{Index: rec.Index, Slot: -1, Broken: []string{err.Error()}}
+		return &VerifyError{Index: rec.Index, CommandIndex: -1, Violations: []string{err.Error()}}
 	}
 	if err := v.checkTime(entry); err != nil {
 		return err
@@ -383,7 +383,7 @@ func (v *verifier) compareCheckpoint(index uint64) error {
 		same = restored.digest() == v.machine.digest()
 	}
 	if !same {
-		return &VerifyError{Index: index, Slot: -1, Broken: []string{"the replayed state differs from the checkpoint at this entry"}}
+		return &VerifyError{Index: index, CommandIndex: -1, Violations: []string{"the replayed state differs from the checkpoint at this entry"}}
 	}
 	v.report.Checkpoints++
 	return nil
@@ -405,7 +405,7 @@ func (v *verifier) checkInvariants() error {
 func (v *verifier) locateViolation() error {
 	if broken := v.violationsAfter(v.recordsSinceCheck, 0); len(broken) > 0 {
 		// The starting state violates an invariant before any entry is applied.
-		return &VerifyError{Index: v.machine.Index(), Slot: -1, Broken: broken}
+		return &VerifyError{Index: v.machine.Index(), CommandIndex: -1, Violations: broken}
 	}
 	n := 1 + sort.Search(len(v.recordsSinceCheck)-1, func(i int) bool { return len(v.violationsAfter(v.recordsSinceCheck, i+1)) > 0 })
 	rec := v.recordsSinceCheck[n-1]
@@ -416,7 +416,7 @@ func (v *verifier) locateViolation() error {
 	slots := sort.Search(entry.Count, func(i int) bool {
 		return len(v.violationsAfter(append(slices.Clone(v.recordsSinceCheck[:n-1]), truncateEntry(rec, entry, i)), n)) > 0
 	})
-	return &VerifyError{Index: rec.Index, Slot: slots - 1, Broken: v.violationsAfter(v.recordsSinceCheck, n)}
+	return &VerifyError{Index: rec.Index, CommandIndex: slots - 1, Violations: v.violationsAfter(v.recordsSinceCheck, n)}
 }
 
 // violationsAfter returns the violated invariants after the first n records.

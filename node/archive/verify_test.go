@@ -85,7 +85,7 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 			err = v.finish()
 		}
 		var broken *VerifyError
-		if !errors.As(err, &broken) || broken.Index != wantIndex || broken.Slot != wantSlot || !slices.Equal(broken.Broken, []string{"I1 one owner: two of them"}) {
+		if !errors.As(err, &broken) || broken.Index != wantIndex || broken.CommandIndex != wantSlot || !slices.Equal(broken.Violations, []string{"I1 one owner: two of them"}) {
 			t.Fatalf("got %v, want entry %d, slot %d", err, wantIndex, wantSlot)
 		}
 	})

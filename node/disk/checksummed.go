@@ -21,8 +21,8 @@ const (
 	// whole file would delay the log's syncs on the same disk by hundreds of ms.
 	SyncBytes = 4 << 20
 
-	checksumBytes = 4
-	FileBuffer    = 256 << 10 // buffer size for reading or writing a large file
+	checksumBytes   = 4
+	FileBufferBytes = 256 << 10 // buffer size for reading or writing a large file
 )
 
 // ErrDamaged reports a checksummed file whose content is not what was written.
@@ -55,7 +55,7 @@ func CreateChecksummed(dir Dir, name string) (*ChecksummedWriter, error) {
 	}
 	return &ChecksummedWriter{
 		dir: dir, name: name, temp: temp, file: file,
-		buffer: bufio.NewWriterSize(&syncingWriter{file: file}, FileBuffer), sum: crc32.New(CRC32C),
+		buffer: bufio.NewWriterSize(&syncingWriter{file: file}, FileBufferBytes), sum: crc32.New(CRC32C),
 	}, nil
 }
 

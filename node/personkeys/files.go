@@ -28,12 +28,12 @@ import (
 // A key is acknowledged when its segment is synced. An erasure is confirmed when the file of erased holds is synced and
 // the segments are rewritten. After a crash in between, the segments are rewritten at the next start.
 type keyFiles struct {
-	dir         disk.Dir
-	erased      disk.File // the file of erased holds, "forgotten"
-	erasedCount int       // number of records in the file of erased holds
-	active      disk.File // the last segment, to which new keys are appended
-	number      uint32    // number of the last segment, from 1
-	records     int       // records in the last segment
+	dir           disk.Dir
+	erased        disk.File // the file of erased holds, "forgotten"
+	erasedCount   int       // number of records in the file of erased holds
+	active        disk.File // the last segment, to which new keys are appended
+	activeNumber  uint32    // number of the last segment, from 1
+	activeRecords int       // records in the last segment
 }
 
 const (
@@ -140,8 +140,8 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 		last := i == len(numbers)-1
 		var err error
 		if last {
-			f.number = number
-			f.active, f.records, err = openRecords(f.dir, segmentFileName(number), keyMagic, keyRecordBytes, visit)
+			f.activeNumber = number
+			f.active, f.activeRecords, err = openRecords(f.dir, segmentFileName(number), keyMagic, keyRecordBytes, visit)
 		} else {
 			err = readSegment(f.dir, segmentFileName(number), visit)
 		}
@@ -243,12 +243,12 @@ func splitRecords(name string, data []byte, magic string, recordBytes int, visit
 
 // addKeys appends keys to the last segment, syncs it, and returns the segment's number.
 func (f *keyFiles) addKeys(keys []holdfast.PersonKey) (segment uint32, err error) {
-	if f.records >= segmentKeysMax {
+	if f.activeRecords >= segmentKeysMax {
 		if err := f.nextSegment(); err != nil {
 			return 0, err
 		}
 	}
-	b, start := make([]byte, 0, len(keys)*keyRecordBytes), magicBytes+f.records*keyRecordBytes
+	b, start := make([]byte, 0, len(keys)*keyRecordBytes), magicBytes+f.activeRecords*keyRecordBytes
 	for i := range keys {
 		at := len(b)
 		b = appendChecksum(appendKey(b, &keys[i]), at, start)
@@ -256,17 +256,17 @@ func (f *keyFiles) addKeys(keys []holdfast.PersonKey) (segment uint32, err error
 	if _, err := f.active.Write(b); err != nil {
 		return 0, err
 	}
-	f.records += len(keys)
-	return f.number, f.active.Sync()
+	f.activeRecords += len(keys)
+	return f.activeNumber, f.active.Sync()
 }
 
 func (f *keyFiles) nextSegment() error {
 	if err := f.active.Close(); err != nil {
 		return err
 	}
-	f.number++
+	f.activeNumber++
 	var err error
-	if f.active, f.records, err = openRecords(f.dir, segmentFileName(f.number), keyMagic, keyRecordBytes, func([]byte) {}); err != nil {
+	if f.active, f.activeRecords, err = openRecords(f.dir, segmentFileName(f.activeNumber), keyMagic, keyRecordBytes, func([]byte) {}); err != nil {
 		return err
 	}
 	return f.dir.Sync()
@@ -301,10 +301,10 @@ func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	if err != nil {
 		return err
 	}
-	if number != f.number && len(kept) == magicBytes {
+	if number != f.activeNumber && len(kept) == magicBytes {
 		return errors.Join(f.dir.Remove(name), f.dir.Sync())
 	}
-	if number != f.number {
+	if number != f.activeNumber {
 		return disk.ReplaceFile(f.dir, name, kept)
 	}
 	if err := f.active.Close(); err != nil {
@@ -313,7 +313,7 @@ func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	if err := disk.ReplaceFile(f.dir, name, kept); err != nil {
 		return err
 	}
-	f.active, f.records, err = openRecords(f.dir, name, keyMagic, keyRecordBytes, func([]byte) {})
+	f.active, f.activeRecords, err = openRecords(f.dir, name, keyMagic, keyRecordBytes, func([]byte) {})
 	return err
 }
 

@@ -12,17 +12,17 @@ import (
 // never change, and erasures, which cancel all past and future keys of a hold. The order in which records arrive does
 // not affect the result, so members can replicate them without Raft.
 type keyIndex struct {
-	mu     sync.Mutex
-	heads  map[holdfast.HoldID]int32 // the slot of each hold's newest key
-	slots  []*[slotsPerPage]keySlot  // pages of slots; a slot has no pointers, so the GC skips the pages
-	used   int32                     // number of slots allocated so far, including freed ones
-	free   []int32                   // indexes of freed slots, for reuse
-	erased map[holdfast.HoldID]struct{}
+	mu         sync.Mutex
+	newestSlot map[holdfast.HoldID]int32 // the slot of each hold's newest key
+	slots      []*[slotsPerPage]keySlot  // pages of slots; a slot has no pointers, so the GC skips the pages
+	used       int32                     // number of slots allocated so far, including freed ones
+	free       []int32                   // indexes of freed slots, for reuse
+	erased     map[holdfast.HoldID]struct{}
 
 	// Holds are distributed over buckets by the hash of their id. A bucket's digest is the XOR of the hashes of its
 	// records. Members compare digests to find the buckets in which they differ.
-	digests [buckets]uint64
-	counts  [buckets]int32 // number of records in each bucket
+	digests [bucketCount]uint64
+	counts  [bucketCount]int32 // number of records in each bucket
 }
 
 // keySlot stores one key. The slots of a hold form a linked list, newest first.
@@ -35,7 +35,7 @@ type keySlot struct {
 const (
 	slotsPerPage = 4096
 	noSlot       = -1
-	buckets      = 1024
+	bucketCount  = 1024
 
 	// keysMax and erasedMax limit the number of keys and of erased holds. A key takes about 150 bytes of memory and 96
 	// bytes of disk.
@@ -46,15 +46,15 @@ const (
 )
 
 func newKeyIndex() *keyIndex {
-	return &keyIndex{heads: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{}}
+	return &keyIndex{newestSlot: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{}}
 }
 
 // digests has one digest per bucket.
-type digests = [buckets]uint64
+type digests = [bucketCount]uint64
 
 func bucketOf(hold holdfast.HoldID) int {
 	sum := sha256.Sum256(hold[:])
-	return int(binary.LittleEndian.Uint16(sum[:])) % buckets
+	return int(binary.LittleEndian.Uint16(sum[:])) % bucketCount
 }
 
 func keyDigest(k *holdfast.PersonKey) uint64 {
@@ -106,7 +106,7 @@ func (x *keyIndex) status(k *holdfast.PersonKey) keyStatus {
 // find returns the slot of the key with this hold and salt. If there is none, it returns nil and the number of keys
 // that the hold has. The caller holds x.mu.
 func (x *keyIndex) find(hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (found *keySlot, others int) {
-	head, ok := x.heads[hold]
+	head, ok := x.newestSlot[hold]
 	for i := head; ok && i != noSlot; i = x.slot(i).next {
 		if s := x.slot(i); s.key.Salt == salt {
 			return s, others
@@ -152,12 +152,12 @@ func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 		}
 		x.used++
 	}
-	next, had := x.heads[k.Hold]
+	next, had := x.newestSlot[k.Hold]
 	if !had {
 		next = noSlot
 	}
 	*x.slot(i) = keySlot{key: *k, segment: segment, next: next}
-	x.heads[k.Hold] = i
+	x.newestSlot[k.Hold] = i
 	x.updateBucket(k.Hold, keyDigest(k), 1)
 }
 
@@ -169,7 +169,7 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	if _, gone := x.erased[hold]; gone {
 		return nil
 	}
-	head, ok := x.heads[hold]
+	head, ok := x.newestSlot[hold]
 	for i := head; ok && i != noSlot; {
 		s := x.slot(i)
 		segments = append(segments, s.segment)
@@ -179,7 +179,7 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 		x.free = append(x.free, i)
 		i = next
 	}
-	delete(x.heads, hold)
+	delete(x.newestSlot, hold)
 	x.erased[hold] = struct{}{}
 	x.updateBucket(hold, erasedDigest(hold), 1)
 	return segments
@@ -258,12 +258,12 @@ const syncBatchRecords = 8192
 // diff returns a batch with the records of the buckets whose digests differ from another member's. The comparison
 // starts at the given bucket number.
 func (x *keyIndex) diff(theirs *digests, from uint16) syncBatch {
-	out := syncBatch{next: from % buckets}
-	var chosen [buckets]bool
+	out := syncBatch{next: from % bucketCount}
+	var chosen [bucketCount]bool
 	total := int32(0)
 	x.mu.Lock()
-	for i := range uint16(buckets) {
-		b := (from + i) % buckets
+	for i := range uint16(bucketCount) {
+		b := (from + i) % bucketCount
 		if x.digests[b] == theirs[b] || x.counts[b] == 0 {
 			continue
 		}
@@ -271,7 +271,7 @@ func (x *keyIndex) diff(theirs *digests, from uint16) syncBatch {
 			out.more = true
 			break
 		}
-		chosen[b], total, out.next = true, total+x.counts[b], (b+1)%buckets
+		chosen[b], total, out.next = true, total+x.counts[b], (b+1)%bucketCount
 	}
 	if total > 0 {
 		for hold := range x.erased {

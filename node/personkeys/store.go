@@ -37,10 +37,10 @@ type Store struct {
 
 // changeRequest is one change to the store. Run answers it exactly once, on the buffered channel done.
 type changeRequest struct {
-	key    *holdfast.PersonKey // a new key, from Put
-	erase  []holdfast.HoldID
-	synced []holdfast.PersonKey // keys that another member has acknowledged, from Merge
-	done   chan error
+	key       *holdfast.PersonKey // a new key, from Put
+	erase     []holdfast.HoldID
+	mergeKeys []holdfast.PersonKey // keys that another member has acknowledged, from Merge
+	done      chan error
 }
 
 const (
@@ -51,10 +51,10 @@ const (
 
 // Config configures a Store.
 type Config struct {
-	Disk     disk.Disk
-	FailStop *disk.FailStop // stops the node at the first write error
-	Low      func() bool    // reports whether the disk is nearly full, in which case new keys are refused
-	Log      *slog.Logger
+	Disk      disk.Disk
+	FailStop  *disk.FailStop // stops the node at the first write error
+	IsDiskLow func() bool    // reports whether the disk is nearly full, in which case new keys are refused
+	Log       *slog.Logger
 }
 
 // Open reads the keys of a node.
@@ -120,11 +120,11 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			answers[i] = s.checkKey(req.key, pending[req.key.Hold], &newKeys)
 			pending[req.key.Hold]++
 		}
-		for j := range req.synced {
+		for j := range req.mergeKeys {
 			// Keys that another member acknowledged are kept even if they exceed the limit per hold. Otherwise the
 			// members would never agree.
-			if status := s.index.status(&req.synced[j]); status == keyUnknown || status == holdFull {
-				newKeys = append(newKeys, req.synced[j])
+			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
+				newKeys = append(newKeys, req.mergeKeys[j])
 			}
 		}
 	}
@@ -150,7 +150,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 		return &holdfast.Error{Kind: holdfast.Denied, Message: fmt.Sprintf("the hold already has the maximum of %d keys", keysPerHoldMax)}
 	case status == indexFull:
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: fmt.Sprintf("this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax)}
-	case s.Low():
+	case s.IsDiskLow():
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}
 	}
 	*newKeys = append(*newKeys, *k)
@@ -255,7 +255,7 @@ func (s *Store) Erase(ctx context.Context, holds []holdfast.HoldID) error {
 
 // Merge applies keys and erasures that another member has acknowledged.
 func (s *Store) Merge(ctx context.Context, keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
-	return s.submit(ctx, changeRequest{synced: keys, erase: erased})
+	return s.submit(ctx, changeRequest{mergeKeys: keys, erase: erased})
 }
 
 // HoldsOfEvent returns a batch of the event's holds that have keys on this member. next is the starting position for

@@ -24,7 +24,7 @@ const (
 	firstSyncPause = time.Second            // pause between attempts at the initial full sync
 	syncTimeout    = 10 * time.Second       // timeout for one request and its answer
 
-	syncRequestBytes   = 2 + buckets*8
+	syncRequestBytes   = 2 + bucketCount*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
 	// syncAnswerRecordsMax is the maximum number of records accepted in a sync answer. It is larger than
 	// syncBatchRecords, because buckets are never split, and a single bucket may exceed that limit.
@@ -101,7 +101,7 @@ func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return batch, err
 	}
-	batch.next, batch.more = binary.LittleEndian.Uint16(head[:])%buckets, head[2] != 0
+	batch.next, batch.more = binary.LittleEndian.Uint16(head[:])%bucketCount, head[2] != 0
 	holds, keys := binary.LittleEndian.Uint32(head[3:]), binary.LittleEndian.Uint32(head[7:])
 	if holds > syncAnswerRecordsMax || keys > syncAnswerRecordsMax {
 		return batch, errSyncTooLong

@@ -111,7 +111,7 @@ func (s *snapshotStore) open(name string) (*raft.SnapshotMeta, io.ReadCloser, er
 		return nil, nil, err
 	}
 	// Avoid allocating a large buffer for a small file: List opens every snapshot just to read its header.
-	buffered := bufio.NewReaderSize(body, int(min(disk.FileBuffer, body.Size)))
+	buffered := bufio.NewReaderSize(body, int(min(disk.FileBufferBytes, body.Size)))
 	meta, err := readSnapshotHeader(buffered, body.Size)
 	if err != nil {
 		body.Close()

@@ -17,7 +17,7 @@ import (
 type segmentList struct {
 	store        raft.StableStore
 	filer        *segment.Filer
-	durableIndex uint64 // last index known to be durable (see Log.mark); a shorter log has lost entries
+	durableIndex uint64 // last index known to be durable (see Log.lastIndexFile); a shorter log has lost entries
 }
 
 var segmentsKey = []byte("Segments")

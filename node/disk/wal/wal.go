@@ -26,36 +26,36 @@ type Log struct {
 	wal *raftwal.WAL
 
 	mu sync.Mutex // serialises appends and deletions
-	// mark is a file that records an index known to be durable. raft-wal mistakes corruption in its last file for an
+	// lastIndexFile is a file that records an index known to be durable. raft-wal mistakes corruption in its last file for an
 	// unfinished append and silently drops the entries from there on; the mark lets Open detect that loss. It is
 	// written after each append without a sync, so after a power failure it may be too low, but never too high.
-	mark *os.File
+	lastIndexFile *os.File
 }
 
 // Open opens the log in an existing folder. The list of the log's files is kept in meta; without such a list, the log
 // starts empty. Open fails if acknowledged entries are missing.
 func Open(dir string, meta raft.StableStore) (*Log, error) {
-	mark, err := os.OpenFile(filepath.Join(dir, "last-index"), os.O_CREATE|os.O_RDWR, 0o600)
+	indexFile, err := os.OpenFile(filepath.Join(dir, "last-index"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	l, filer := &Log{mark: mark}, segment.NewFiler(dir, files{walfs.New()})
-	durableIndex, err := l.readMark()
+	l, filer := &Log{lastIndexFile: indexFile}, segment.NewFiler(dir, files{walfs.New()})
+	durableIndex, err := l.readDurableIndex()
 	if err == nil {
 		list := &segmentList{store: meta, filer: filer, durableIndex: durableIndex}
 		l.wal, err = raftwal.Open(dir, raftwal.WithSegmentFiler(filer), raftwal.WithMetaStore(list),
 			raftwal.WithSegmentSize(segmentBytes), raftwal.WithLogger(hclog.NewNullLogger()))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), mark.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), indexFile.Close())
 	}
 	return l, nil
 }
 
-// readMark returns the durable index recorded in the mark file, or 0 if the file is empty or partly written.
-func (l *Log) readMark() (uint64, error) {
+// readDurableIndex returns the durable index recorded in lastIndexFile, or 0 if the file is empty or partly written.
+func (l *Log) readDurableIndex() (uint64, error) {
 	var b [16]byte
-	if _, err := l.mark.ReadAt(b[:], 0); err != nil && err != io.EOF {
+	if _, err := l.lastIndexFile.ReadAt(b[:], 0); err != nil && err != io.EOF {
 		return 0, err
 	}
 	if index := binary.LittleEndian.Uint64(b[:]); index == ^binary.LittleEndian.Uint64(b[8:]) {
@@ -64,11 +64,11 @@ func (l *Log) readMark() (uint64, error) {
 	return 0, nil
 }
 
-func (l *Log) writeMark(index uint64) error {
+func (l *Log) writeDurableIndex(index uint64) error {
 	var b [16]byte
 	binary.LittleEndian.PutUint64(b[:], index)
 	binary.LittleEndian.PutUint64(b[8:], ^index)
-	_, err := l.mark.WriteAt(b[:], 0)
+	_, err := l.lastIndexFile.WriteAt(b[:], 0)
 	return err
 }
 
@@ -102,7 +102,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if err := l.wal.StoreLogs(entries); err != nil {
 		return err
 	}
-	return l.writeMark(entries[len(entries)-1].Index)
+	return l.writeDurableIndex(entries[len(entries)-1].Index)
 }
 
 // DeleteRange removes the entries from first to last, inclusive. The range must be a prefix or a suffix of the log.
@@ -115,7 +115,7 @@ func (l *Log) DeleteRange(first, last uint64) error {
 func (l *Log) deleteRange(first, last uint64) error {
 	end, err := l.wal.LastIndex()
 	if err == nil && last >= end {
-		err = errors.Join(l.writeMark(0), l.mark.Sync())
+		err = errors.Join(l.writeDurableIndex(0), l.lastIndexFile.Sync())
 	}
 	if err != nil {
 		return err
@@ -124,4 +124,4 @@ func (l *Log) deleteRange(first, last uint64) error {
 }
 
 // Close closes the log's files. It does not close the stable store that was passed to Open.
-func (l *Log) Close() error { return errors.Join(l.wal.Close(), l.mark.Close()) }
+func (l *Log) Close() error { return errors.Join(l.wal.Close(), l.lastIndexFile.Close()) }
