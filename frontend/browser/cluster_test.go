@@ -26,7 +26,7 @@ const (
 	shortHoldFile = "queue: {session: 1m, idle: 30s}\nrules: {hold_ttl: 4s, pay_window: 30s, cool_down: 1s}\ntiers: [{name: seat, price: \"20.00\"}]\nsections: [{name: Stalls, tier: seat, rows: \"A-B x 4\"}]\n"
 )
 
-// about selects the event that the following steps use.
+// about selects the event that the tab's later steps use.
 func (v *tab) about(name string) {
 	before := *event
 	*event = name
@@ -326,7 +326,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v.wellBehaved()
 	}
 	visitors[0].check("cluster-draw")
-	// The lottery can give two visitors the same position, so check only that each position is between 1 and 3.
+	// Two visitors may share a position (see docs/draw.md), so check only that each position is between 1 and 3.
 	for position := range positions {
 		if position != "1" && position != "2" && position != "3" {
 			t.Errorf("one of three visitors has position %q", position)

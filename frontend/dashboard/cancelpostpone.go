@@ -24,7 +24,7 @@ func (d *Dashboard) datePage(req *request) error {
 	return req.render("date", struct {
 		holdfast.Progress
 		Cancelled, Busy, Forms bool
-		Finished               int64
+		Finished               int64 // orders that need no further mail or refund
 	}{p, cancelled, busy, req.is(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending,
 		p.MailsPending))})
 }

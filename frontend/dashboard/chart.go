@@ -16,8 +16,8 @@ import (
 // readable on a phone.
 type chart struct {
 	Title      string
-	Top, Half  int // labels of the vertical axis
-	From, To   string
+	Top, Half  int    // labels of the vertical axis
+	From, To   string // labels at the ends of the time axis
 	Bars       []bar
 	Area, Line string // SVG path data
 
@@ -26,8 +26,8 @@ type chart struct {
 
 type bar struct{ Path, Text string }
 
-func newChart(title string, most int, fromMs, toMs int64, zone string) chart {
-	c := chart{Title: title, Half: roundUp((most + 1) / 2), zone: zone, timeLayout: time.TimeOnly}
+func newChart(title string, maxValue int, fromMs, toMs int64, zone string) chart {
+	c := chart{Title: title, Half: roundUp((maxValue + 1) / 2), zone: zone, timeLayout: time.TimeOnly}
 	if span := time.Duration(toMs-fromMs) * time.Millisecond; span > 12*time.Hour {
 		c.timeLayout = "2 Jan 15:04"
 	} else if span > 40*time.Minute {
@@ -80,15 +80,15 @@ func barChart(s sales.Series, zone string) chart {
 // queueChart draws the queue's length as an area and the admissions as a line. It returns nil if there are fewer than
 // two samples.
 func queueChart(s *client.Sales) *chart {
-	samples, most := s.QueueHistory, 0
+	samples, maxValue := s.QueueHistory, 0
 	if len(samples) < 2 {
 		return nil
 	}
 	for _, sample := range samples {
-		most = max(most, sample.Waiting(), int(sample.Admitted))
+		maxValue = max(maxValue, sample.Waiting(), int(sample.Admitted))
 	}
 	from, to := samples[0].AtMs, samples[len(samples)-1].AtMs
-	c := newChart("Visitors waiting, and admitted so far", most, from, to, s.Event.Spec.TimeZone.Name)
+	c := newChart("Visitors waiting, and admitted so far", maxValue, from, to, s.Event.Spec.TimeZone.Name)
 	var waiting, admitted strings.Builder
 	for _, sample := range samples {
 		x := 100 * float64(sample.AtMs-from) / float64(to-from)

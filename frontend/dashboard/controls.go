@@ -36,13 +36,13 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 
 // control returns the handler for a form on the controls page. The callback applies the form and returns the success
 // message.
-func control(change func(*request) (done string, err error)) func(*request) error {
+func control(apply func(*request) (message string, err error)) func(*request) error {
 	return func(req *request) error {
-		done, err := change(req)
+		message, err := apply(req)
 		if err != nil {
 			return req.refused("/controls", err)
 		}
-		return req.redirectWithSuccess("/controls", done)
+		return req.redirectWithSuccess("/controls", message)
 	}
 }
 
@@ -79,11 +79,11 @@ func setRate(req *request) (string, error) {
 
 func setMessage(req *request) (string, error) {
 	text := strings.Join(strings.Fields(req.PostFormValue("message")), " ")
-	done := "The waiting room shows your message."
+	message := "The waiting room shows your message."
 	if text == "" {
-		done = "The message is removed."
+		message = "The message is removed."
 	}
-	return done, req.Client.SetQueueMessage(req.Context(), req.Event.EventRef, text)
+	return message, req.Client.SetQueueMessage(req.Context(), req.Event.EventRef, text)
 }
 
 func blockSeats(req *request) (string, error) {

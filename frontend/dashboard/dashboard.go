@@ -1,9 +1,9 @@
 // Package dashboard serves the organizer dashboard: the live figures of a sale, its controls, orders and reports.
 //
-// People sign in through package staff. Each request reads the person's current role, and the route table lists the
-// roles allowed on each route. Commands go to the cluster with the person's token, so members check them again and the
-// audit log names the person. Pages are rendered here and work without scripts; one small script replaces the parts
-// that change.
+// People sign in through package staff. Each request reads the person's current role, and Dashboard.routes lists the
+// roles allowed on each route. Commands go to the cluster with the person's token, so the nodes check the role again
+// and the audit log names the person. Pages are rendered on the server and work without JavaScript; one small script
+// keeps the overview page up to date (live.go).
 package dashboard
 
 import (
@@ -36,7 +36,7 @@ type Config struct {
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // reports whether the frontend is stopping
 
-	OrderPath func(holdfast.EventID, holdfast.OrderID, uint16) string // returns the path of a buyer's order page
+	OrderPath func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string // path of the buyer's order page
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
@@ -46,6 +46,7 @@ type Dashboard struct {
 	pages map[string]*template.Template
 	cache figureCache
 
+	// Limits on concurrent requests. Shared streams are those opened through read-only links (links.go).
 	reports, searches, staffStreams, sharedStreams slots
 }
 
@@ -144,10 +145,11 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// slots is a semaphore that limits how many long-running requests of one kind are handled at once.
+// slots limits how many long-running requests of one kind are handled at once.
 type slots chan struct{}
 
-// take occupies a slot and returns the function that frees it. If none is free, it fails with status 503.
+// take occupies a slot and returns the function that frees it. If none is free, it fails with status 503. what names
+// the kind of request in the error message.
 func (s slots) take(what string) (free func(), err error) {
 	select {
 	case s <- struct{}{}:

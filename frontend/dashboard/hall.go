@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// hall is a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold.
+// hall is a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold (sales.Heat).
 type hall struct {
-	Plan  *drawing  // the sections whose seats have positions; nil means none
+	Plan  *drawing  // one drawing of all sections whose seats have coordinates; nil if there are none
 	Tiles []drawing // one drawing for each remaining section
 }
 
@@ -25,8 +25,8 @@ type drawing struct {
 	Outlines       []string // outlines of the stage and other shapes
 	Labels         []label
 
-	dots [sales.HeatLevels][]byte
-	last [sales.HeatLevels]image.Point
+	dots [sales.HeatLevels][]byte      // SVG path of each colour
+	last [sales.HeatLevels]image.Point // the last dot of each colour
 }
 
 type label struct {

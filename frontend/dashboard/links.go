@@ -17,12 +17,12 @@ import (
 // Each link is stored as a pseudo-user with the viewer role. That way every frontend can check it, the audit log
 // records who created it, and removing the user revokes it.
 //
-// The user's mail address is NAME.RANDOM@SHOWS.EVENT.invalid, which cannot receive mail (RFC 2606). SHOWS is "revenue"
-// if the page includes amounts of money, and "seats" otherwise. The URL contains this address and its MAC.
+// The user's mail address is NAME.RANDOM@SCOPE.EVENT.invalid, which cannot receive mail (RFC 2606). SCOPE is "revenue"
+// if the page includes amounts of money, and "seats" otherwise. The link's URL contains this address and its MAC.
 
 const (
-	linksMax = 20 // maximum number of read-only links per event
-	forLinks = "read-only link"
+	linksMax = 20               // maximum number of read-only links per event
+	forLinks = "read-only link" // MAC purpose: see Dashboard.sign
 )
 
 var (
@@ -59,19 +59,19 @@ func (d *Dashboard) linksOf(req *request) (links []link, err error) {
 }
 
 func (d *Dashboard) createLink(req *request) (string, error) {
-	name, shows := strings.Join(strings.Fields(strings.ToLower(req.PostFormValue("name"))), "-"), "seats"
+	name, scope := strings.Join(strings.Fields(strings.ToLower(req.PostFormValue("name"))), "-"), "seats"
 	if !linkName.MatchString(name) {
 		return "", apierror.Invalid("name", "use 1 to 40 letters from a to z, digits and spaces; no link was made")
 	}
 	if req.PostFormValue("revenue") != "" {
-		shows = "revenue"
+		scope = "revenue"
 	}
 	if links, err := d.linksOf(req); err != nil {
 		return "", err
 	} else if len(links) >= linksMax {
 		return "", apierror.Invalid("links", "an event has at most %d; revoke one first", linksMax)
 	}
-	address := fmt.Sprintf("%s.%s@%s.%d.invalid", name, strings.ToLower(rand.Text()[:12]), shows, req.Event.ID)
+	address := fmt.Sprintf("%s.%s@%s.%d.invalid", name, strings.ToLower(rand.Text()[:12]), scope, req.Event.ID)
 	viewer := holdfast.User{Organization: req.User.Organization, Mail: address, Role: holdfast.RoleViewer}
 	return "The link is ready. Copy it below.", req.Client.PutUser(req.Context(), viewer)
 }

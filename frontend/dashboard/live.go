@@ -42,7 +42,7 @@ type cachedFigures struct {
 	used time.Time
 
 	mu      sync.Mutex // held while the shard is read
-	until   time.Time
+	until   time.Time  // when figures and err become stale
 	figures *figures
 	err     error
 }
@@ -125,25 +125,25 @@ const (
 	checkInterval = 5 * time.Second
 )
 
-// stream sends the changed parts of the overview page as server-sent events. It calls check periodically to confirm
+// stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to confirm
 // that the viewer still has access, and ends at the first error. The browser then marks its figures as stale until it
 // reconnects.
-func (d *Dashboard) stream(req *request, limit slots, page overview, check func() error) error {
-	free, err := limit.take("live pages")
+func (d *Dashboard) stream(req *request, limit slots, page overview, checkAccess func() error) error {
+	release, err := limit.take("live pages")
 	if err != nil {
 		return err
 	}
-	defer free()
+	defer release()
 	send, sent, checked := req.beginStream(), map[string]string{}, d.Staff.Now()
 	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
 		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
-			if err := check(); err != nil {
+			if err := checkAccess(); err != nil {
 				if d.Explain(err).Status < http.StatusInternalServerError {
 					_ = send("denied", nil)
 				}
 				break
 			}
-			checked, page.figures = now, nil
+			checked, page.figures = now, nil // nil forces a message below, which serves as the heartbeat
 		}
 		before := page.figures
 		if page.figures, err = d.figuresOf(req); err == nil && page.figures != before {
@@ -161,8 +161,8 @@ func (d *Dashboard) stream(req *request, limit slots, page overview, check func(
 	return nil
 }
 
-// changedParts renders all overviewParts and returns the HTML of those that have changed. The map "sent" holds the HTML
-// last sent for each part, and is updated.
+// changedParts renders all overviewParts and returns the HTML of those that have changed. sent holds the HTML that was
+// last sent for each part; changedParts updates it.
 func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, part := range overviewParts {

@@ -41,7 +41,7 @@ type orderView struct {
 	report.Order
 	Summary      ordersummary.Summary
 	Status, Tone string // text and colour of the status badge
-	Sold         string
+	Sold         string // formatted time of the sale
 }
 
 var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn"}
@@ -64,10 +64,11 @@ func (req *request) Local(unixMs int64) string {
 
 func (d *Dashboard) ordersPage(req *request) error {
 	page := struct {
-		Query, State  string
-		States        []string
-		Orders        []orderView
-		More, Stopped bool
+		Query, State string
+		States       []string
+		Orders       []orderView
+		More         bool // there are more matches than listedOrdersMax
+		Stopped      bool // the search reached searchTimeMax
 	}{Query: req.PostFormValue("query"), State: req.FormValue("state"), States: orderdesk.States}
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
@@ -80,7 +81,7 @@ func (d *Dashboard) ordersPage(req *request) error {
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
-		if req.PostFormValue("rows") == "orders" { // for "order list", which also shows orders without tickets
+		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list", which also shows orders without tickets
 			table = report.OrderTable(req.Event, orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State))
 		}
 		return d.sendTable(req, strings.ToLower(table.Name), format, table)
@@ -131,20 +132,20 @@ func (d *Dashboard) orderPage(req *request) error {
 
 // orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success
 // message. API clients get only the HTTP status.
-func orderForm(change func(*request, holdfast.OrderID) (done string, err error)) func(*request) error {
+func orderForm(apply func(*request, holdfast.OrderID) (message string, err error)) func(*request) error {
 	return func(req *request) error {
 		id, err := holdfast.ParseOrderID(req.PathValue("order"))
 		if err != nil || req.ParseForm() != nil {
 			return apierror.NotFound("order")
 		}
-		done, err := change(req, id)
-		if _, program := req.bearer(); program {
+		message, err := apply(req, id)
+		if _, isAPIClient := req.bearer(); isAPIClient {
 			return err
 		}
 		if err != nil {
 			return req.refused("/orders/"+id.String(), err)
 		}
-		return req.redirectWithSuccess("/orders/"+id.String(), done)
+		return req.redirectWithSuccess("/orders/"+id.String(), message)
 	}
 }
 
@@ -188,13 +189,14 @@ func reseat(req *request, id holdfast.OrderID) (string, error) {
 	return "The tickets were moved.", req.desk().Reseat(req.Context(), id, from, to, req.PostFormValue("block") != "")
 }
 
-func refundSeats(req *request, id holdfast.OrderID) (done string, err error) {
+func refundSeats(req *request, id holdfast.OrderID) (message string, err error) {
 	refund := client.RefundRequest{Event: req.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
 		ReturnSeats: req.PostFormValue("resell") != "", ByHand: strings.TrimSpace(req.PostFormValue("reference"))}
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer
 	}
-	// The form for the money that a cancellation left to return has no seats.
+	// The field "owed" marks the form with which the organizer records money that they returned themselves after a
+	// cancellation. That form has no seats.
 	if req.PostFormValue("owed") == "" {
 		refund.Seats, err = req.formSeats()
 	} else if refund.ByHand == "" {

@@ -26,6 +26,7 @@ var functions = template.FuncMap{
 	"capital": capital,
 	"count":   count,
 	"money":   locale.English.Money,
+	// minor formats an amount in minor units of the event's currency.
 	"minor": func(e *client.Event, minor int64) string {
 		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
 	},

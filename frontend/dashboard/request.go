@@ -28,8 +28,8 @@ type request struct {
 
 	d       *Dashboard
 	w       http.ResponseWriter
-	session string
-	users   []holdfast.User // the person's roles in all organizations
+	session string          // session token, from the cookie or the Authorization header
+	users   []holdfast.User // one record for each organization that the person works for
 }
 
 // notice is a flash message that shows a form's result on the next page.
@@ -70,8 +70,8 @@ func (req *request) serve(route route) error {
 		return err
 	}
 	// Requests with a bearer token need no CSRF check, because other sites cannot make a browser send that header.
-	_, program := req.bearer()
-	if req.Method == http.MethodPost && !program &&
+	_, isAPIClient := req.bearer()
+	if req.Method == http.MethodPost && !isAPIClient &&
 		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
 		return errForged
 	}
@@ -84,7 +84,7 @@ func (req *request) serve(route route) error {
 	})
 }
 
-// as runs the callback with a client that acts as the given user. The client connects lazily.
+// as calls use with a client that acts as the given user.
 func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error {
 	if d.Staff.Identity == nil {
 		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
@@ -213,7 +213,7 @@ func sentence(e *apierror.Error) string {
 
 func (req *request) fail(err error) {
 	e := req.explain(err)
-	if _, program := req.bearer(); program {
+	if _, isAPIClient := req.bearer(); isAPIClient {
 		req.w.Header().Set("Content-Type", "application/json")
 		req.w.WriteHeader(e.Status)
 		body := map[string]string{"code": e.Code, "message": e.Message}
@@ -238,13 +238,14 @@ func (req *request) cookie(name string) string {
 	return c.Value
 }
 
-// setCookie sets a cookie, or deletes it if life is negative.
-func (req *request) setCookie(name, value string, life time.Duration) {
-	http.SetCookie(req.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(life / time.Second),
+// setCookie sets a cookie, or deletes it if lifetime is negative.
+func (req *request) setCookie(name, value string, lifetime time.Duration) {
+	http.SetCookie(req.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(lifetime / time.Second),
 		HttpOnly: true, Secure: req.d.Secure, SameSite: http.SameSiteLaxMode})
 }
 
-// sign signs body with a MAC and encodes it for a URL or a cookie. Any frontend can check it with verify.
+// sign adds a MAC to body and encodes the result for a URL or a cookie. Any frontend can check it by calling verify
+// with the same purpose.
 func (d *Dashboard) sign(purpose string, body []byte) string {
 	return base64.RawURLEncoding.EncodeToString(d.Staff.AddMAC(purpose, body))
 }

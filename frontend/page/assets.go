@@ -26,11 +26,11 @@ const staticPath = "/static/"
 type assets struct {
 	locale *locale.Locale
 	urls   map[string]string // hashed URL of each file, keyed by its plain name
-	served map[string]asset  // keyed by hashed name, for all languages
+	served map[string]asset  // keyed by hashed name; one map is shared by all languages
 }
 
 type asset struct {
-	kind string // media type
+	mediaType string
 	*httpcache.Body
 }
 
@@ -70,7 +70,7 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	if err != nil {
 		return err
 	}
-	kind := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
+	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
 	switch path.Ext(name) {
 	case ".css":
 		raw = append([]byte(themeCSS), raw...)
@@ -88,7 +88,7 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	}
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
-	a.urls[name], a.served[hashed] = staticPath+hashed, asset{kind: kind, Body: httpcache.NewBody(raw)}
+	a.urls[name], a.served[hashed] = staticPath+hashed, asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
 	return nil
 }
 
@@ -108,7 +108,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h := w.Header()
-	h.Set("Content-Type", file.kind)
+	h.Set("Content-Type", file.mediaType)
 	h.Set("Cache-Control", "public, max-age=31536000, immutable")
 	h.Set("X-Content-Type-Options", "nosniff")
 	body := file.Encode(h, r)

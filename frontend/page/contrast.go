@@ -14,8 +14,8 @@ const (
 
 // contrastPair is a foreground and a background colour that the style sheet uses together.
 type contrastPair struct {
-	on, below string // CSS variable names of the foreground and the background
-	least     float64
+	foreground, background string // CSS variable names
+	minContrast            float64
 }
 
 var contrastPairs = []contrastPair{
@@ -29,18 +29,18 @@ var contrastPairs = []contrastPair{
 
 // checkContrast refuses a theme with text or controls that are hard to see.
 func checkContrast(t Theme) error {
-	for _, one := range []struct {
+	for _, scheme := range []struct {
 		name    string
 		palette Palette
 	}{{"light", t.Light}, {"dark", t.Dark}} {
 		colours := map[string]string{}
-		for _, f := range one.palette.fields() {
+		for _, f := range scheme.palette.fields() {
 			colours[f.name] = *f.value
 		}
 		for _, pair := range contrastPairs {
-			if got := contrast(colours[pair.on], colours[pair.below]); got < pair.least {
-				return configError("theme."+one.name+"."+pair.on,
-					fmt.Sprintf("%s on %s has a contrast of %.2f; WCAG AA requires at least %.1f", colours[pair.on], colours[pair.below], got, pair.least))
+			if got := contrast(colours[pair.foreground], colours[pair.background]); got < pair.minContrast {
+				return configError("theme."+scheme.name+"."+pair.foreground,
+					fmt.Sprintf("%s on %s has a contrast of %.2f; WCAG AA requires at least %.1f", colours[pair.foreground], colours[pair.background], got, pair.minContrast))
 			}
 		}
 	}

@@ -1,7 +1,7 @@
 // Package page renders the pages of the ticket shop. It embeds HTML templates, a style sheet and a few small scripts.
 //
-// Each page has a rendering method and a view struct, which holds plain data that the server fills in. The package does
-// no I/O, reads no clock and does not depend on the HTTP handlers.
+// Each page has a method of Pages that renders it, and a view struct (views.go) with the plain data that the server
+// fills in. The package does no I/O, reads no clock and does not depend on the HTTP handlers.
 //
 // Every page works without JavaScript. The scripts in the static directory add countdowns, polling in the waiting room,
 // the seat map, and verification of the waiting room's lottery.

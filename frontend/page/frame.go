@@ -112,8 +112,8 @@ type Tier struct {
 	Price       holdfast.Money
 	Others      []PriceType // prices other than the standard one, such as for children
 	Free, Total int
-	// Step names the early-bird price that currently applies, if any. StepUntilMs is its end in Unix milliseconds, or 0
-	// if it has no end time.
+	// Step names the temporary price that currently applies, such as "Early bird", or is empty. StepUntilMs is its end
+	// in Unix milliseconds, or 0 if it has no end time.
 	Step        string
 	StepUntilMs int64
 	Zone        *time.Location // the venue's time zone; nil means UTC
@@ -158,7 +158,7 @@ type LineItem struct {
 
 // Extra is an add-on, such as parking, that buyers can order with their tickets.
 type Extra struct {
-	Field, Name string
+	Field, Name string         // Field is the name of the form field for the quantity
 	Price       holdfast.Money // unit price including fees and tax
 	Count, Max  int            // current and maximum quantity in the hold
 }

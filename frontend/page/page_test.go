@@ -141,7 +141,7 @@ func TestDefaultContrast(t *testing.T) {
 	}{"light": {light, theme.Light}, "dark": {dark, theme.Dark}} {
 		on := regexp.MustCompile(`--on-tier: (#[0-9a-f]{6});`).FindStringSubmatch(one.text)
 		tiers := regexp.MustCompile(`--t\d: (#[0-9a-f]{6});`).FindAllStringSubmatch(one.text, -1)
-		if on == nil || len(tiers) != hues {
+		if on == nil || len(tiers) != tierColours {
 			t.Fatalf("%s: %d tier colours, and text colour %v", name, len(tiers), on)
 		}
 		for i, tier := range tiers {
@@ -275,11 +275,11 @@ func TestPolicy(t *testing.T) {
 }
 
 func TestVenueMap(t *testing.T) {
-	if venueMap(nil, nil) != nil || venueMap(make([]Section, shapesMax+1), nil) != nil {
+	if venueMap(nil, nil) != nil || venueMap(make([]Section, mapSectionsMax+1), nil) != nil {
 		t.Error("a venue without sections, or with too many, is not drawn")
 	}
 	number := regexp.MustCompile(`\d+\.\d`)
-	for _, n := range []int{1, 2, 3, 4, 8, 12, 13, 27, shapesMax} {
+	for _, n := range []int{1, 2, 3, 4, 8, 12, 13, 27, mapSectionsMax} {
 		v := venueMap(make([]Section, n), nil)
 		if len(v.Shapes) != n {
 			t.Fatalf("%d shapes of %d sections", len(v.Shapes), n)

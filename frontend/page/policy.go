@@ -19,23 +19,23 @@ type PolicyOptions struct {
 // Policy returns the Content-Security-Policy of a page. It forbids inline scripts. Resources may come only from this
 // server, the payment provider, the captcha provider and the host of the organizer's logo. Forms may be sent only to
 // this server and the payment sandbox.
-func (p *Pages) Policy(n PolicyOptions) string {
-	script, frame := []string{"'self'"}, n.Captcha
-	if n.Nonce != "" {
-		script = append(script, "'nonce-"+n.Nonce+"'")
+func (p *Pages) Policy(opts PolicyOptions) string {
+	script, frame := []string{"'self'"}, opts.Captcha
+	if opts.Nonce != "" {
+		script = append(script, "'nonce-"+opts.Nonce+"'")
 	}
 	connect, image, form := []string{"'self'"}, []string{"'self'", "data:"}, []string{"'self'"}
-	script, connect = append(script, n.Captcha...), append(connect, n.Captcha...)
+	script, connect = append(script, opts.Captcha...), append(connect, opts.Captcha...)
 	if u, err := url.Parse(p.theme.LogoURL); err == nil && u.Host != "" {
 		image = append(image, "https://"+u.Host)
 	}
-	switch n.Pay.Provider {
+	switch opts.Pay.Provider {
 	case "stripe":
 		script = append(script, "https://js.stripe.com")
 		connect = append(connect, "https://api.stripe.com")
 		frame = append(frame[:len(frame):len(frame)], "https://js.stripe.com", "https://hooks.stripe.com")
 	case "sandbox":
-		if u, err := url.Parse(n.Pay.SandboxURL); err == nil && u.Host != "" {
+		if u, err := url.Parse(opts.Pay.SandboxURL); err == nil && u.Host != "" {
 			connect, form = append(connect, u.Scheme+"://"+u.Host), append(form, u.Scheme+"://"+u.Host)
 		}
 	}
@@ -44,7 +44,7 @@ func (p *Pages) Policy(n PolicyOptions) string {
 	for _, d := range []struct {
 		name    string
 		sources []string
-	}{{"script-src", script}, {"connect-src", connect}, {"img-src", image}, {"form-action", form}, {"frame-src", frame}, {"frame-ancestors", n.Ancestors}} {
+	}{{"script-src", script}, {"connect-src", connect}, {"img-src", image}, {"form-action", form}, {"frame-src", frame}, {"frame-ancestors", opts.Ancestors}} {
 		b.WriteString("; " + d.name + " " + cmp.Or(strings.Join(d.sources, " "), "'none'"))
 	}
 	return b.String()

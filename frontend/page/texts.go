@@ -21,12 +21,12 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"prefix":   func(c holdfast.Currency) string { before, _ := l.CurrencyAffixes(c); return before },
 		"suffix":   func(c holdfast.Currency) string { _, after := l.CurrencyAffixes(c); return after },
 		"decimals": holdfast.CurrencyDecimals,
-		"charge":   holdfast.Money.ProviderAmount,
+		"charge":   holdfast.Money.ProviderAmount, // the amount in the unit that the payment provider expects
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
 		"clock": func(ms int64) string {
 			if days := ms / 86_400_000; days >= 2 {
-				// This text needs its own translation, because it follows "opens in". In some languages, that changes
-				// the form of "days".
+				// This text does not use Plural, because it follows "opens in". In some languages, that phrase changes
+				// the form of "days", so the text needs its own translation.
 				return l.Text("{count} days", "count", fmt.Sprint(days))
 			}
 			return formatClock(ms)
@@ -40,9 +40,11 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 			i, err := integer(n)
 			return l.Plural(i, one, many), err
 		},
-		"form":   func(i holdfast.TierIndex) int { return int(i+i/hues) % 4 },
-		"hue":    func(i holdfast.TierIndex) int { return int(i) % hues },
-		"image":  dataURL,
+		// form and hue select the symbol and the colour of a tier on the seat map.
+		"form":  func(i holdfast.TierIndex) int { return int(i+i/tierColours) % 4 },
+		"hue":   func(i holdfast.TierIndex) int { return int(i) % tierColours },
+		"image": dataURL,
+		// intent returns the id of the Stripe PaymentIntent that a client secret belongs to.
 		"intent": func(secret string) string { id, _, _ := strings.Cut(secret, "_secret_"); return id },
 		"fields": templateFields,
 		"venue":  venueMap,
@@ -98,6 +100,6 @@ func templateFields(pairs ...any) (map[string]any, error) {
 	return m, nil
 }
 
-// hues is the number of colours that the style sheet defines for price categories. If an event has more categories, the
+// tierColours is the number of colours that the style sheet defines for price categories. If an event has more categories, the
 // colours repeat and are told apart by different symbols.
-const hues = 8
+const tierColours = 8

@@ -35,9 +35,9 @@ type Palette struct {
 	Border  string // borders of buttons and form fields
 	Accent  string // main buttons and links
 	OnText  string // text on Accent
-	Good    string
-	Warn    string
-	Bad     string
+	Good    string // success messages
+	Warn    string // warnings
+	Bad     string // errors
 }
 
 // DefaultTheme returns the values for the empty fields of a theme.
@@ -97,13 +97,13 @@ func (t Theme) check() error {
 	if err := checkImage(t.LogoURL); err != nil {
 		return err
 	}
-	for _, one := range []struct {
+	for _, scheme := range []struct {
 		name    string
 		palette Palette
 	}{{"light", t.Light}, {"dark", t.Dark}} {
-		for _, f := range one.palette.fields() {
+		for _, f := range scheme.palette.fields() {
 			if !colour.MatchString(*f.value) {
-				return configError("theme."+one.name+"."+f.name, fmt.Sprintf("%q is not a colour like #2f4bc0", *f.value))
+				return configError("theme."+scheme.name+"."+f.name, fmt.Sprintf("%q is not a colour like #2f4bc0", *f.value))
 			}
 		}
 	}

@@ -18,8 +18,8 @@ const (
 	blockGap       = 14.0
 	stageFar       = 94.0 // distance from the far edge of the stage to the first arc
 	stageNear      = 34.0 // distance from the near edge of the stage to the first arc
-	stageHalf      = 0.2  // half the angle of the stage, in radians
-	shapesMax      = 60   // above this many sections, the page lists them without a map
+	stageHalfAngle = 0.2  // half the angle of the stage, in radians
+	mapSectionsMax = 60   // above this many sections, the page lists them without a map
 	blockNameRunes = 44   // character budget shared by the section names on one arc
 )
 
@@ -52,9 +52,9 @@ type VenueShape struct {
 	X, Y, NameY, NoteY int
 }
 
-// venueMap lays out the overview map of a venue. It returns nil if there are no sections, or more than shapesMax.
+// venueMap lays out the overview map of a venue. It returns nil if there are no sections, or more than mapSectionsMax.
 func venueMap(sections []Section, shapes []Shape) *Venue {
-	if len(sections) == 0 || len(sections) > shapesMax {
+	if len(sections) == 0 || len(sections) > mapSectionsMax {
 		return nil
 	}
 	if v := venueFromPlan(sections, shapes); v != nil {
@@ -67,9 +67,9 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 	arcs := (len(sections) + perArc - 1) / perArc
 	// centre is the y coordinate of the arcs' common centre, chosen so that the stage starts 8 units below the top
 	// edge.
-	centre := 8 - (arcRadius-stageFar)*math.Cos(stageHalf)
+	centre := 8 - (arcRadius-stageFar)*math.Cos(stageHalfAngle)
 	v := &Venue{Width: venueWidth, StageX: venueWidth / 2, StageY: int(centre+arcRadius-(stageFar+stageNear)/2) + 9}
-	v.Stage = sector(centre, arcRadius-stageFar, arcRadius-stageNear, -stageHalf, stageHalf)
+	v.Stage = sector(centre, arcRadius-stageFar, arcRadius-stageNear, -stageHalfAngle, stageHalfAngle)
 	for i, s := range sections {
 		arc := i / perArc
 		inArc := min(perArc, len(sections)-arc*perArc)
@@ -80,11 +80,11 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 		gap := blockGap / 2 / inner
 		middle, radius := from+width/2, inner+blockDepth/2
 		x, y := venueWidth/2+radius*math.Sin(middle), centre+radius*math.Cos(middle)
-		room, small := blockNameRunes/inArc, false
-		if small = utf8.RuneCountInString(s.Name) > room; small {
-			room = room * 8 / 5
+		maxRunes, small := blockNameRunes/inArc, false
+		if small = utf8.RuneCountInString(s.Name) > maxRunes; small {
+			maxRunes = maxRunes * 8 / 5
 		}
-		v.Shapes = append(v.Shapes, VenueShape{Section: s, Name: shorten(s.Name, room), Small: small,
+		v.Shapes = append(v.Shapes, VenueShape{Section: s, Name: shorten(s.Name, maxRunes), Small: small,
 			Path: sector(centre, inner, inner+blockDepth, from+gap, from+width-gap),
 			X:    int(x), Y: int(y), NameY: int(y) - 4, NoteY: int(y) + 32})
 	}
@@ -96,7 +96,7 @@ func venueMap(sections []Section, shapes []Shape) *Venue {
 // general-admission section has no seats to draw, so it appears on the map only if one of the shapes has its name.
 func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 	var outlines [][]Point
-	var names []Section
+	var drawnSections []Section
 	areas := slices.Clone(shapes)
 	for _, s := range sections {
 		outline := s.Outline
@@ -108,7 +108,7 @@ func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 			return nil
 		}
 		if len(outline) > 0 {
-			outlines, names = append(outlines, outline), append(names, s)
+			outlines, drawnSections = append(outlines, outline), append(drawnSections, s)
 		}
 	}
 	if len(outlines) == 0 {
@@ -146,11 +146,11 @@ func venueFromPlan(sections []Section, shapes []Shape) *Venue {
 	}
 	for i, outline := range outlines {
 		x, y, width := middle(outline)
-		room, small := width/16, false
-		if small = utf8.RuneCountInString(names[i].Name) > room; small {
-			room = max(width/10, 3)
+		maxRunes, small := width/16, false
+		if small = utf8.RuneCountInString(drawnSections[i].Name) > maxRunes; small {
+			maxRunes = max(width/10, 3)
 		}
-		v.Shapes = append(v.Shapes, VenueShape{Section: names[i], Name: shorten(names[i].Name, room), Small: small, Large: 24*utf8.RuneCountInString(names[i].Name) < width && width > 300, Path: path(outline), X: x, Y: y, NameY: y - 4, NoteY: y + 24})
+		v.Shapes = append(v.Shapes, VenueShape{Section: drawnSections[i], Name: shorten(drawnSections[i].Name, maxRunes), Small: small, Large: 24*utf8.RuneCountInString(drawnSections[i].Name) < width && width > 300, Path: path(outline), X: x, Y: y, NameY: y - 4, NoteY: y + 24})
 	}
 	return v
 }

@@ -65,7 +65,7 @@ type EventView struct {
 	Frame
 	Extras []Extra
 	Event  EventHead
-	// Ends is the time of day at which the event ends. It and the next three fields are optional.
+	// Ends is the time of day at which the event ends. Ends, Performers and the contact may be empty.
 	Ends        string
 	Performers  []string
 	ContactName string
@@ -84,7 +84,7 @@ type EventView struct {
 	Join      JoinForm
 	Draw      *Draw
 	Hold      *Hold // the visitor's open hold; may be nil
-	// PerBuyer and PerHold are the highest numbers of seats per person and per hold; 0 means no limit.
+	// PerBuyer and PerHold are the maximum numbers of seats per person and per hold; 0 means no limit.
 	PerBuyer, PerHold int
 }
 
@@ -106,7 +106,7 @@ const (
 	ScreenJoin        Screen = 0  // not in the queue: the form to join
 	ScreenBeforeDraw  Screen = 1  // in the queue; the draw or the sale has not started
 	ScreenWaiting     Screen = 2  // in the queue, with a known position
-	ScreenTurn        Screen = 3  // the visitor's turn has come; they must start within CallRemainingMs
+	ScreenTurn        Screen = 3  // the visitor's turn has come; they must enter within CallRemainingMs
 	ScreenAdmitted    Screen = 4  // may choose seats
 	ScreenRequeued    Screen = 5  // missed their turn, and was moved back a little in the queue
 	ScreenBackOfQueue Screen = 6  // moved to the end: missed several turns, or a hold expired
@@ -187,8 +187,8 @@ type QueueEntry struct {
 	// DelayReason says why the waiting time has grown; may be empty.
 	DelayReason string
 	DelayCode   string // machine-readable form of DelayReason
-	// Key identifies the visitor in the queue, in hex. The page's script uses it to compute the visitor's position from
-	// the public queue status. It is empty if the position cannot be computed that way.
+	// Key is the visitor's queue key, in hex. The page's script uses it to compute the visitor's position
+	// from the public queue status. It is empty if the position cannot be computed that way.
 	Key string
 	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
 	// long an admitted visitor still has to choose seats and pay.
@@ -262,7 +262,7 @@ type Shape struct {
 type Section struct {
 	Index       holdfast.SectionIndex
 	Name        string
-	General     bool
+	General     bool           // general admission, without numbered seats
 	From, To    holdfast.Money // lowest and highest price
 	Tier        holdfast.TierIndex
 	Free, Total int
@@ -277,7 +277,7 @@ type CheckoutState uint8
 const (
 	CheckoutDetails CheckoutState = 0 // the form for contact details and payment
 	CheckoutPaying  CheckoutState = 1 // the payment is in progress; the page polls for the result
-	CheckoutClosing CheckoutState = 2 // the hold's time is over; the result of the payment is still awaited
+	CheckoutClosing CheckoutState = 2 // the hold's time is up, but the payment's result is not known yet
 	CheckoutExpired CheckoutState = 3 // the hold has expired; nothing was charged
 )
 
@@ -357,7 +357,7 @@ type OrderView struct {
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
 	Tickets             []Ticket
-	// PayAgain is the form action that starts a new payment for an unpaid order. It is available for
+	// PayAgain is the form action that starts a new payment for an unpaid order. It expires after
 	// PayAgainRemainingMs.
 	PayAgain            *Link
 	PayAgainRemainingMs int64
@@ -402,8 +402,8 @@ type WaitlistView struct {
 type FindView struct {
 	Frame
 	Mail string
-	// Sent is true after the form was submitted. A link is mailed only if Mail has orders, but the page does not reveal
-	// that.
+	// Sent is true after the form was submitted. A link is mailed only if the address has orders, but the page looks
+	// the same either way.
 	Sent   bool
 	Errors map[string]string
 	// NoMail is true if the shop sends no mail, so there is no form.
@@ -423,7 +423,7 @@ type DrawView struct {
 	Limits []string
 }
 
-// OwnEntry is what a visitor needs to verify their own queue entry. Only its owner may see the key.
+// OwnEntry is what a visitor needs to verify their own queue entry. Key must not be shown to anyone else.
 type OwnEntry struct {
 	Number uint32   // arrival number, starting at 0
 	Key    string   // the visitor's queue key, in hex

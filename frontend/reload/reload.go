@@ -18,8 +18,8 @@ type Value[T any] struct {
 	log   *slog.Logger
 
 	current atomic.Pointer[T]
-	checkAt atomic.Int64 // next check in Unix nanoseconds; the Get call that advances it runs the check
-	seen    []os.FileInfo
+	checkAt atomic.Int64  // time of the next check, in Unix nanoseconds; the Get call that advances it does the check
+	seen    []os.FileInfo // the files as they were at the last successful read
 }
 
 // checkInterval is the minimum time between two checks for changed files.

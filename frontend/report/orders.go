@@ -1,5 +1,6 @@
-// Package report makes the lists and figures that organizers read: tickets, orders, guests and sales. The dashboard and
-// the command line both use it. Each report shows one consistent state of the event. Times are in the venue's zone.
+// Package report builds the reports for organizers (see Kinds and Open) and the live overview of a sale (Overview). The
+// dashboard and the command line both use it. Each report shows one consistent state of the event. Times are in the
+// venue's time zone.
 package report
 
 import (
@@ -29,7 +30,7 @@ type Order struct {
 	Person person.Person // zero if not requested, never provided, or erased
 }
 
-// Orders returns all orders of an event in the order of sale. If vault is set, the buyers' personal data is included,
+// Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
 // and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
 // so that a large report does not slow down buyers' requests (see package pace).
 func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event client.EventRef) iter.Seq2[Order, error] {
@@ -72,7 +73,7 @@ func (o *Order) DisplayState() string {
 	return o.State.String()
 }
 
-// ticketState returns "valid" if the seat's ticket admits entry, and otherwise the reason why it does not.
+// ticketState returns "valid" if the seat's ticket is good for entry, and otherwise the reason why it does not.
 func (o *Order) ticketState(seat holdfast.SeatIndex) string {
 	switch {
 	case slices.Contains(o.Refunded, seat):
@@ -138,7 +139,7 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 
 // TicketTable has one row for each ticket and each add-on, such as parking. docs/organizer.md explains the columns.
 func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
-	own := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
+	ticketColumns := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		for i, amounts := range o.figures().Split(nil) {
 			unit := o.Seats[i]
@@ -157,7 +158,7 @@ func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		}
 		return rows
 	})
-	columns := slices.Concat(buyerColumns, own, amountColumns, answerColumns(e))
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, answerColumns(e))
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
 }
 
@@ -243,7 +244,7 @@ const guestsMax = 100_000
 var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
 
-// GuestTable is the door list: the orders with valid tickets, sorted by name, without addresses and amounts. Orders
+// GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and amounts. Orders
 // without a name come last, except that invoiced orders are listed under their reference.
 func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {

@@ -37,7 +37,7 @@ type Breakdown struct {
 	Rows   []Row
 }
 
-// Row is one line of a Breakdown.
+// Row is one row of a Breakdown.
 type Row struct {
 	sales.Group
 	Free int
@@ -166,7 +166,7 @@ func (o *Overview) addFunnel(s *client.Sales) {
 }
 
 func alerts(s *client.Sales) []Alert {
-	const unpaidAtLeast = 5 // minimum number of recent unpaid orders for an alert; fewer could be coincidence
+	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
 	// Right after a leader change, PaymentAccounts is still empty. To avoid a false alert, also treat the account as

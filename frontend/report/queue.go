@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
-// Queue describes the waiting room. The shard stores nothing about individual waiting visitors, so rates and times are
-// interpolated from the queue's history. A wait is measured from joining or from the draw, whichever is later.
+// Queue describes the waiting room. The shard does not record how long each visitor waited, so rates and times are
+// estimated from periodic samples of the queue's counters. A wait begins when the visitor joins or at the draw,
+// whichever is later.
 type Queue struct {
 	Waiting            int    `json:"waiting"`
 	Shopping           int    `json:"shopping"`

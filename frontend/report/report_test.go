@@ -88,7 +88,7 @@ func (s *theatre) invoice(h client.HoldRef) {
 		Amount: s.total(h), Payment: "press"}))
 }
 
-// shows checks a report against want, comparing only the columns named in want's first line.
+// shows compares a report with want. Only the columns named in want's first line are compared.
 func (s *theatre) shows(kind, want string) {
 	s.Helper()
 	table := must(Open(s.Context(), s.client, s.vault, new(must(s.client.Event(s.Context(), s.event))), kind))

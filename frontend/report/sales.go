@@ -43,7 +43,8 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *client.
 	return sheet.Table{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "report", Message: "there is no such report"}
 }
 
-// salesTable builds the sales report. Totals are plain values, because most XLSX readers do not evaluate formulas.
+// salesTable builds the sales report. Totals are values rather than formulas, because most XLSX readers do not evaluate
+// formulas.
 func salesTable(s *client.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)

@@ -23,8 +23,9 @@ const SecretBytes = 32
 const (
 	secretsMax   = 16       // most secrets that one file may contain
 	fileBytesMax = 64 << 10 // largest file size; generous, to allow for comments
-	// PropagationDelay is the time between adding a secret to the file and its first use to sign and encrypt. Within this
-	// time, all frontends must get the new file: a frontend without the new secret would refuse what others sign with it.
+	// PropagationDelay is the time between adding a secret to the file and its first use for signing and encryption.
+	// All frontends must get the new file within this time, because a frontend without the new secret would refuse what
+	// the others sign with it.
 	PropagationDelay = 5 * time.Minute
 )
 
@@ -37,7 +38,8 @@ func (Secret) String() string { return "(secret)" }
 // Format redacts the secret for every fmt verb.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
 
-// Set is the secrets of a file, oldest first. The newest one signs and encrypts, and all of them verify and decrypt.
+// Set holds the secrets of a file, oldest first. One of them signs and encrypts (see Newest), and all of them verify
+// and decrypt.
 type Set struct {
 	Secrets []Secret
 	// Changed is when the file last changed. If it is zero, the newest secret is used without PropagationDelay.
@@ -93,17 +95,17 @@ func decode(text string) (s Secret, ok bool) {
 	return s, false
 }
 
-// Open returns a function that yields the current secrets of the file at path, and picks up changes to the file. Only
-// the file's owner may have read access. If path is empty, the secrets come from the named environment variable. field
-// is the name of the path's setting, for error messages.
-func Open(path, variable, field string, log *slog.Logger) (get func() *Set, err error) {
+// Open returns a function that yields the current secrets of the file at path, and picks up changes to the file. The
+// file must not be readable by other users. If path is empty, the secrets come from the environment variable envVar.
+// Error messages refer to path by settingName.
+func Open(path, envVar, settingName string, log *slog.Logger) (get func() *Set, err error) {
 	fail := func(message string, err error) error {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read secrets", Field: field, Message: message, Err: err}
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read secrets", Field: settingName, Message: message, Err: err}
 	}
 	if path == "" {
-		set, err := Parse([]byte(os.Getenv(variable)))
+		set, err := Parse([]byte(os.Getenv(envVar)))
 		if err != nil {
-			return nil, fail("the variable "+variable, err)
+			return nil, fail("the variable "+envVar, err)
 		}
 		return func() *Set { return set }, nil
 	}

@@ -82,7 +82,7 @@ func writeCSV(w io.Writer, t Table) error {
 		}
 		for i, cell := range row {
 			if text, ok := cell.(string); ok {
-				record[i] = keepText(text)
+				record[i] = escapeCSVText(text)
 			} else {
 				record[i] = Text(cell)
 			}
@@ -95,16 +95,16 @@ func writeCSV(w io.Writer, t Table) error {
 	return out.Error()
 }
 
-// converted matches text that a spreadsheet would turn into a number, date or time. Matching text never contains a
-// quote, so keepText can wrap it in quotes without escaping.
-var converted = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
+// looksLikeNumber matches text that a spreadsheet would turn into a number, date or time. Matching text never contains a
+// quote, so escapeCSVText can wrap it in quotes without escaping.
+var looksLikeNumber = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 
 const month = `(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}`
 
-// keepText escapes a CSV cell so that spreadsheets treat it as text. Quotes alone do not stop a spreadsheet from
+// escapeCSVText escapes a CSV cell so that spreadsheets treat it as text. Quotes alone do not stop a spreadsheet from
 // converting it.
-func keepText(text string) string {
+func escapeCSVText(text string) string {
 	const digitsShown = 11 // spreadsheets show longer numbers in scientific notation
 	switch trimmed := strings.TrimLeft(text, " "); {
 	case trimmed == "":
@@ -115,7 +115,7 @@ func keepText(text string) string {
 	case text[0] != '0' && len(text) <= digitsShown && strings.Trim(text, "0123456789") == "":
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"),
 		// The ContainsAny checks avoid running the slow regular expression on names, ids and mail addresses.
-		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && converted.MatchString(text):
+		strings.ContainsAny(text, "0123456789") && !strings.ContainsAny(text, "_@") && looksLikeNumber.MatchString(text):
 		return `="` + text + `"`
 	}
 	return text

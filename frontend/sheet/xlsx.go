@@ -87,7 +87,7 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 		return err
 	}
 	rows := gob.NewDecoder(io.NewSectionReader(spool, 0, math.MaxInt64))
-	for n, name := 1, t.Name; n == 1 || count > 0; n, name = n+1, fmt.Sprint(t.Name, " ", n+1) {
+	for sheetNumber, name := 1, t.Name; sheetNumber == 1 || count > 0; sheetNumber, name = sheetNumber+1, fmt.Sprint(t.Name, " ", sheetNumber+1) {
 		if err := b.addSheet(name, rows, min(count, rowsPerSheet)); err != nil {
 			return err
 		}

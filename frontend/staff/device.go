@@ -81,19 +81,19 @@ var (
 	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified", "the sign-in provider has not verified your mail address; sign in with a code by mail")
 )
 
-// FinishDevice waits up to 20 s until the person has confirmed, and returns the session.
-func (s *Service) FinishDevice(ctx context.Context, q *DeviceRequest) (Session, error) {
-	t, ok := s.verify(forDevices, q.Device)
+// FinishDevice waits up to pollTimeout for the person to confirm at the provider, and returns the session.
+func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session, error) {
+	state, ok := s.verify(forDevices, req.Device)
 	var device oauth2.DeviceAuthResponse
-	if s.Provider == nil || !ok || json.Unmarshal(t.Device, &device) != nil {
+	if s.Provider == nil || !ok || json.Unmarshal(state.Device, &device) != nil {
 		return Session{}, errDevice
 	}
-	device.Expiry = time.Unix(t.Until, 0)
+	device.Expiry = time.Unix(state.Until, 0)
 	provider, verifier, err := s.Provider()
 	if err != nil {
 		return Session{}, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, pollTime)
+	waiting, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	granted, err := provider.DeviceAccessToken(waiting, &device)
 	switch {

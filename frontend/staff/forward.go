@@ -37,14 +37,14 @@ func (s *Service) newForwarder() http.Handler {
 		FlushInterval:  -1, // flush immediately, because some calls are streams
 		ModifyResponse: statusAsTrailer,
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
-			w.WriteHeader(http.StatusBadGateway) // gRPC clients take this as Unavailable
+			w.WriteHeader(http.StatusBadGateway) // gRPC clients treat this as Unavailable
 		},
 	}
 }
 
 // statusAsTrailer moves the gRPC status from the response's headers to its trailers. A node sends the status in the
-// headers when there is no response message, as for a refused call. But this proxy may flush the headers before it ends
-// the stream, and gRPC clients then look for the status only in the trailers.
+// headers when there is no response message, as for a refused call. gRPC clients accept that only if the headers also
+// end the stream, but this proxy may flush the headers earlier.
 func statusAsTrailer(r *http.Response) error {
 	for name, values := range r.Header {
 		if strings.HasPrefix(name, "Grpc-") {

@@ -22,11 +22,11 @@ type MailResponse struct {
 
 // BeginMail mails a code if the address belongs to staff of an organization. Other addresses get no mail, but the
 // response is the same.
-func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, error) {
+func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse, error) {
 	if s.Mail == nil {
 		return MailResponse{}, errNotConfigured
 	}
-	mail := strings.ToLower(strings.TrimSpace(q.Mail))
+	mail := strings.ToLower(strings.TrimSpace(req.Mail))
 	roles, err := s.Client.UsersByMail(ctx, mail)
 	if err != nil {
 		return MailResponse{}, err
@@ -39,7 +39,7 @@ func (s *Service) BeginMail(ctx context.Context, q *MailRequest) (MailResponse, 
 			return MailResponse{}, &apierror.Error{Status: http.StatusServiceUnavailable, Code: "mail_unavailable", Message: "the mail could not be sent; try again", Field: "mail"}
 		}
 	}
-	state, err := s.sign(purposeOf(code), codeLife, signedState{Mail: mail})
+	state, err := s.sign(purposeOf(code), codeLifetime, signedState{Mail: mail})
 	return MailResponse{State: state}, err
 }
 
@@ -52,12 +52,12 @@ type CodeRequest struct {
 var errCode = apierror.New(http.StatusForbidden, "code_wrong", "this code is wrong or too old; check it, or ask for a new one")
 
 // FinishMail verifies a mailed code and returns a session.
-func (s *Service) FinishMail(ctx context.Context, q *CodeRequest) (Session, error) {
-	t, ok := s.verify(purposeOf(q.Code), q.State)
+func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, error) {
+	state, ok := s.verify(purposeOf(req.Code), req.State)
 	if !ok {
 		return Session{}, errCode
 	}
-	return s.NewSession(ctx, t.Mail)
+	return s.NewSession(ctx, state.Mail)
 }
 
 // purposeOf returns a MAC purpose that includes the mailed code, so that the sign-in state verifies only with the right

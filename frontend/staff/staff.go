@@ -1,9 +1,9 @@
 // Package staff signs in the staff of event organizers, and forwards their commands to the cluster.
 //
 // A user first proves ownership of an email address, either through the OAuth device flow (RFC 8628) or with an emailed
-// code. The cluster's directory says which organizations that address belongs to. The user then gets a session that
-// lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Tokens last only 15
-// minutes, so that a change of role takes effect soon.
+// code. The cluster knows which organizations that address belongs to, and with which role. The user then gets a
+// session that lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Tokens
+// last only 15 minutes, so that a change of role takes effect soon.
 //
 // Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
 package staff
@@ -29,11 +29,11 @@ import (
 // Config configures a Service. Provider and Mail may be nil.
 type Config struct {
 	Client   *client.Client
-	Identity *identity.Identity // this settlement frontend's certificate; nil in a cluster without TLS
+	Identity *identity.Identity // this frontend's certificate (role settlement); nil in a cluster without TLS
 	// AddMAC adds a MAC, bound to purpose, to body. CheckMAC verifies and removes it, and works on any frontend.
 	AddMAC   func(purpose string, body []byte) []byte
 	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
-	// Provider returns the sign-in provider.
+	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
 	Mail     func(ctx context.Context, to, subject, text string) error
 	Now      func() time.Time
@@ -46,12 +46,12 @@ type Service struct {
 }
 
 const (
-	// sessionLife is how long a staff session lasts: one working day.
-	sessionLife = 12 * time.Hour
-	// codeLife is how long a mailed code is valid.
-	codeLife = 15 * time.Minute
-	// pollTime is how long one request waits for the person to confirm at the provider.
-	pollTime = 20 * time.Second
+	// sessionLifetime is how long a staff session lasts: one working day.
+	sessionLifetime = 12 * time.Hour
+	// codeLifetime is how long a mailed code is valid.
+	codeLifetime = 15 * time.Minute
+	// pollTimeout is how long one request waits for the person to confirm at the provider.
+	pollTimeout = 20 * time.Second
 )
 
 // The purposes passed to AddMAC, which keep one kind of token from being used as another.
@@ -79,9 +79,9 @@ func (s *Service) Available() error {
 	return nil
 }
 
-// signedState is the state of a sign-in or a session. The client stores it, so it is protected by a MAC. Edge
-// frontends, which serve only buyers, know the MAC key too. To keep them from forging a state, it is also signed if the
-// cluster uses certificates.
+// signedState is the state of a sign-in or a session. The client stores it, so it is protected by a MAC. However, all
+// frontends know the MAC key, including the less trusted ones that serve only buyers. If the cluster uses certificates,
+// the state is therefore also signed with this frontend's private key.
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
@@ -89,9 +89,9 @@ type signedState struct {
 	Device json.RawMessage `json:"device,omitempty"`
 }
 
-func (s *Service) sign(purpose string, life time.Duration, t signedState) (string, error) {
-	t.Until = s.Now().Add(life).Unix()
-	body, err := json.Marshal(t)
+func (s *Service) sign(purpose string, lifetime time.Duration, state signedState) (string, error) {
+	state.Until = s.Now().Add(lifetime).Unix()
+	body, err := json.Marshal(state)
 	if err != nil {
 		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
@@ -101,18 +101,18 @@ func (s *Service) sign(purpose string, life time.Duration, t signedState) (strin
 	return base64.RawURLEncoding.EncodeToString(body), err
 }
 
-func (s *Service) verify(purpose, text string) (t signedState, ok bool) {
+func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
 	raw, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return t, false
+		return state, false
 	}
 	if s.Identity != nil {
 		if raw, ok = s.Identity.VerifyStaffToken(raw); !ok {
-			return t, false
+			return state, false
 		}
 	}
 	body, ok := s.CheckMAC(purpose, raw)
-	return t, ok && json.Unmarshal(body, &t) == nil && s.Now().Unix() < t.Until
+	return state, ok && json.Unmarshal(body, &state) == nil && s.Now().Unix() < state.Until
 }
 
 // Session is the result of a successful staff sign-in.
@@ -135,11 +135,11 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if len(roles) == 0 || mail == "" { // reject an empty address, for which UsersByMail returns all users
 		return Session{}, errNoRole
 	}
-	session, err := s.sign(forSessions, sessionLife, signedState{Mail: mail})
-	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLife).UnixMilli(), Mail: mail, Roles: roles}, err
+	session, err := s.sign(forSessions, sessionLifetime, signedState{Mail: mail})
+	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
-// TokenRequest asks for a user token. Organization may be empty if the person works for one only.
+// TokenRequest asks for a user token. Organization may be empty if the person works for only one.
 type TokenRequest struct {
 	Session      string `json:"session"`
 	Organization string `json:"organization"`
@@ -155,38 +155,38 @@ var errSession = apierror.New(http.StatusUnauthorized, "session_expired", "you a
 
 // Roles returns the current roles of a session's user, one per organization.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
-	t, ok := s.verify(forSessions, session)
+	state, ok := s.verify(forSessions, session)
 	if !ok {
 		return nil, errSession
 	}
-	return s.Client.UsersByMail(ctx, t.Mail)
+	return s.Client.UsersByMail(ctx, state.Mail)
 }
 
-// Link returns a sign-in token for a mail address, to be passed to FinishLink. life is how long the token is valid.
+// Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.
 // Link uses only Identity, AddMAC and Now from the Config.
-func (s *Service) Link(mail string, life time.Duration) (string, error) {
-	return s.sign(forLinks, life, signedState{Mail: mail})
+func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
+	return s.sign(forLinks, lifetime, signedState{Mail: mail})
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
 
 // FinishLink exchanges a token from Link for a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
-	t, ok := s.verify(forLinks, link)
+	state, ok := s.verify(forLinks, link)
 	if !ok {
 		return Session{}, errLink
 	}
-	return s.NewSession(ctx, t.Mail)
+	return s.NewSession(ctx, state.Mail)
 }
 
 // Token exchanges a session for a user token, with the role that the person has now.
-func (s *Service) Token(ctx context.Context, q *TokenRequest) (TokenResponse, error) {
-	roles, err := s.Roles(ctx, q.Session)
+func (s *Service) Token(ctx context.Context, req *TokenRequest) (TokenResponse, error) {
+	roles, err := s.Roles(ctx, req.Session)
 	if err != nil {
 		return TokenResponse{}, err
 	}
-	if q.Organization != "" {
-		roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != q.Organization })
+	if req.Organization != "" {
+		roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != req.Organization })
 	}
 	switch len(roles) {
 	case 0:

@@ -19,37 +19,37 @@ import (
 type QueueEntry struct {
 	Number       uint32   `json:"number"`
 	State        string   `json:"state"`
-	Page         string   `json:"page"`     // what the page would show: sold_out, sale_over, …
+	Page         string   `json:"page"`     // the screen that the waiting room would show, such as sold_out
 	Position     *uint32  `json:"position"` // nil before the draw
 	Ahead        int64    `json:"ahead"`
 	Token        string   `json:"token"`
 	Key          string   `json:"key"`
 	Path         []string `json:"proof"`
 	NextPollMs   int64    `json:"next_poll_ms"`
-	Availability string   `json:"availability"` // estimate whether tickets will be left
+	Availability string   `json:"availability"` // whether tickets are likely to be left at the visitor's turn
 	Sale         string   `json:"sale"`
 	Hold         string   `json:"hold"`
 }
 
 // Join joins the queue, or returns the existing entry.
 func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
-	var p QueueEntry
-	err := v.call(ctx, http.MethodPost, v.event("/queue"), "", map[string]string{"secret": v.secret}, &p)
-	v.storeToken(&p)
-	return p, err
+	var entry QueueEntry
+	err := v.call(ctx, http.MethodPost, v.event("/queue"), "", map[string]string{"secret": v.secret}, &entry)
+	v.storeToken(&entry)
+	return entry, err
 }
 
 // QueueEntry polls the visitor's queue entry. If it is the visitor's turn, this starts their shopping session.
 func (v *Visitor) QueueEntry(ctx context.Context) (QueueEntry, error) {
-	var p QueueEntry
-	err := v.call(ctx, http.MethodGet, v.event("/queue/entry"), "", nil, &p)
-	v.storeToken(&p)
-	return p, err
+	var entry QueueEntry
+	err := v.call(ctx, http.MethodGet, v.event("/queue/entry"), "", nil, &entry)
+	v.storeToken(&entry)
+	return entry, err
 }
 
-func (v *Visitor) storeToken(p *QueueEntry) {
-	if p.Token != "" && !v.cfg.Browser {
-		v.token = p.Token
+func (v *Visitor) storeToken(entry *QueueEntry) {
+	if entry.Token != "" && !v.cfg.Browser {
+		v.token = entry.Token
 	}
 }
 
@@ -66,15 +66,15 @@ func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
 	return v.call(ctx, http.MethodDelete, v.event("/waitlist"), "", nil, nil)
 }
 
-// AwaitTurn polls at the interval that the server sets, until the entry is not waiting any more or ctx ends.
+// AwaitTurn polls at the interval that the server sets, until the entry is no longer waiting or ctx ends.
 func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
 	for {
-		p, err := v.QueueEntry(ctx)
-		if err != nil || !IsWaiting(p.State) {
-			return p, err
+		entry, err := v.QueueEntry(ctx)
+		if err != nil || !IsWaiting(entry.State) {
+			return entry, err
 		}
-		if !timing.Sleep(ctx, max(time.Duration(p.NextPollMs)*time.Millisecond, retryLeast)) {
-			return p, ctx.Err()
+		if !timing.Sleep(ctx, max(time.Duration(entry.NextPollMs)*time.Millisecond, retryDelayMin)) {
+			return entry, ctx.Err()
 		}
 	}
 }
@@ -208,22 +208,22 @@ func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 
 // Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
 // the payment succeeded.
-func (v *Visitor) Pay(ctx context.Context, provider string, c Checkout, method string) error {
+func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, method string) error {
 	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
 	form := url.Values{"client_secret": {c.ClientSecret}, "payment_method": {method}}
-	return v.post(ctx, provider+"/v1/payment_intents/"+intent+"/confirm", c.Publishable, form)
+	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.Publishable, form)
 }
 
 // Authenticate completes the sandbox's 3-D Secure challenge. answer is "yes" or "no".
-func (v *Visitor) Authenticate(ctx context.Context, provider string, c Checkout, answer string) error {
+func (v *Visitor) Authenticate(ctx context.Context, providerURL string, c Checkout, answer string) error {
 	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
-	return v.post(ctx, provider+"/sandbox/authenticate/"+intent, "", url.Values{"client_secret": {c.ClientSecret}, "answer": {answer}})
+	return v.post(ctx, providerURL+"/sandbox/authenticate/"+intent, "", url.Values{"client_secret": {c.ClientSecret}, "answer": {answer}})
 }
 
 // post sends a form to the provider and ignores the response.
@@ -241,6 +241,6 @@ func (v *Visitor) post(ctx context.Context, address, publishable string, form ur
 		return err
 	}
 	defer res.Body.Close()
-	_, err = io.Copy(io.Discard, io.LimitReader(res.Body, bodyMax))
+	_, err = io.Copy(io.Discard, io.LimitReader(res.Body, bodyBytesMax))
 	return err
 }

@@ -37,10 +37,11 @@ type Config struct {
 	Browser bool
 	// Cookies is the initial Cookie header. Set it to the result of Visitor.Cookies to resume an earlier visit.
 	Cookies string
-	// Patience is how long a request is repeated, and how long a browser waits for each response. Unlike a deadline of
-	// the context, it does not cut off the last repetition, so its answer is not lost. 0 means no limit.
+	// Patience limits how long a failed request is retried, and how long a Browser waits for each response. Unlike a
+	// context deadline, it lets a try that has started run to its end, so that its answer is not lost. 0 means no
+	// limit.
 	Patience time.Duration
-	// OnRetry is called with the error of each attempt that is repeated; may be nil.
+	// OnRetry is called with the error of each try that is repeated; may be nil.
 	OnRetry func(error)
 }
 
@@ -73,37 +74,39 @@ type APIError struct {
 	Alternatives []uint32 // nearest available seats
 }
 
-func (p *APIError) Error() string { return fmt.Sprintf("%d %s: %s", p.Status, p.Code, p.Message) }
+func (apiErr *APIError) Error() string {
+	return fmt.Sprintf("%d %s: %s", apiErr.Status, apiErr.Code, apiErr.Message)
+}
 
 // retryable reports whether the failure is temporary, so that a retry may succeed.
-func (p *APIError) retryable() bool {
-	return p.Status == http.StatusServiceUnavailable || p.Status == http.StatusTooManyRequests && p.Code == "overloaded"
+func (apiErr *APIError) retryable() bool {
+	return apiErr.Status == http.StatusServiceUnavailable || apiErr.Status == http.StatusTooManyRequests && apiErr.Code == "overloaded"
 }
 
 const (
-	retryLeast  = 50 * time.Millisecond
-	bodyMax     = 4 << 20
-	attemptTime = 5 * time.Second // timeout before failing over to the next frontend
+	retryDelayMin = 50 * time.Millisecond
+	bodyBytesMax  = 4 << 20
+	tryTimeout    = 5 * time.Second // timeout before failing over to the next frontend
 )
 
 // call repeats a request until a frontend answers or ctx ends. key is the Idempotency-Key; may be empty.
-func (v *Visitor) call(ctx context.Context, method, path, key string, in, out any) error {
+func (v *Visitor) call(ctx context.Context, method, path, key string, request, response any) error {
 	var body []byte
-	if in != nil {
+	if request != nil {
 		var err error
-		if body, err = json.Marshal(in); err != nil {
+		if body, err = json.Marshal(request); err != nil {
 			return err
 		}
 	}
 	for began := time.Now(); ; {
-		err := v.attempt(ctx, method, path, key, body, out)
-		p, answered := errors.AsType[*APIError](err)
-		if err == nil || answered && !p.retryable() {
+		err := v.attempt(ctx, method, path, key, body, response)
+		apiErr, answered := errors.AsType[*APIError](err)
+		if err == nil || answered && !apiErr.retryable() {
 			return err
 		}
-		wait := retryLeast
+		wait := retryDelayMin
 		if answered {
-			wait = max(wait, p.RetryAfter)
+			wait = max(wait, apiErr.RetryAfter)
 		}
 		if v.cfg.Patience > 0 && time.Since(began)+wait > v.cfg.Patience {
 			return err
@@ -111,7 +114,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 		if v.cfg.OnRetry != nil {
 			v.cfg.OnRetry(err)
 		}
-		if !answered || p.Status == http.StatusServiceUnavailable {
+		if !answered || apiErr.Status == http.StatusServiceUnavailable {
 			v.at = (v.at + 1) % len(v.cfg.Frontends)
 		}
 		if !timing.Sleep(ctx, wait) {
@@ -120,8 +123,8 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, in, out an
 	}
 }
 
-func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, out any) error {
-	timeout := attemptTime
+func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, response any) error {
+	timeout := tryTimeout
 	if v.cfg.Browser { // a browser does not fail over; it keeps waiting for a slow frontend
 		timeout = v.cfg.Patience
 	}
@@ -140,7 +143,7 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 	if key != "" {
 		req.Header.Set("Idempotency-Key", key)
 	}
-	resource, isResource := out.(*Resource)
+	resource, isResource := response.(*Resource)
 	if isResource {
 		req.Header.Set("Accept-Encoding", "gzip")
 	}
@@ -150,7 +153,7 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 		return err
 	}
 	defer res.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(res.Body, bodyMax))
+	text, err := io.ReadAll(io.LimitReader(res.Body, bodyBytesMax))
 	if err != nil {
 		return err
 	}
@@ -164,15 +167,16 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 		*resource = Resource{Body: text, SharedFor: sharedFor(res.Header)}
 		return nil
 	}
-	if out == nil || len(text) == 0 {
+	if response == nil || len(text) == 0 {
 		return nil
 	}
-	return json.Unmarshal(text, out)
+	return json.Unmarshal(text, response)
 }
 
 // identify adds the headers that say who the visitor is.
 func (v *Visitor) identify(req *http.Request) {
-	// Browsers send cookies. API clients send the token to the queue and the waitlist, and the secret elsewhere.
+	// Browsers send cookies. API clients send the queue token to the queue and waitlist routes, and their secret to
+	// all other routes.
 	switch path := req.URL.EscapedPath(); {
 	case v.cfg.Cookies != "":
 		req.Header.Set("Cookie", v.cfg.Cookies)
@@ -197,27 +201,27 @@ func parseAPIError(res *http.Response, text []byte) error {
 			Alternatives []uint32 `json:"alternatives"`
 		} `json:"error"`
 	}
-	p := &APIError{Status: res.StatusCode}
+	apiErr := &APIError{Status: res.StatusCode}
 	if err := json.Unmarshal(text, &parsed); err != nil {
-		p.Message = "the response is not JSON"
+		apiErr.Message = "the response is not JSON"
 		// An HTML error page has no error code, but a Retry-After header shows that the frontend is overloaded.
 		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil {
-			p.Code, p.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
+			apiErr.Code, apiErr.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
 		}
-		return p
+		return apiErr
 	}
 	e := &parsed.Error
-	p.Code, p.Message, p.Unavailable, p.Alternatives = e.Code, e.Message, e.Unavailable, e.Alternatives
-	p.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
-	return p
+	apiErr.Code, apiErr.Message, apiErr.Unavailable, apiErr.Alternatives = e.Code, e.Message, e.Unavailable, e.Alternatives
+	apiErr.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
+	return apiErr
 }
 
 // SwitchFrontend sends the next requests to another frontend, as a load balancer may do at any time.
 func (v *Visitor) SwitchFrontend() { v.at = (v.at + 1) % len(v.cfg.Frontends) }
 
 // event returns the API path of the visitor's event, with the given suffix appended.
-func (v *Visitor) event(below string) string {
-	return "/api/v1/events/" + url.PathEscape(v.cfg.Event) + below
+func (v *Visitor) event(suffix string) string {
+	return "/api/v1/events/" + url.PathEscape(v.cfg.Event) + suffix
 }
 
 // NewKey returns an Idempotency-Key for a new request.

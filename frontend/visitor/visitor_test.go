@@ -112,8 +112,8 @@ func TestAwaitTurn(t *testing.T) {
 	}
 }
 
-// The visitor's patience ends while the second attempt waits for its answer. That answer must still arrive. A frontend
-// that stays silent for the whole time must not count as having answered.
+// Config.Patience runs out while the second try is waiting for its answer. The visitor must still receive that answer.
+// If no answer arrives within Patience, the visitor must not report an APIError.
 func TestPatienceDoesNotCutOffTheLastAnswer(t *testing.T) {
 	for delay, wantAnswer := range map[time.Duration]bool{20 * time.Second: true, 31 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestPatienceDoesNotCutOffTheLastAnswer(t *testing.T) {
 	}
 }
 
-// slowRefusals is a transport that answers "overloaded" after this time.
+// slowRefusals is a transport that answers every request with "overloaded", after the given delay.
 type slowRefusals time.Duration
 
 func (d slowRefusals) RoundTrip(r *http.Request) (*http.Response, error) {

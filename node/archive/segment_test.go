@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Whatever a file contains, each record that is read from it has a valid checksum.
+// For any file content, each record that the reader returns must have a valid checksum.
 func FuzzSegment(f *testing.F) {
 	b := segmentHead{Shard: 1, Shards: 2, Before: 5, Chain: 7}.append(nil)
 	b, chain := Record{Index: 6, Term: 1, Entry: []byte("one")}.append(b, 7)

@@ -31,7 +31,7 @@ func FuzzSyncBatch(f *testing.F) {
 	})
 }
 
-// Whatever a key file contains, it is either refused or read completely, and each record that is read has a valid
+// For any content, a key file must be either refused or read completely. Each record that is read must have a valid
 // checksum.
 func FuzzKeyFile(f *testing.F) {
 	b := []byte(keyMagic)

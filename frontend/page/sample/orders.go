@@ -40,7 +40,7 @@ func Order() page.OrderView {
 
 func orders() []State {
 	order := variants("order-", (*page.Pages).Order, Order)
-	void := func(v *page.OrderView, why string) {
+	invalidate := func(v *page.OrderView, why string) {
 		for i := range v.Tickets {
 			v.Tickets[i].InvalidReason = why
 		}
@@ -55,16 +55,19 @@ func orders() []State {
 		}),
 		order("unpaid", func(v *page.OrderView) {
 			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{Text: "Pay again", URL: "/o/ord_12340000000000000000000000000000ff.1/pay?t=1"}, 3_500_000
-			void(v, "Not paid")
+			invalidate(v, "Not paid")
 		}),
-		order("refunded", func(v *page.OrderView) { v.State, v.Refunded = page.OrderRefunded, euros(18_200); void(v, "Refunded") }),
+		order("refunded", func(v *page.OrderView) {
+			v.State, v.Refunded = page.OrderRefunded, euros(18_200)
+			invalidate(v, "Refunded")
+		}),
 		order("refund-failed", func(v *page.OrderView) {
 			v.State, v.FailedRefund = page.OrderRefunded, euros(18_200)
-			void(v, "Refunded")
+			invalidate(v, "Refunded")
 		}),
 		order("partly-refunded", func(v *page.OrderView) { v.Refunded = euros(8900); v.Tickets[1].InvalidReason = "Refunded" }),
-		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; void(v, "Cancelled") }),
-		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; void(v, "Payment disputed") }),
+		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; invalidate(v, "Cancelled") }),
+		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; invalidate(v, "Payment disputed") }),
 	}
 }
 

@@ -26,9 +26,10 @@ type Log struct {
 	wal *raftwal.WAL
 
 	mu sync.Mutex // serialises appends and deletions
-	// lastIndexFile is a file that records an index known to be durable. raft-wal mistakes corruption in its last file for an
-	// unfinished append and silently drops the entries from there on; the mark lets Open detect that loss. It is
-	// written after each append without a sync, so after a power failure it may be too low, but never too high.
+	// lastIndexFile records an index that is known to be durable. raft-wal mistakes corruption in its last file for an
+	// unfinished append, and silently drops the entries from there on. Open detects that loss by comparing with this
+	// index. The index is written after each append without a sync, so after a power failure it may be too low, but
+	// never too high.
 	lastIndexFile *os.File
 }
 
