@@ -362,7 +362,7 @@ func readPublicKey(path string) (ed25519.PublicKey, error) {
 // setColours sets the colours of a palette by their names.
 func setColours(p *page.Palette, colours map[string]string) error {
 	to := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
-		"on_accent": &p.OnText, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
+		"on_accent": &p.OnAccent, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
 	for name, colour := range colours {
 		if to[name] == nil {
 			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))

@@ -78,7 +78,7 @@ const (
 // keys returns the keys for a purpose and an event. event is 0 if the keys are not event-specific.
 func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 	set, keys := s.derivedKeys(keyID{p, event})
-	if set.Newest(time.Now()) < len(set.Secrets)-1 {
+	if set.ActiveIndex(time.Now()) < len(set.Secrets)-1 {
 		return keys.before
 	}
 	return keys.newest

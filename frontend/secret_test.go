@@ -22,8 +22,8 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	g := newTestCluster(t, signInSpec(command.ByLink))
 	old, added := secretfile.Secret{1}, secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
-	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, Changed: time.Now()}
-	inUse := &secretfile.Set{Secrets: copied.Secrets, Changed: time.Now().Add(-secretfile.PropagationDelay)}
+	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, ChangedAt: time.Now()}
+	inUse := &secretfile.Set{Secrets: copied.Secrets, ChangedAt: time.Now().Add(-secretfile.PropagationDelay)}
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {

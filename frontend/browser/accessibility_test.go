@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page/sample"
 )
 
-// TestPagesAreAccessible checks every page in every state with axe-core: on a phone, on a desktop, and with dark colours.
-// Serious and critical violations of WCAG 2.2 AA fail the test.
+// TestPagesAreAccessible checks every page in every state with axe-core: on a phone, on a desktop, and with dark
+// colours. Serious and critical violations of WCAG 2.2 AA fail the test.
 func TestPagesAreAccessible(t *testing.T) {
 	if *axe == "" {
 		t.Skip("needs -axe, the path of axe.min.js; .ci/browser sets it")

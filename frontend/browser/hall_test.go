@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// theatre turns the event into a hall with 1,200 seats in curved rows: odd numbers on the left of the aisle and even ones
-// on the right, three price categories, wheelchair spaces at the ends of the last row of the stalls, and a balcony.
+// theatre turns the event into a hall with 1,200 seats in curved rows: odd numbers on the left of the aisle and even
+// ones on the right, three price categories, wheelchair spaces at the ends of the last row of the stalls, and a
+// balcony.
 func theatre(s *command.EventSpec) {
 	row := func(label string, side, radius int, tier holdfast.TierIndex, accessible bool) command.Row {
 		var seats []command.Seat

@@ -25,7 +25,7 @@ func (d *Dashboard) datePage(req *request) error {
 		holdfast.Progress
 		Cancelled, Busy, Forms bool
 		Finished               int64 // orders that need no further mail or refund
-	}{p, cancelled, busy, req.is(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending,
+	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending,
 		p.MailsPending))})
 }
 
@@ -40,17 +40,17 @@ func (d *Dashboard) postpone(req *request) error {
 		err = req.Client.PostponeEvent(req.Context(), req.Event.EventRef, to)
 	}
 	if err != nil {
-		return req.refused("/date", err)
+		return req.redirectWithError("/date", err)
 	}
 	return req.redirectWithSuccess("/date?watch", "The event has its new date.")
 }
 
 func (d *Dashboard) cancel(req *request) error {
 	if strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.refused("/date", apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
+		return req.redirectWithError("/date", apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
 	if err := req.Client.CancelEvent(req.Context(), req.Event.EventRef); err != nil {
-		return req.refused("/date", err)
+		return req.redirectWithError("/date", err)
 	}
 	return req.redirectWithSuccess("/date", "The event is cancelled.")
 }

@@ -17,7 +17,7 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 		Owner bool
 		Queue *client.Queue // nil if the event has no open queue
 		Links []link
-	}{Owner: req.is(owners)}
+	}{Owner: req.hasRole(owners)}
 	queue := req.Event.Queue
 	if queue != nil && queue.State != holdfast.QueueClosed && queue.State != holdfast.QueueOver {
 		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
@@ -34,13 +34,13 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 	return req.render("controls", page)
 }
 
-// control returns the handler for a form on the controls page. The callback applies the form and returns the success
-// message.
-func control(apply func(*request) (message string, err error)) func(*request) error {
+// controlForm returns the handler for a form on the controls page. The callback applies the form and returns the
+// success message.
+func controlForm(apply func(*request) (message string, err error)) func(*request) error {
 	return func(req *request) error {
 		message, err := apply(req)
 		if err != nil {
-			return req.refused("/controls", err)
+			return req.redirectWithError("/controls", err)
 		}
 		return req.redirectWithSuccess("/controls", message)
 	}

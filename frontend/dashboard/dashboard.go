@@ -47,7 +47,7 @@ type Dashboard struct {
 	cache figureCache
 
 	// Limits on concurrent requests. Shared streams are those opened through read-only links (links.go).
-	reports, searches, staffStreams, sharedStreams slots
+	reports, searches, staffStreams, sharedStreams semaphore
 }
 
 // roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
@@ -88,15 +88,15 @@ func (d *Dashboard) routes() []route {
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
 		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
-		{"POST /events/{event}/pause", owners, control(pauseSale)},
-		{"POST /events/{event}/resume", owners, control(resumeSale)},
-		{"POST /events/{event}/queue/pause", owners, control(pauseQueue)},
-		{"POST /events/{event}/queue/resume", owners, control(resumeQueue)},
-		{"POST /events/{event}/queue/rate", owners, control(setRate)},
-		{"POST /events/{event}/queue/message", owners, control(setMessage)},
-		{"POST /events/{event}/block", seatManagers, control(blockSeats)},
-		{"POST /events/{event}/links", owners, control(d.createLink)},
-		{"POST /events/{event}/links/revoke", owners, control(d.revokeLink)},
+		{"POST /events/{event}/pause", owners, controlForm(pauseSale)},
+		{"POST /events/{event}/resume", owners, controlForm(resumeSale)},
+		{"POST /events/{event}/queue/pause", owners, controlForm(pauseQueue)},
+		{"POST /events/{event}/queue/resume", owners, controlForm(resumeQueue)},
+		{"POST /events/{event}/queue/rate", owners, controlForm(setRate)},
+		{"POST /events/{event}/queue/message", owners, controlForm(setMessage)},
+		{"POST /events/{event}/block", seatManagers, controlForm(blockSeats)},
+		{"POST /events/{event}/links", owners, controlForm(d.createLink)},
+		{"POST /events/{event}/links/revoke", owners, controlForm(d.revokeLink)},
 
 		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
 		// Searches use POST to keep buyers' names out of URLs.
@@ -132,8 +132,8 @@ var tabs = []tab{
 }
 
 func New(c Config) *Dashboard {
-	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(slots, reportsMax),
-		searches: make(slots, searchesMax), staffStreams: make(slots, streamsMax), sharedStreams: make(slots, streamsMax)}
+	d := &Dashboard{Config: c, mux: http.NewServeMux(), pages: parsePages(), reports: make(semaphore, reportsMax),
+		searches: make(semaphore, searchesMax), staffStreams: make(semaphore, streamsMax), sharedStreams: make(semaphore, streamsMax)}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))
@@ -145,12 +145,12 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// slots limits how many long-running requests of one kind are handled at once.
-type slots chan struct{}
+// semaphore limits how many long-running requests of one kind are handled at once.
+type semaphore chan struct{}
 
-// take occupies a slot and returns the function that frees it. If none is free, it fails with status 503. what names
+// acquire occupies a slot and returns the function that frees it. If none is free, it fails with status 503. what names
 // the kind of request in the error message.
-func (s slots) take(what string) (free func(), err error) {
+func (s semaphore) acquire(what string) (free func(), err error) {
 	select {
 	case s <- struct{}{}:
 		return func() { <-s }, nil

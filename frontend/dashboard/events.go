@@ -53,7 +53,7 @@ func (d *Dashboard) eventsPage(req *request) error {
 // without TLS certificates cannot identify users and returns all events, so the caller must filter the result.
 func (d *Dashboard) eventsOf(req *request) (all []client.EventSummary, err error) {
 	for _, user := range req.users {
-		if err := d.as(user, func(c *client.Client) error {
+		if err := d.withClientOf(user, func(c *client.Client) error {
 			listed, err := c.Events(req.Context())
 			all = append(all, listed...)
 			return err

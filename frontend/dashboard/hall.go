@@ -49,7 +49,7 @@ const (
 func (d *drawing) add(at image.Point, heat sales.Heat) {
 	move := at.Sub(d.last[heat])
 	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
-	d.Box = d.Box.Union(around(at))
+	d.Box = d.Box.Union(seatBox(at))
 }
 
 // Dots returns one SVG path per sales.Heat level, each containing the seats at that level.
@@ -67,7 +67,7 @@ func (d *drawing) addLabel(text string, in image.Rectangle) {
 	d.Labels, d.Box = append(d.Labels, label{text, in.Min.Add(in.Max).Div(2)}), d.Box.Union(in)
 }
 
-func around(p image.Point) image.Rectangle {
+func seatBox(p image.Point) image.Rectangle {
 	return image.Rectangle{Min: p, Max: p}.Inset(-seatWidth / 2)
 }
 func pointOf(p command.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
@@ -107,7 +107,7 @@ func renderHall(s *client.Sales) (h hall) {
 	for _, shape := range e.Spec.Shapes {
 		outline, box := "M", image.Rectangle{}
 		for _, p := range shape.Points {
-			outline, box = fmt.Sprintf("%s %d %d", outline, pointOf(p).X, pointOf(p).Y), box.Union(around(pointOf(p)))
+			outline, box = fmt.Sprintf("%s %d %d", outline, pointOf(p).X, pointOf(p).Y), box.Union(seatBox(pointOf(p)))
 		}
 		plan.Outlines = append(plan.Outlines, outline+"z")
 		plan.addLabel(shape.Text, box)
@@ -136,7 +136,7 @@ func renderSeats(s *client.Sales, units []holdfast.SeatIndex, plan, tile *drawin
 		}
 		if row := &rows[at.Row]; len(row.Points) > 0 {
 			plan.add(pointOf(row.Points[at.Seat]), s.Seats[unit])
-			box = box.Union(around(pointOf(row.Points[at.Seat])))
+			box = box.Union(seatBox(pointOf(row.Points[at.Seat])))
 		} else {
 			tile.add(image.Pt(int(at.Seat)*seatWidth-int(row.Seats)*seatWidth/2, at.Row*seatWidth), s.Seats[unit])
 		}

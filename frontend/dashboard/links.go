@@ -21,8 +21,8 @@ import (
 // if the page includes amounts of money, and "seats" otherwise. The link's URL contains this address and its MAC.
 
 const (
-	linksMax = 20               // maximum number of read-only links per event
-	forLinks = "read-only link" // MAC purpose: see Dashboard.sign
+	linksMax    = 20               // maximum number of read-only links per event
+	linkPurpose = "read-only link" // MAC purpose: see Dashboard.sign
 )
 
 var (
@@ -44,7 +44,7 @@ func (d *Dashboard) linkOf(address string) link {
 	}
 	event, _ := holdfast.ParseEventID("evt_" + parts[3])
 	return link{Name: parts[1], Address: address, Revenue: parts[2] == "revenue", event: event,
-		URL: d.PublicURL + Path + "/shared/" + d.sign(forLinks, []byte(address))}
+		URL: d.PublicURL + Path + "/shared/" + d.sign(linkPurpose, []byte(address))}
 }
 
 // linksOf returns the links of the request's event.
@@ -87,7 +87,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 
 // openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens.
 func (d *Dashboard) openLink(req *request) (page overview, err error) {
-	address, ok := d.verify(forLinks, req.PathValue("link"))
+	address, ok := d.verify(linkPurpose, req.PathValue("link"))
 	if !ok {
 		return page, errLink
 	}

@@ -39,10 +39,10 @@ type figureCache struct {
 }
 
 type cachedFigures struct {
-	used time.Time
+	lastUsed time.Time
 
 	mu      sync.Mutex // held while the shard is read
-	until   time.Time  // when figures and err become stale
+	expires time.Time  // when figures and err become stale
 	figures *figures
 	err     error
 }
@@ -51,11 +51,11 @@ type cachedFigures struct {
 func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.events, func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.used) > time.Minute })
+	maps.DeleteFunc(c.events, func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.lastUsed) > time.Minute })
 	if c.events[event] == nil {
 		c.events[event] = &cachedFigures{}
 	}
-	c.events[event].used = time.Now()
+	c.events[event].lastUsed = time.Now()
 	return c.events[event]
 }
 
@@ -64,13 +64,13 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 	c := d.cache.entry(req.Event.ID)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Now().After(c.until) {
+	if time.Now().After(c.expires) {
 		// Other requests share the result, so cancelling this request must not abort the read.
 		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef)
 		if c.err = err; err == nil {
 			c.figures = newFigures(&s)
 		}
-		c.until = time.Now().Add(report.RefreshInterval(s.Event.Orders))
+		c.expires = time.Now().Add(report.RefreshInterval(s.Event.Orders))
 	}
 	return c.figures, c.err
 }
@@ -95,7 +95,7 @@ var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "br
 
 func (req *request) staffOverview() overview {
 	page := overview{Staff: true, Money: true}
-	if req.is(orderReaders) {
+	if req.hasRole(orderReaders) {
 		page.OrdersPath = req.Base() + "/orders"
 	}
 	return page
@@ -125,11 +125,11 @@ const (
 	checkInterval = 5 * time.Second
 )
 
-// stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to confirm
-// that the viewer still has access, and ends at the first error. The browser then marks its figures as stale until it
-// reconnects.
-func (d *Dashboard) stream(req *request, limit slots, page overview, checkAccess func() error) error {
-	release, err := limit.take("live pages")
+// stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to
+// confirm that the viewer still has access, and ends at the first error. The browser then marks its figures as stale
+// until it reconnects.
+func (d *Dashboard) stream(req *request, limit semaphore, page overview, checkAccess func() error) error {
+	release, err := limit.acquire("live pages")
 	if err != nil {
 		return err
 	}

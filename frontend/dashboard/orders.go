@@ -54,7 +54,7 @@ func (req *request) orderView(o report.Order) orderView {
 
 // StateText returns the display label for one of orderdesk.States.
 func (req *request) StateText(state string) string {
-	return capital(strings.ReplaceAll(state, "_", " "))
+	return capitalize(strings.ReplaceAll(state, "_", " "))
 }
 
 // Local formats a time in the venue's time zone.
@@ -73,7 +73,7 @@ func (d *Dashboard) ordersPage(req *request) error {
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
 	}
-	free, err := d.searches.take("searches")
+	free, err := d.searches.acquire("searches")
 	if err != nil {
 		return err
 	}
@@ -122,8 +122,8 @@ func (d *Dashboard) orderPage(req *request) error {
 		Action, Link              string
 		CanEdit, CanResolveRefund bool
 		LineTexts                 map[holdfast.LineItemKind]string
-	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.is(orderEditors),
-		CanResolveRefund: req.is(refundManagers), LineTexts: ordersummary.LineItemTexts}
+	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
+		CanResolveRefund: req.hasRole(refundManagers), LineTexts: ordersummary.LineItemTexts}
 	if page.CanEdit {
 		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.Serial)
 	}
@@ -143,7 +143,7 @@ func orderForm(apply func(*request, holdfast.OrderID) (message string, err error
 			return err
 		}
 		if err != nil {
-			return req.refused("/orders/"+id.String(), err)
+			return req.redirectWithError("/orders/"+id.String(), err)
 		}
 		return req.redirectWithSuccess("/orders/"+id.String(), message)
 	}

@@ -23,7 +23,7 @@ import (
 var files embed.FS
 
 var functions = template.FuncMap{
-	"capital": capital,
+	"capital": capitalize,
 	"count":   count,
 	"money":   locale.English.Money,
 	// minor formats an amount in minor units of the event's currency.
@@ -48,7 +48,7 @@ type meter struct{ Done, Held, All int }
 
 func count(n int) string { return locale.English.Count(int64(n)) }
 
-func capital(text string) string {
+func capitalize(text string) string {
 	first, size := utf8.DecodeRuneInString(text)
 	if size == 0 {
 		return ""

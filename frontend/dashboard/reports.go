@@ -29,8 +29,8 @@ func (d *Dashboard) reportsPage(req *request) error {
 		Adjustments []report.Adjustment
 	}
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
-		func(k report.Kind) bool { return !req.is(reportReaders[k.Name]) })
-	if req.is(figureReaders) {
+		func(k report.Kind) bool { return !req.hasRole(reportReaders[k.Name]) })
+	if req.hasRole(figureReaders) {
 		s, err := req.Client.Sales(req.Context(), req.Event.EventRef)
 		if err != nil {
 			return err
@@ -43,10 +43,10 @@ func (d *Dashboard) reportsPage(req *request) error {
 // withReport opens a report and passes it to the callback. It reads with the frontend's own client, because nodes do
 // not return personal data to a client that acts as a user.
 func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) error) error {
-	if !req.is(reportReaders[kind]) {
+	if !req.hasRole(reportReaders[kind]) {
 		return errRole
 	}
-	free, err := d.reports.take("reports")
+	free, err := d.reports.acquire("reports")
 	if err != nil {
 		return err
 	}

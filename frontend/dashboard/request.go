@@ -46,7 +46,7 @@ const (
 var (
 	errNoRole = apierror.New(http.StatusUnauthorized, "no_role", "you no longer work for an organization here")
 	errRole   = apierror.New(http.StatusForbidden, "denied", "your role does not allow this; ask an owner")
-	errForged = apierror.New(http.StatusForbidden, "denied", "the form is too old; nothing was changed: load it again")
+	errCSRF   = apierror.New(http.StatusForbidden, "denied", "the form is too old; nothing was changed: load it again")
 	errEvent  = apierror.NotFound("event in your organization")
 )
 
@@ -73,19 +73,19 @@ func (req *request) serve(route route) error {
 	_, isAPIClient := req.bearer()
 	if req.Method == http.MethodPost && !isAPIClient &&
 		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
-		return errForged
+		return errCSRF
 	}
 	if req.Event == nil {
 		return route.handler(req)
 	}
-	return req.d.as(req.User, func(c *client.Client) error {
+	return req.d.withClientOf(req.User, func(c *client.Client) error {
 		req.Client = c
 		return route.handler(req)
 	})
 }
 
-// as calls use with a client that acts as the given user.
-func (d *Dashboard) as(user holdfast.User, use func(*client.Client) error) error {
+// withClientOf calls use with a client that acts as the given user.
+func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) error) error {
 	if d.Staff.Identity == nil {
 		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
 		return use(d.Client)
@@ -126,7 +126,7 @@ func (req *request) authorize(allowed roles) (err error) {
 		}
 		req.User, req.Event = user, &e
 	}
-	if !req.is(allowed) {
+	if !req.hasRole(allowed) {
 		return errRole
 	}
 	return nil
@@ -147,7 +147,7 @@ func (req *request) userFor(e *client.Event) (holdfast.User, bool) {
 	return holdfast.User{}, false
 }
 
-func (req *request) is(r roles) bool { return slices.Contains(r, req.User.Role) }
+func (req *request) hasRole(r roles) bool { return slices.Contains(r, req.User.Role) }
 
 // CSRF returns the anti-forgery token for this session's forms. Other sites cannot compute it, because they cannot read
 // the session cookie.
@@ -161,7 +161,7 @@ func (req *request) Base() string { return Path + "/events/" + url.PathEscape(re
 
 // Tabs returns the pages of the event that the person may open.
 func (req *request) Tabs() []tab {
-	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.is(t.roles) })
+	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.hasRole(t.roles) })
 }
 
 // Home returns the path of the first event page that the user's role may open.
@@ -178,8 +178,8 @@ func (req *request) redirectWithSuccess(path, text string) error {
 	return req.redirect(path, notice{Text: text})
 }
 
-// refused handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
-func (req *request) refused(path string, err error) error {
+// redirectWithError handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
+func (req *request) redirectWithError(path string, err error) error {
 	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
 }
 
@@ -208,7 +208,7 @@ func sentence(e *apierror.Error) string {
 	if e.Field != "" && e.Status == http.StatusBadRequest {
 		text = e.Field + ": " + text
 	}
-	return capital(text)
+	return capitalize(text)
 }
 
 func (req *request) fail(err error) {

@@ -87,7 +87,8 @@ func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFr
 		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's file and apply it", problem, served)}
 }
 
-// checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for it.
+// checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for
+// it.
 func checkAccessCodes(ctx context.Context, c *client.Client, e *client.Event, now time.Time) string {
 phases:
 	for i, p := range e.Spec.Phases {
@@ -142,8 +143,8 @@ func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 	return r
 }
 
-// checkFailedMails reports a problem if receipts could not be sent. All events of the shard count, because they share the mail
-// server.
+// checkFailedMails reports a problem if receipts could not be sent. All events of the shard count, because they share
+// the mail server.
 func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {
@@ -164,8 +165,8 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Re
 	return r
 }
 
-// checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens when time
-// zone rules change.
+// checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens
+// when time zone rules change.
 func checkLocalTimes(s *command.EventSpec) string {
 	for _, f := range s.TimeFields() {
 		if *f.Local == "" {

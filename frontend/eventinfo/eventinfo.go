@@ -63,8 +63,8 @@ func IsOver(spec *command.EventSpec, now time.Time) bool {
 	return ends != 0 && now.UnixMilli() > ends
 }
 
-// GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted by
-// date, and the groups by their first date. Events without a date come last.
+// GroupByShow groups the events that belong to the same show, such as the performances of a play. Each group is sorted
+// by date, and the groups by their first date. Events without a date come last.
 func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows [][]E) {
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }

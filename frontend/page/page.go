@@ -30,8 +30,8 @@ type Pages struct {
 	pages  map[*locale.Locale]map[string]*template.Template
 }
 
-// names lists the pages. Each has a template of the same name.
-var names = []string{"list", "event", "queue", "seats", "checkout", "order", "waitlist", "find", "draw", "confirm", "error"}
+// pageNames lists the pages. Each has a template of the same name.
+var pageNames = []string{"list", "event", "queue", "seats", "checkout", "order", "waitlist", "find", "draw", "confirm", "error"}
 
 // New parses the templates. If the theme is invalid, the error names the field.
 func New(c Config) (*Pages, error) {
@@ -71,7 +71,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 		return nil, err
 	}
 	pages := map[string]*template.Template{}
-	for _, name := range names {
+	for _, name := range pageNames {
 		own, err := shared.Clone()
 		if err == nil {
 			own, err = parse(own, name)

@@ -86,7 +86,7 @@ func TestThemeErrorsNameField(t *testing.T) {
 		"theme.light.accent":    {Light: Palette{Accent: "red"}},
 		"theme.dark.text":       {Dark: Palette{Text: "#fff;}"}},
 		"theme.light.muted":     {Light: Palette{Muted: "#cccccc"}}, // contrast too low on white
-		"theme.light.on-accent": {Light: Palette{OnText: "#2f4bc0"}},
+		"theme.light.on-accent": {Light: Palette{OnAccent: "#2f4bc0"}},
 		"theme.logo_url":        {LogoURL: "javascript:alert(1)"},
 		"theme.name":            {Name: strings.Repeat("x", holdfast.NameBytesMax+1)},
 	} {

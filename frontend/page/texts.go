@@ -100,6 +100,6 @@ func templateFields(pairs ...any) (map[string]any, error) {
 	return m, nil
 }
 
-// tierColours is the number of colours that the style sheet defines for price categories. If an event has more categories, the
-// colours repeat and are told apart by different symbols.
+// tierColours is the number of colours that the style sheet defines for price categories. If an event has more
+// categories, the colours repeat and are told apart by different symbols.
 const tierColours = 8

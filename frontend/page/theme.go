@@ -28,16 +28,16 @@ type Theme struct {
 
 // Palette holds colours as #rrggbb.
 type Palette struct {
-	Page    string // background of the page
-	Surface string // background of cards
-	Text    string
-	Muted   string // less important text
-	Border  string // borders of buttons and form fields
-	Accent  string // main buttons and links
-	OnText  string // text on Accent
-	Good    string // success messages
-	Warn    string // warnings
-	Bad     string // errors
+	Page     string // background of the page
+	Surface  string // background of cards
+	Text     string
+	Muted    string // less important text
+	Border   string // borders of buttons and form fields
+	Accent   string // main buttons and links
+	OnAccent string // text on Accent
+	Good     string // success messages
+	Warn     string // warnings
+	Bad      string // errors
 }
 
 // DefaultTheme returns the values for the empty fields of a theme.
@@ -47,11 +47,11 @@ func DefaultTheme() Theme {
 		Fonts: `system-ui, -apple-system, "Segoe UI", Roboto, "Helvetica Neue", "DejaVu Sans", sans-serif`,
 		Light: Palette{
 			Page: "#f6f5f1", Surface: "#ffffff", Text: "#1a1c22", Muted: "#595d68", Border: "#82868f",
-			Accent: "#2f4bc0", OnText: "#ffffff", Good: "#17693d", Warn: "#865000", Bad: "#ab2430",
+			Accent: "#2f4bc0", OnAccent: "#ffffff", Good: "#17693d", Warn: "#865000", Bad: "#ab2430",
 		},
 		Dark: Palette{
 			Page: "#111318", Surface: "#1b1e25", Text: "#eceef2", Muted: "#a9aeba", Border: "#767c8a",
-			Accent: "#a3b6ff", OnText: "#10162e", Good: "#7fd3a0", Warn: "#f0bb6a", Bad: "#ff9c9c",
+			Accent: "#a3b6ff", OnAccent: "#10162e", Good: "#7fd3a0", Warn: "#f0bb6a", Bad: "#ff9c9c",
 		},
 	}
 }
@@ -76,7 +76,7 @@ type paletteField struct {
 func (p *Palette) fields() []paletteField {
 	return []paletteField{
 		{"page", &p.Page}, {"surface", &p.Surface}, {"text", &p.Text}, {"muted", &p.Muted}, {"border", &p.Border},
-		{"accent", &p.Accent}, {"on-accent", &p.OnText}, {"good", &p.Good}, {"warn", &p.Warn}, {"bad", &p.Bad},
+		{"accent", &p.Accent}, {"on-accent", &p.OnAccent}, {"good", &p.Good}, {"warn", &p.Warn}, {"bad", &p.Bad},
 	}
 }
 

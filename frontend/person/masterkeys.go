@@ -90,7 +90,7 @@ func deriveKey(secret secretfile.Secret, info string) []byte {
 }
 
 // encrypting returns the master key that encrypts new data.
-func (d *derivedKeys) encrypting() *masterKey { return &d.keys[d.from.Newest(time.Now())] }
+func (d *derivedKeys) encrypting() *masterKey { return &d.keys[d.from.ActiveIndex(time.Now())] }
 
 func newGCM(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)

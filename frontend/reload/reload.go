@@ -29,7 +29,7 @@ const checkInterval = time.Second
 // must not modify.
 func New[T any](log *slog.Logger, read func(last *T) (*T, error), files ...string) (*Value[T], error) {
 	v := &Value[T]{read: read, files: files, log: log}
-	v.seen, _ = v.state() // a missing file is reported by the call to read
+	v.seen, _ = v.statFiles() // a missing file is reported by the call to read
 	first, err := read(nil)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (v *Value[T]) Get() *T {
 
 // Check reads the files now if they changed. Outside of tests, only Get calls it, and never concurrently.
 func (v *Value[T]) Check() {
-	state, err := v.state()
+	state, err := v.statFiles()
 	if err == nil && !v.changed(state) {
 		return
 	}
@@ -68,7 +68,7 @@ func (v *Value[T]) Check() {
 	v.log.Info("changed files are in use", "files", v.files)
 }
 
-func (v *Value[T]) state() ([]os.FileInfo, error) {
+func (v *Value[T]) statFiles() ([]os.FileInfo, error) {
 	var state []os.FileInfo
 	var failed error
 	for _, file := range v.files {

@@ -55,7 +55,7 @@ func Orders(ctx context.Context, c *client.Client, vault *person.Vault, event cl
 	}
 }
 
-func (o *Order) figures() *sales.Order {
+func (o *Order) salesOrder() *sales.Order {
 	return &sales.Order{State: o.State, Seats: o.Seats, Prices: o.Prices, Refunded: o.Refunded, LineItems: o.LineItems,
 		RemainingMinor: o.RemainingMinor}
 }
@@ -141,7 +141,7 @@ func rowsOf(e *client.Event, orders iter.Seq2[Order, error], rows func(*Order) [
 func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	ticketColumns := []string{"kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
-		for i, amounts := range o.figures().Split(nil) {
+		for i, amounts := range o.salesOrder().Split(nil) {
 			unit := o.Seats[i]
 			at, _ := e.Layout.SeatLocation(unit)
 			section, row, seat := &e.Spec.Sections[at.Section], "", ""
@@ -205,7 +205,7 @@ func OrderTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		for _, r := range o.FailedRefunds {
 			failed += r.AmountMinor
 		}
-		row := o.row(e, o.figures().Amounts(), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
+		row := o.row(e, o.salesOrder().Amounts(), o.DisplayState(), len(e.Layout.Tickets(seats)), seatNames(e, seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.CapturedMinor, o.RefundedMinor-byHand, byHand, o.OwedMinor-failed, failed,
 			o.ChargedBackMinor)
@@ -244,8 +244,8 @@ const guestsMax = 100_000
 var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
 
-// GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and amounts. Orders
-// without a name come last, except that invoiced orders are listed under their reference.
+// GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
+// amounts. Orders without a name come last, except that invoiced orders are listed under their reference.
 func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
 		seats, name := o.keptSeats(), o.Person.Name
@@ -277,12 +277,12 @@ func GuestTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			}
 			return alphabet.CompareString(x, y)
 		})
-		listed(rows)(yield)
+		rowSeq(rows)(yield)
 	}
 	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order"}, Rows: sorted}
 }
 
-func listed(rows [][]any) iter.Seq2[[]any, error] {
+func rowSeq(rows [][]any) iter.Seq2[[]any, error] {
 	return func(yield func([]any, error) bool) {
 		for _, row := range rows {
 			if !yield(row, nil) {

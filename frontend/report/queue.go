@@ -57,8 +57,8 @@ func newQueue(s *client.Sales) *Queue {
 	probes := min(int64(now.Called), 100)
 	for i := range probes {
 		position := uint32((i + 1) * int64(now.Called) / probes)
-		joined := max(h.reached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnMs)
-		wait := max(h.reached(position, func(s sales.Sample) uint32 { return s.Called })-joined, 1)
+		joined := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnMs)
+		wait := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Called })-joined, 1)
 		q.WaitMeanMs, q.WaitLongestMs = q.WaitMeanMs+wait, max(q.WaitLongestMs, wait)
 	}
 	q.WaitMeanMs /= max(probes, 1)
@@ -77,8 +77,8 @@ func (h history) at(ms int64) (last sales.Sample) {
 	return last
 }
 
-// reached returns the time at which the given counter reached n, interpolating between samples.
-func (h history) reached(n uint32, counter func(sales.Sample) uint32) (ms int64) {
+// timeReached returns the time at which the given counter reached n, interpolating between samples.
+func (h history) timeReached(n uint32, counter func(sales.Sample) uint32) (ms int64) {
 	for i, s := range h {
 		if ms = s.AtMs; counter(s) < n {
 			continue

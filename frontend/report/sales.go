@@ -67,7 +67,7 @@ func salesTable(s *client.Sales) sheet.Table {
 	}
 	payout := []any{"payout", "before the provider's fees", nil, currency, nil, nil}
 	return sheet.Table{Name: "Sales", Columns: []string{"by", "name", "count", "currency", "fees", "tax", "revenue"},
-		Rows: listed(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
+		Rows: rowSeq(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
 }
 
 // Adjustment explains part of the difference between the revenue and the balance at the payment provider.

@@ -1,4 +1,5 @@
-// Package secretfile reads the secrets that all frontends of a cluster share, and reads them again when the file changes.
+// Package secretfile reads the secrets that all frontends of a cluster share, and reads them again when the file
+// changes.
 package secretfile
 
 import (
@@ -38,19 +39,19 @@ func (Secret) String() string { return "(secret)" }
 // Format redacts the secret for every fmt verb.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
 
-// Set holds the secrets of a file, oldest first. One of them signs and encrypts (see Newest), and all of them verify
-// and decrypt.
+// Set holds the secrets of a file, oldest first. One of them signs and encrypts (see ActiveIndex), and all of them
+// verify and decrypt.
 type Set struct {
 	Secrets []Secret
-	// Changed is when the file last changed. If it is zero, the newest secret is used without PropagationDelay.
-	Changed time.Time
+	// ChangedAt is when the file last changed. If it is zero, the newest secret is used without PropagationDelay.
+	ChangedAt time.Time
 }
 
-// Newest returns the index of the secret to use for signing and encryption. This is normally the last one. Until
+// ActiveIndex returns the index of the secret to use for signing and encryption. This is normally the last one. Until
 // PropagationDelay has passed since the file changed, it is the one before the last, if there is one.
-func (s *Set) Newest(now time.Time) int {
+func (s *Set) ActiveIndex(now time.Time) int {
 	last := len(s.Secrets) - 1
-	if last > 0 && now.Before(s.Changed.Add(PropagationDelay)) {
+	if last > 0 && now.Before(s.ChangedAt.Add(PropagationDelay)) {
 		return last - 1
 	}
 	return last
@@ -114,7 +115,7 @@ func Open(path, envVar, settingName string, log *slog.Logger) (get func() *Set, 
 		if err != nil {
 			return nil, fail(path, err)
 		}
-		if last != nil && !slices.Contains(next.Secrets, last.Secrets[last.Newest(time.Now())]) {
+		if last != nil && !slices.Contains(next.Secrets, last.Secrets[last.ActiveIndex(time.Now())]) {
 			return nil, fail(path+" lacks the secret that is in use: without it, visitors would lose their queue entries and links; "+
 				"add the new one as the last line and keep the others, or restart this frontend to drop it at once", nil)
 		}
@@ -143,7 +144,7 @@ func read(path string) (*Set, error) {
 	}
 	s, err := Parse(data)
 	if err == nil {
-		s.Changed = info.ModTime()
+		s.ChangedAt = info.ModTime()
 	}
 	return s, err
 }

@@ -44,7 +44,7 @@ func TestNewestSecretWaits(t *testing.T) {
 		changed time.Time
 		want    int
 	}{{one, now, 0}, {two, now, 0}, {two, now.Add(-PropagationDelay + time.Second), 0}, {two, now.Add(-PropagationDelay), 1}, {two, time.Time{}, 1}} {
-		if got := (&Set{Secrets: c.secrets, Changed: c.changed}).Newest(now); got != c.want {
+		if got := (&Set{Secrets: c.secrets, ChangedAt: c.changed}).ActiveIndex(now); got != c.want {
 			t.Errorf("%d secrets, changed %v ago: number %d signs, want %d", len(c.secrets), now.Sub(c.changed), got, c.want)
 		}
 	}

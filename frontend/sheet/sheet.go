@@ -95,8 +95,8 @@ func writeCSV(w io.Writer, t Table) error {
 	return out.Error()
 }
 
-// looksLikeNumber matches text that a spreadsheet would turn into a number, date or time. Matching text never contains a
-// quote, so escapeCSVText can wrap it in quotes without escaping.
+// looksLikeNumber matches text that a spreadsheet would turn into a number, date or time. Matching text never contains
+// a quote, so escapeCSVText can wrap it in quotes without escaping.
 var looksLikeNumber = regexp.MustCompile(`(?i)^([ (.$€£]*\d[-+\d .,:/%e)]*( [ap]|[ap]m)?|` +
 	`\d+[-. /]*` + month + `[-\d. /]*|` + month + `[-. /]*\d+)$`)
 

@@ -27,8 +27,8 @@ import (
 // that tests can lower it.
 var rowsPerSheet = excelize.TotalRows - 1
 
-// value is a cell in the temporary file.
-type value struct {
+// spooledCell is a cell in the temporary file.
+type spooledCell struct {
 	Text   string
 	Number float64
 	Format string // Excel number format; empty for a blank cell
@@ -36,25 +36,25 @@ type value struct {
 
 const textFormat = "@"
 
-func valueOf(cell any) value {
+func toSpooledCell(cell any) spooledCell {
 	switch v := cell.(type) {
 	case int:
-		return value{Number: float64(v), Format: "0"}
+		return spooledCell{Number: float64(v), Format: "0"}
 	case holdfast.Money:
 		decimals := holdfast.CurrencyDecimals(v.Currency)
 		format := strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")
-		return value{Number: float64(v.AmountMinor) / math.Pow10(decimals), Format: format}
+		return spooledCell{Number: float64(v.AmountMinor) / math.Pow10(decimals), Format: format}
 	case time.Time:
 		// Spreadsheets store local time as days since 1899-12-30. This is 1970-01-01 on that scale.
 		const unixEpochDay = 25569
 		_, offset := v.Zone()
-		return value{Number: unixEpochDay + float64(v.Unix()+int64(offset))/86400, Format: "yyyy-mm-dd hh:mm:ss"}
+		return spooledCell{Number: unixEpochDay + float64(v.Unix()+int64(offset))/86400, Format: "yyyy-mm-dd hh:mm:ss"}
 	case string:
 		if v != "" {
-			return value{Text: v, Format: textFormat}
+			return spooledCell{Text: v, Format: textFormat}
 		}
 	}
-	return value{}
+	return spooledCell{}
 }
 
 // workbook is an XLSX file that is being written.
@@ -116,14 +116,14 @@ func (w pacedWriter) Write(b []byte) (int, error) {
 // measure copies the rows to spool. It counts them, and finds the widths and styles that they need.
 func (b *workbook) measure(t Table, spool io.Writer) (count int, err error) {
 	buffered := bufio.NewWriterSize(spool, 64<<10)
-	out, values := gob.NewEncoder(buffered), make([]value, len(t.Columns))
+	out, values := gob.NewEncoder(buffered), make([]spooledCell, len(t.Columns))
 	b.widths = make([]int, len(t.Columns))
 	for row, err := range t.Rows {
 		if err != nil {
 			return 0, err
 		}
 		for i, cell := range row {
-			v := valueOf(cell)
+			v := toSpooledCell(cell)
 			if format := v.Format; format != "" && b.styles[format] == 0 {
 				if b.styles[format], err = b.file.NewStyle(&excelize.Style{CustomNumFmt: new(format)}); err != nil {
 					return 0, err
@@ -146,7 +146,7 @@ func (b *workbook) addSheet(name string, rows *gob.Decoder, count int) error {
 	if err != nil {
 		return err
 	}
-	values, cells := make([]value, len(b.columns)), make([]any, len(b.columns))
+	values, cells := make([]spooledCell, len(b.columns)), make([]any, len(b.columns))
 	for n := range count {
 		b.pacer.Step()
 		clear(values) // gob does not transmit zero fields, so they would keep the previous row's values

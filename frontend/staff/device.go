@@ -42,7 +42,7 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 	if err != nil {
 		return DeviceResponse{}, err
 	}
-	state, err := s.sign(forDevices, time.Until(device.Expiry), signedState{Device: saved})
+	state, err := s.sign(purposeDevice, time.Until(device.Expiry), signedState{Device: saved})
 	return DeviceResponse{Device: state, Code: device.UserCode, URL: device.VerificationURI,
 		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
@@ -83,7 +83,7 @@ var (
 
 // FinishDevice waits up to pollTimeout for the person to confirm at the provider, and returns the session.
 func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session, error) {
-	state, ok := s.verify(forDevices, req.Device)
+	state, ok := s.verify(purposeDevice, req.Device)
 	var device oauth2.DeviceAuthResponse
 	if s.Provider == nil || !ok || json.Unmarshal(state.Device, &device) != nil {
 		return Session{}, errDevice

@@ -63,5 +63,5 @@ func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, er
 // purposeOf returns a MAC purpose that includes the mailed code, so that the sign-in state verifies only with the right
 // code. Storing a plain hash of the code in the state would let the client brute-force it offline.
 func purposeOf(code string) string {
-	return forCodes + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
+	return purposeCode + " " + strings.ToUpper(strings.ReplaceAll(strings.TrimSpace(code), "-", ""))
 }

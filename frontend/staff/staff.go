@@ -56,10 +56,10 @@ const (
 
 // The purposes passed to AddMAC, which keep one kind of token from being used as another.
 const (
-	forSessions = "staff session"
-	forCodes    = "staff code"
-	forLinks    = "staff link"
-	forDevices  = "staff device"
+	purposeSession = "staff session"
+	purposeCode    = "staff code"
+	purposeLink    = "staff link"
+	purposeDevice  = "staff device"
 )
 
 func New(c Config) *Service {
@@ -135,7 +135,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if len(roles) == 0 || mail == "" { // reject an empty address, for which UsersByMail returns all users
 		return Session{}, errNoRole
 	}
-	session, err := s.sign(forSessions, sessionLifetime, signedState{Mail: mail})
+	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail})
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
@@ -155,7 +155,7 @@ var errSession = apierror.New(http.StatusUnauthorized, "session_expired", "you a
 
 // Roles returns the current roles of a session's user, one per organization.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
-	state, ok := s.verify(forSessions, session)
+	state, ok := s.verify(purposeSession, session)
 	if !ok {
 		return nil, errSession
 	}
@@ -165,14 +165,14 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 // Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.
 // Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
-	return s.sign(forLinks, lifetime, signedState{Mail: mail})
+	return s.sign(purposeLink, lifetime, signedState{Mail: mail})
 }
 
 var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
 
 // FinishLink exchanges a token from Link for a session.
 func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
-	state, ok := s.verify(forLinks, link)
+	state, ok := s.verify(purposeLink, link)
 	if !ok {
 		return Session{}, errLink
 	}

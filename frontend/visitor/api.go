@@ -24,7 +24,7 @@ type QueueEntry struct {
 	Ahead        int64    `json:"ahead"`
 	Token        string   `json:"token"`
 	Key          string   `json:"key"`
-	Path         []string `json:"proof"`
+	Proof        []string `json:"proof"`
 	NextPollMs   int64    `json:"next_poll_ms"`
 	Availability string   `json:"availability"` // whether tickets are likely to be left at the visitor's turn
 	Sale         string   `json:"sale"`
@@ -34,7 +34,7 @@ type QueueEntry struct {
 // Join joins the queue, or returns the existing entry.
 func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
 	var entry QueueEntry
-	err := v.call(ctx, http.MethodPost, v.event("/queue"), "", map[string]string{"secret": v.secret}, &entry)
+	err := v.call(ctx, http.MethodPost, v.eventPath("/queue"), "", map[string]string{"secret": v.secret}, &entry)
 	v.storeToken(&entry)
 	return entry, err
 }
@@ -42,7 +42,7 @@ func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
 // QueueEntry polls the visitor's queue entry. If it is the visitor's turn, this starts their shopping session.
 func (v *Visitor) QueueEntry(ctx context.Context) (QueueEntry, error) {
 	var entry QueueEntry
-	err := v.call(ctx, http.MethodGet, v.event("/queue/entry"), "", nil, &entry)
+	err := v.call(ctx, http.MethodGet, v.eventPath("/queue/entry"), "", nil, &entry)
 	v.storeToken(&entry)
 	return entry, err
 }
@@ -54,16 +54,16 @@ func (v *Visitor) storeToken(entry *QueueEntry) {
 }
 
 func (v *Visitor) Leave(ctx context.Context) error {
-	return v.call(ctx, http.MethodDelete, v.event("/queue/entry"), "", nil, nil)
+	return v.call(ctx, http.MethodDelete, v.eventPath("/queue/entry"), "", nil, nil)
 }
 
 // JoinWaitlist joins the waitlist for returned tickets.
 func (v *Visitor) JoinWaitlist(ctx context.Context, count int) error {
-	return v.call(ctx, http.MethodPost, v.event("/waitlist"), "", map[string]int{"count": count}, nil)
+	return v.call(ctx, http.MethodPost, v.eventPath("/waitlist"), "", map[string]int{"count": count}, nil)
 }
 
 func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
-	return v.call(ctx, http.MethodDelete, v.event("/waitlist"), "", nil, nil)
+	return v.call(ctx, http.MethodDelete, v.eventPath("/waitlist"), "", nil, nil)
 }
 
 // AwaitTurn polls at the interval that the server sets, until the entry is no longer waiting or ctx ends.
@@ -97,9 +97,9 @@ type SeatSelection struct {
 
 // Best asks for the best available seats.
 type Best struct {
-	Count int  `json:"count"`
-	Tier  *int `json:"tier,omitempty"`
-	Apart bool `json:"allow_split,omitempty"`
+	Count      int  `json:"count"`
+	Tier       *int `json:"tier,omitempty"`
+	AllowSplit bool `json:"allow_split,omitempty"`
 }
 
 // General asks for tickets without numbered seats.
@@ -132,7 +132,7 @@ type Seat struct {
 // Hold reserves seats. key is an idempotency key from NewKey.
 func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, error) {
 	var h Hold
-	return h, v.call(ctx, http.MethodPost, v.event("/holds"), key, w, &h)
+	return h, v.call(ctx, http.MethodPost, v.eventPath("/holds"), key, w, &h)
 }
 
 // SetPriceType chooses a price type for a seat of a hold.
@@ -159,11 +159,11 @@ type Checkout struct {
 	Quote struct {
 		Total Money `json:"total"`
 	} `json:"quote"`
-	Attempt      int    `json:"attempt"`
-	ClientSecret string `json:"client_secret"`
-	Publishable  string `json:"publishable_key"`
-	RemainingMs  int64  `json:"remaining_ms"`
-	Order        string `json:"order"`
+	Attempt        int    `json:"attempt"`
+	ClientSecret   string `json:"client_secret"`
+	PublishableKey string `json:"publishable_key"`
+	RemainingMs    int64  `json:"remaining_ms"`
+	Order          string `json:"order"`
 }
 
 // Checkout starts the payment of a hold.
@@ -203,7 +203,7 @@ func (v *Visitor) Order(ctx context.Context, id string) (Order, error) {
 // Event returns the event's JSON document.
 func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
 	var doc json.RawMessage
-	return doc, v.call(ctx, http.MethodGet, v.event(""), "", nil, &doc)
+	return doc, v.call(ctx, http.MethodGet, v.eventPath(""), "", nil, &doc)
 }
 
 // Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
@@ -214,7 +214,7 @@ func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, metho
 		return fmt.Errorf("the client secret names no payment")
 	}
 	form := url.Values{"client_secret": {c.ClientSecret}, "payment_method": {method}}
-	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.Publishable, form)
+	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.PublishableKey, form)
 }
 
 // Authenticate completes the sandbox's 3-D Secure challenge. answer is "yes" or "no".

@@ -47,10 +47,10 @@ type Config struct {
 
 // Visitor is one buyer. It is not safe for concurrent use.
 type Visitor struct {
-	cfg    Config
-	at     int // index of the frontend in use
-	secret string
-	token  string
+	cfg           Config
+	frontendIndex int // index of the frontend in use
+	secret        string
+	token         string
 }
 
 // New returns a visitor with a random secret.
@@ -99,7 +99,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, request, r
 		}
 	}
 	for began := time.Now(); ; {
-		err := v.attempt(ctx, method, path, key, body, response)
+		err := v.tryOnce(ctx, method, path, key, body, response)
 		apiErr, answered := errors.AsType[*APIError](err)
 		if err == nil || answered && !apiErr.retryable() {
 			return err
@@ -115,7 +115,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, request, r
 			v.cfg.OnRetry(err)
 		}
 		if !answered || apiErr.Status == http.StatusServiceUnavailable {
-			v.at = (v.at + 1) % len(v.cfg.Frontends)
+			v.frontendIndex = (v.frontendIndex + 1) % len(v.cfg.Frontends)
 		}
 		if !timing.Sleep(ctx, wait) {
 			return err
@@ -123,7 +123,7 @@ func (v *Visitor) call(ctx context.Context, method, path, key string, request, r
 	}
 }
 
-func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []byte, response any) error {
+func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []byte, response any) error {
 	timeout := tryTimeout
 	if v.cfg.Browser { // a browser does not fail over; it keeps waiting for a slow frontend
 		timeout = v.cfg.Patience
@@ -133,7 +133,7 @@ func (v *Visitor) attempt(ctx context.Context, method, path, key string, body []
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	req, err := http.NewRequestWithContext(ctx, method, v.cfg.Frontends[v.at]+path, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, method, v.cfg.Frontends[v.frontendIndex]+path, bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (v *Visitor) identify(req *http.Request) {
 	case v.cfg.Cookies != "":
 		req.Header.Set("Cookie", v.cfg.Cookies)
 	case v.cfg.Browser:
-	case !strings.Contains(path, v.event("/queue")) && !strings.Contains(path, v.event("/waitlist")):
+	case !strings.Contains(path, v.eventPath("/queue")) && !strings.Contains(path, v.eventPath("/waitlist")):
 		req.Header.Set("Authorization", "Visitor "+v.secret)
 	case v.token != "":
 		req.Header.Set("Authorization", "Queue "+v.token)
@@ -217,10 +217,10 @@ func parseAPIError(res *http.Response, text []byte) error {
 }
 
 // SwitchFrontend sends the next requests to another frontend, as a load balancer may do at any time.
-func (v *Visitor) SwitchFrontend() { v.at = (v.at + 1) % len(v.cfg.Frontends) }
+func (v *Visitor) SwitchFrontend() { v.frontendIndex = (v.frontendIndex + 1) % len(v.cfg.Frontends) }
 
-// event returns the API path of the visitor's event, with the given suffix appended.
-func (v *Visitor) event(suffix string) string {
+// eventPath returns the API path of the visitor's event, with the given suffix appended.
+func (v *Visitor) eventPath(suffix string) string {
 	return "/api/v1/events/" + url.PathEscape(v.cfg.Event) + suffix
 }
 

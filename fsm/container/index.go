@@ -18,7 +18,8 @@ import (
 //
 // The table grows incrementally, because rehashing 500,000 records at once would block Apply for 10 ms. When it is
 // full, a table 1.5 times as large is created, and each Add moves a few cells into it. Cells move in hash order, so a
-// lookup can tell from the hash which of the two tables has the cell. Pages are allocated on first use, to avoid clearing much memory at once.
+// lookup can tell from the hash which of the two tables has the cell. Pages are allocated on first use, to avoid
+// clearing much memory at once.
 //
 // Hashes are seeded, so that an attacker cannot slow down searches with colliding keys: see SeedFrom.
 //
@@ -39,8 +40,8 @@ type hashTable struct {
 }
 
 const (
-	// cellsPerPage is the number of cells per page. Pages are large enough that, for a million records, the list of pages
-	// fits in the L1 cache.
+	// cellsPerPage is the number of cells per page. Pages are large enough that, for a million records, the list of
+	// pages fits in the L1 cache.
 	cellsPerPage   = IndexPageBytes / 8
 	IndexPageBytes = 16 << 10 // size of one page of cells
 	// cellsMovedPerAdd is the minimum number of cells that each Add moves to the new table while the index grows.

@@ -108,8 +108,8 @@ const (
 	intervalsMax = 72
 )
 
-// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step; steps
-// that are not listed double. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
+// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step;
+// steps that are not listed double. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
 var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into

@@ -27,8 +27,8 @@ func (inv *Inventory) TicketsAmong(units []holdfast.SeatIndex) (count uint32) {
 	return count
 }
 
-// TicketsInHold is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units (see
-// Link).
+// TicketsInHold is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units
+// (see Link).
 func (inv *Inventory) TicketsInHold(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
 	for u := first; inv.geometry.hasExtras && count > 0 && int(u) < inv.Len(); u, count = inv.Next(u), count-1 {

@@ -132,8 +132,8 @@ func (inv *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
 	}
 }
 
-// longestRunAt returns the length of the longest run in the segment geometry.searchOrder[position], capped at lengthMax. A
-// result below the cap is exact, so it becomes the segment's new bound.
+// longestRunAt returns the length of the longest run in the segment geometry.searchOrder[position], capped at
+// lengthMax. A result below the cap is exact, so it becomes the segment's new bound.
 func (inv *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	s := inv.geometry.searchOrder[position]
 	n := inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), lengthMax)

@@ -82,8 +82,8 @@ type zone struct {
 }
 
 const (
-	// unitsPerHint is the number of units per entry of geometry.segmentHints. A smaller value needs more memory, and a larger
-	// one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
+	// unitsPerHint is the number of units per entry of geometry.segmentHints. A smaller value needs more memory, and a
+	// larger one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
 	unitsPerHint = 16
 
 	// unitsPerGeneralRow is the length of the artificial rows into which general admission is divided, so that a search
@@ -113,8 +113,8 @@ func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.Alloc
 	return buildGeometry(spec, growthSteps, soldAs)
 }
 
-// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and places in growthSteps do not add up
-// to the section sizes in spec.
+// restoreGeometry rebuilds the geometry from a snapshot. It returns false if the rows and places in growthSteps do not
+// add up to the section sizes in spec.
 func restoreGeometry(spec *command.EventSpec, growthSteps []command.Growth) (*geometry, bool) {
 	for _, g := range growthSteps {
 		if int(g.Section) >= len(spec.Sections) || g.Count == 0 || g.Count > holdfast.UnitsPerEventMax {
@@ -272,9 +272,9 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 	g.segments = append(g.segments, segment{first: g.unitCount, row: uint32(len(g.rows))})
 }
 
-// beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and wheelchair
-// spaces, and sets *tier to the range's tier. It reports whether a new segment must begin at u, which is the case after
-// an aisle or a change of tier.
+// beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and
+// wheelchair spaces, and sets *tier to the range's tier. It reports whether a new segment must begin at u, which is the
+// case after an aisle or a change of tier.
 func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
 	if seats.Aisle {
 		g.afterAisle.add(u, g.unitCount)

@@ -29,8 +29,8 @@ type Inventory struct {
 // unit is the stored state of one unit. Every state change reads both fields, so they are kept side by side: in a large
 // event, cache misses take most of the time.
 type unit struct {
-	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of the
-	// seat's hold or order, or 0 for a free or blocked seat.
+	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
+	// the seat's hold or order, or 0 for a free or blocked seat.
 	stateAndOwner uint32
 	// next chains the seats of one hold into a list. Its lowest linkBits bits hold the next seat's index plus one, or 0
 	// at the end of the list. The higher bits hold the seat's price type. The field is 0 if the seat is not in a hold.
@@ -222,8 +222,8 @@ func (inv *Inventory) Allocation(u holdfast.SeatIndex) holdfast.AllocationIndex 
 	return inv.geometry.allocation(u)
 }
 
-// GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines the
-// unit numbers: see command.NewLayout.
+// GrowthSteps lists the event's rows and general-admission places in the order they were added. That order determines
+// the unit numbers: see command.NewLayout.
 func (inv *Inventory) GrowthSteps() []command.Growth { return inv.geometry.growthSteps }
 
 // Next returns the next unit of the same hold, or fsm.NoSeat after the last one.
@@ -286,8 +286,8 @@ func (inv *Inventory) TakenInTier(t holdfast.TierIndex) (count uint32) {
 	return count
 }
 
-// ByAllocation returns the number of seats in each state, per allocation. Seats count under the allocation that they are
-// sold as now (see SetSpec), so sponsors' seats that have gone on general sale count as holdfast.Public.
+// ByAllocation returns the number of seats in each state, per allocation. Seats count under the allocation that they
+// are sold as now (see SetSpec), so sponsors' seats that have gone on general sale count as holdfast.Public.
 func (inv *Inventory) ByAllocation() []Counts {
 	sums := make([]Counts, inv.geometry.allocationCount)
 	for zoneIndex := range inv.zoneCounts {
@@ -360,8 +360,8 @@ func (inv *Inventory) Check() (problems []string) {
 	return problems
 }
 
-// Write writes the inventory to a snapshot: first the order in which rows were added (see GrowthSteps), then the state of
-// each seat.
+// Write writes the inventory to a snapshot: first the order in which rows were added (see GrowthSteps), then the state
+// of each seat.
 func (inv *Inventory) Write(f *frame.Writer) {
 	f.Record()
 	f.U32(uint32(len(inv.geometry.growthSteps)))

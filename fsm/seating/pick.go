@@ -148,8 +148,8 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	return 0
 }
 
-// pickSpecificSeats picks the specific seats that the request lists. If several are unavailable for different reasons, it
-// returns the Outcome with the lowest value.
+// pickSpecificSeats picks the specific seats that the request lists. If several are unavailable for different reasons,
+// it returns the Outcome with the lowest value.
 func (p *Picker) pickSpecificSeats(inv *Inventory, req *Request) holdfast.Outcome {
 	refusal := holdfast.OK
 	for i := range req.Selections {
@@ -292,8 +292,8 @@ func (inv *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLengt
 	return length, row
 }
 
-// doubledMidpoint returns the unit number at the middle of the row, times two. Doubling keeps it an integer when the middle
-// lies between two seats.
+// doubledMidpoint returns the unit number at the middle of the row, times two. Doubling keeps it an integer when the
+// middle lies between two seats.
 func (r *row) doubledMidpoint() uint32 { return 2*r.first + uint32(r.count) - 1 }
 
 // runTarget describes the adjacent seats that a search in a row looks for.
@@ -332,8 +332,8 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	return best
 }
 
-// betterCandidate returns the better of two candidates. a.found may be false, but b.found must be true. Ties go to a, so the
-// caller must pass the candidate with the lower unit numbers as a.
+// betterCandidate returns the better of two candidates. a.found may be false, but b.found must be true. Ties go to a,
+// so the caller must pass the candidate with the lower unit numbers as a.
 func betterCandidate(a, b candidate) candidate {
 	if !a.found || a.leavesOrphan && !b.leavesOrphan || a.leavesOrphan == b.leavesOrphan && b.offCenter < a.offCenter {
 		return b
@@ -397,7 +397,8 @@ func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex)
 	}
 }
 
-// doubledMidpointOfChoice returns the midpoint of the seats that the buyer chose in row r, doubled so that it is an integer.
+// doubledMidpointOfChoice returns the midpoint of the seats that the buyer chose in row r, doubled so that it is an
+// integer.
 func (p *Picker) doubledMidpointOfChoice(r *row) uint32 {
 	from, _ := slices.BinarySearch(p.specificSeats, holdfast.SeatIndex(r.first))
 	to, _ := slices.BinarySearch(p.specificSeats, holdfast.SeatIndex(r.first+uint32(r.count)))

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A reference implementation of the rules in geometry.go, pick.go and orphan.go. It is slow but simple: it has no indexes
-// and checks every seat of every row.
+// A reference implementation of the rules in geometry.go, pick.go and orphan.go. It is slow but simple: it has no
+// indexes and checks every seat of every row.
 
 // referenceUnit is the location of one unit.
 type referenceUnit struct {
@@ -97,7 +97,8 @@ func (h *referenceInventory) isOrphan(row []int, p int) bool {
 	return h.freeAt(row, p) && (h.units[row[p]].aisle || !h.freeAt(row, p-1)) && (!h.freeAt(row, p+1) || h.units[row[p+1]].aisle)
 }
 
-// createsOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
+// createsOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free
+// neighbour.
 func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	before := make([]bool, len(row))
 	for p := range row {

@@ -28,7 +28,7 @@ var checkout = Workload{
 
 // buy holds seats and pays for them, or abandons the visit. It reports false if no seats could be held.
 func (v *visit) buy() bool {
-	want := visitor.SeatSelection{Best: &visitor.Best{Count: 1 + v.random.IntN(4), Apart: true}}
+	want := visitor.SeatSelection{Best: &visitor.Best{Count: 1 + v.random.IntN(4), AllowSplit: true}}
 	key, hold := visitor.NewKey(), visitor.Hold{}
 	err := v.retry(func(ctx context.Context) (err error) { hold, err = v.Hold(ctx, key, want); return err })
 	defer v.repeatHold(key, want, hold.ID, err)

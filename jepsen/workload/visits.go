@@ -253,7 +253,7 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 func entryRef(event client.EventRef, p visitor.QueueEntry, key string) client.QueueEntryRef {
 	ref := client.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
 	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a malformed key causes an error later, when the entry is read
-	for _, text := range p.Path {
+	for _, text := range p.Proof {
 		var hash draw.Hash
 		_, _ = hex.Decode(hash[:], []byte(text))
 		ref.Path = append(ref.Path, hash)

@@ -42,8 +42,8 @@ type Report struct {
 // the index of the last entry before the gap. From is the index of the checkpoint from which a replay continues.
 type Gap struct{ After, From uint64 }
 
-// VerifyError reports that an archive violates the rules of the state machine, or that it is damaged. Any other error from
-// Verify means that the archive could not be checked.
+// VerifyError reports that an archive violates the rules of the state machine, or that it is damaged. Any other error
+// from Verify means that the archive could not be checked.
 type VerifyError struct {
 	Index uint64 // index of the offending entry, or of the last entry before the damage
 	// CommandIndex is the position of the offending command in the entry, or -1 if no single command is at fault.

@@ -14,8 +14,8 @@ import (
 const (
 	// HeadroomDefault is the free space, in bytes, below which new holds are refused.
 	HeadroomDefault = 256 << 20
-	// The ballast file takes up 1/ballastDivisor of the headroom. It is deleted when free disk space falls below half the
-	// file's size.
+	// The ballast file takes up 1/ballastDivisor of the headroom. It is deleted when free disk space falls below half
+	// the file's size.
 	ballastDivisor = 4
 
 	spaceCheckInterval = time.Second

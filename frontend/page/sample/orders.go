@@ -13,7 +13,7 @@ func QR() []byte {
 	var b strings.Builder
 	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`)
 	for i, mix := 0, uint32(7); i < 625; i++ {
-		if mix = mix*1664525 + 1013904223; mix>>31 == 1 && !eye(i%25, i/25, 8) {
+		if mix = mix*1664525 + 1013904223; mix>>31 == 1 && !inCornerMarker(i%25, i/25, 8) {
 			fmt.Fprintf(&b, "M%d %dh1v1h-1z", i%25, i/25)
 		}
 	}
@@ -24,7 +24,7 @@ func QR() []byte {
 	return []byte(b.String())
 }
 
-func eye(x, y, size int) bool {
+func inCornerMarker(x, y, size int) bool {
 	return x < size && y < size || x >= 25-size && y < size || x < size && y >= 25-size
 }
 
@@ -71,7 +71,7 @@ func orders() []State {
 	}
 }
 
-func rest() []State {
+func otherPages() []State {
 	waitlist := variants("waitlist-", (*page.Pages).Waitlist, func() page.WaitlistView {
 		return page.WaitlistView{Frame: frame(), Event: Head(), Sale: page.Sale{State: holdfast.SaleOpen, Total: 2840}, Tiers: Tiers(), Sections: Sections(), PerHold: 6,
 			Joinable: true, Length: 41, NeedsMail: true, Request: page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}}

@@ -74,7 +74,7 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: count}})
 	}
 	if n := min(count, seats); n > 0 {
-		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: n, Apart: true}})
+		wants = append(wants, visitor.SeatSelection{Best: &visitor.Best{Count: n, AllowSplit: true}})
 	}
 	for _, sec := range s.Sections {
 		if n := min(count, sec.Free); sec.General && n > 0 {
