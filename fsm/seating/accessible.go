@@ -55,8 +55,8 @@ func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) boo
 	return req.Allocation == holdfast.Public && unitAllocation == accessible && inv.isOnGeneralSale(req, &inv.geometry.zones[inv.geometry.zoneOf(u)])
 }
 
-// pickWheelchair appends sel.Count adjacent free seats to units, at least one of which is a wheelchair space. If there
-// are no such seats, it appends nothing. In the first section that has a match, it prefers the seats that use the
+// pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If
+// there are no such seats, it appends nothing. In the first section that has a match, it prefers the seats that use the
 // fewest wheelchair spaces, and then the front row.
 func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
 	g, count := inv.geometry, uint32(sel.Count)

@@ -12,7 +12,7 @@ import (
 // geometry maps each unit of an event to its row, segment and zone (see the package comment for these terms). It is
 // immutable, so concurrent readers can share it; changing the spec creates a new geometry.
 //
-// A unit keeps its number for life. When an update of the spec adds rows, their units are numbered after all existing
+// A unit's number never changes. When an update of the spec adds rows, their units are numbered after all existing
 // ones. The numbering therefore depends on both the spec and the order in which rows were added (growthSteps).
 type geometry struct {
 	growthSteps        []command.Growth // the rows and general-admission places, in the order they were added
@@ -31,11 +31,12 @@ type geometry struct {
 	afterAisle         unitSet            // seats with an aisle between them and the seat before
 	wheelchairs        unitSet            // wheelchair spaces
 
-	// removedUnits counts the seats that the organizer has removed (see removal.go). Keys set only section and tier.
+	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. The other
+	// fields of the keys are zero.
 	removedUnits map[zone]int
 
-	// soldAs says under which allocation the seats of each allocation are sold now: see Inventory.SetSpec. Zones use
-	// the result of this mapping.
+	// soldAs[i] is the allocation under which the seats of allocation i are sold now: see Inventory.SetSpec. The zones
+	// have these mapped allocations.
 	soldAs []holdfast.AllocationIndex
 	// specAllocations has each unit's allocation in the spec, before soldAs is applied. It is nil if soldAs is nil.
 	specAllocations []holdfast.AllocationIndex

@@ -6,10 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// An organizer can remove seats from an event. Their unit numbers must not shift, so removed seats stay in the
-// inventory as Blocked units. The spec records how many units are removed under each removal key
-// (command.Layout.RemovalKey): a numbered seat has a key of its own, and all places of a general-admission section
-// share one.
+// An organizer can remove seats from an event. Unit numbers must not shift, so removed seats stay in the inventory as
+// Blocked units. Removed units are counted per removal key (command.Layout.RemovalKey). Each numbered seat has its own
+// key. All places of a general-admission section share one key, because they are interchangeable.
 
 // Layout returns the mapping between unit numbers and seat names. spec must be the event's current spec.
 func (inv *Inventory) Layout(spec *command.EventSpec) *command.Layout {

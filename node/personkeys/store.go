@@ -2,8 +2,8 @@
 // in the Raft log, from which it cannot be deleted. The keys are kept outside the log, so that destroying them on every
 // member erases the data.
 //
-// Each key belongs to one hold (a reservation, or the order that it became). A hold gets a new key whenever its buyer
-// enters different data, and a random salt tells its keys apart. To erase a hold means to destroy all its keys.
+// Each key belongs to one hold (a reservation, or the order that it became). A hold can have several keys, for example
+// if its buyer corrects their name; a salt tells them apart. To erase a hold means to destroy all its keys.
 //
 // Start with Store. See keyIndex for why the keys need no consensus, keyFiles for the file format, and sync.go for
 // replication.
