@@ -16,23 +16,23 @@ import (
 
 // checkResult is the output of the check command for one file.
 type checkResult struct {
-	File       string            `json:"file"`
-	Workload   string            `json:"workload"`
-	Operations int               `json:"operations"`
-	Violations []check.Violation `json:"violations"`
-	Unknown    int               `json:"unknown_checks"`
+	File            string            `json:"file"`
+	Workload        string            `json:"workload"`
+	Operations      int               `json:"operations"`
+	Violations      []check.Violation `json:"violations"`
+	UndecidedChecks int               `json:"unknown_checks"`
 }
 
 func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) error {
 	set := flag.NewFlagSet("jepsen check FILE…", flag.ContinueOnError)
 	edn := set.Bool("edn", false, "print the operations as a Jepsen history in EDN, without checking them")
 	page := set.String("draw", "", "draw the smallest part of the history that is impossible, as an HTML page in this `file`; for one history only")
-	form := set.String("o", "text", "text or json")
-	files, err := parse(set, args, stderr)
+	format := set.String("o", "text", "text or json")
+	files, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err
 	}
-	if len(files) == 0 || *form != "text" && *form != "json" || *page != "" && len(files) > 1 {
+	if len(files) == 0 || *format != "text" && *format != "json" || *page != "" && len(files) > 1 {
 		return fmt.Errorf("%w: jepsen check [--edn] [--draw PAGE] [-o text|json] FILE…", errUsage)
 	}
 	failed := false
@@ -42,7 +42,7 @@ func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) er
 			return err
 		}
 		if *edn {
-			if err := h.EDN(stdout); err != nil {
+			if err := h.WriteEDN(stdout); err != nil {
 				return err
 			}
 			continue
@@ -50,7 +50,7 @@ func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) er
 		c := checkResult{File: file, Workload: h.Workload, Operations: h.Count(), Violations: check.Check(h)}
 		for _, v := range c.Violations {
 			if v.Check == check.Undecided {
-				c.Unknown++
+				c.UndecidedChecks++
 			}
 		}
 		failed = failed || len(c.Violations) > 0
@@ -59,7 +59,7 @@ func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) er
 				return err
 			}
 		}
-		if err := c.print(stdout, *form); err != nil {
+		if err := c.print(stdout, *format); err != nil {
 			return err
 		}
 	}
@@ -69,8 +69,8 @@ func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) er
 	return nil
 }
 
-func (c checkResult) print(to io.Writer, form string) error {
-	if form == "json" {
+func (c checkResult) print(to io.Writer, format string) error {
+	if format == "json" {
 		if c.Violations == nil {
 			c.Violations = []check.Violation{}
 		}

@@ -26,20 +26,20 @@ type dstResult struct {
 	Faults         int          `json:"faults"`
 	Entries        int          `json:"entries"`
 	Commands       int          `json:"commands"`
-	Calls          int          `json:"provider_calls"`
+	ProviderCalls  int          `json:"provider_calls"`
 	Orders         int          `json:"orders"`
-	Trace          string       `json:"trace"` // hash over the traces of all seeds, in seed order
+	TraceHash      string       `json:"trace"` // hash over the traces of all seeds, in seed order
 	Seconds        float64      `json:"seconds"`
 	SeedsPerMinute float64      `json:"seeds_per_minute"`
 	Violations     int          `json:"violations"`
-	Found          []dstFailure `json:"found,omitempty"`
+	Failures       []dstFailure `json:"found,omitempty"`
 }
 
 // dstFailure reports a seed whose simulation failed a check. It includes the smallest plan (list of buyers and faults)
 // found that fails the same check.
 type dstFailure struct {
 	Seed        uint64        `json:"seed"`
-	Violated    dst.Violation `json:"violated"`
+	Violation   dst.Violation `json:"violated"`
 	Steps       int           `json:"steps"` // steps in the minimised plan
 	Description []string      `json:"story"`
 	Plan        dst.Plan      `json:"plan"`
@@ -60,27 +60,27 @@ func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	file := set.String("plan", "", "play the plan in this file instead of generated ones")
 	stop := set.Bool("fail-fast", false, "stop after the first violation")
 	trace := set.Bool("trace", false, "print every event of the first play to standard error")
-	form := set.String("o", "text", "text or json")
-	rest, err := parse(set, args, stderr)
+	format := set.String("o", "text", "text or json")
+	rest, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err
 	}
-	if len(rest) > 0 || *form != "text" && *form != "json" || *seeds < 1 || *steps < 1 || *steps > 10_000 || *span < time.Second || *span > 24*time.Hour {
+	if len(rest) > 0 || *format != "text" && *format != "json" || *seeds < 1 || *steps < 1 || *steps > 10_000 || *span < time.Second || *span > 24*time.Hour {
 		return fmt.Errorf("%w: see jepsen dst -h", errUsage)
 	}
-	draw := func(seed uint64) dst.Plan { return dst.NewPlan(seed, *steps, *span) }
+	planFor := func(seed uint64) dst.Plan { return dst.NewPlan(seed, *steps, *span) }
 	if *file != "" {
 		plan, err := readPlan(*file)
 		if err != nil {
 			return err
 		}
-		draw, *seeds, *first = func(uint64) dst.Plan { return plan }, 1, plan.Seed
+		planFor, *seeds, *first = func(uint64) dst.Plan { return plan }, 1, plan.Seed
 	}
 	out := dstResult{FirstSeed: *first}
 	began := time.Now()
 	sum := fnv.New64a()
 	for seed := *first; out.Seeds < *seeds && ctx.Err() == nil && !(*stop && out.Violations > 0); seed++ {
-		plan := draw(seed)
+		plan := planFor(seed)
 		o := dst.Play(plan, dst.Options{Trace: *trace && out.Seeds == 0})
 		for _, line := range o.Trace {
 			fmt.Fprintln(stderr, line)
@@ -91,13 +91,13 @@ func dstCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 			o.Violation = &dst.Violation{Check: "trace", Detail: "two runs of the same plan have different traces"}
 			out.Violations++
 		}
-		if o.Violation != nil && len(out.Found) < minimisedMax {
-			out.Found = append(out.Found, smallest(seed, plan, *o.Violation))
+		if o.Violation != nil && len(out.Failures) < minimisedMax {
+			out.Failures = append(out.Failures, minimiseFailure(seed, plan, *o.Violation))
 		}
 	}
-	out.Trace, out.Seconds = fmt.Sprintf("%016x", sum.Sum64()), time.Since(began).Seconds()
+	out.TraceHash, out.Seconds = fmt.Sprintf("%016x", sum.Sum64()), time.Since(began).Seconds()
 	out.SeedsPerMinute = float64(out.Seeds) / out.Seconds * 60
-	return report(stdout, *form, out, out.print, out.Violations)
+	return printResult(stdout, *format, out, out.print, out.Violations)
 }
 
 func readPlan(file string) (plan dst.Plan, err error) {
@@ -115,33 +115,33 @@ func (out *dstResult) add(plan dst.Plan, o dst.Result) {
 	out.Faults += o.Counts.Faults
 	out.Entries += o.Counts.Entries
 	out.Commands += o.Counts.Commands
-	out.Calls += o.Counts.Calls
+	out.ProviderCalls += o.Counts.ProviderCalls
 	out.Orders += o.Counts.Orders
 	if o.Violation != nil {
 		out.Violations++
 	}
 }
 
-// smallest shrinks a failing plan to as few steps as possible. If the failure cannot be reproduced, which means that
-// the simulation is not deterministic, it reports the original violation.
-func smallest(seed uint64, plan dst.Plan, violated dst.Violation) dstFailure {
+// minimiseFailure shrinks a failing plan to as few steps as possible. If the failure cannot be reproduced, which means
+// that the simulation is not deterministic, it reports the original violation.
+func minimiseFailure(seed uint64, plan dst.Plan, violated dst.Violation) dstFailure {
 	small, o, _ := dst.Minimise(plan, dst.Options{})
 	if o.Violation != nil {
 		violated = *o.Violation
 	}
-	return dstFailure{Seed: seed, Violated: violated, Steps: len(small.Steps), Description: strings.Split(strings.TrimSpace(small.Describe()), "\n"), Plan: small}
+	return dstFailure{Seed: seed, Violation: violated, Steps: len(small.Steps), Description: strings.Split(strings.TrimSpace(small.Describe()), "\n"), Plan: small}
 }
 
 func (out *dstResult) print(to io.Writer) error {
 	fmt.Fprintf(to, "%d seeds from %d: %d steps, %d faults, %.1f virtual hours, %d entries with %d commands, %d provider calls, %d orders\n",
-		out.Seeds, out.FirstSeed, out.Steps, out.Faults, out.VirtualHours, out.Entries, out.Commands, out.Calls, out.Orders)
-	fmt.Fprintf(to, "%.1f s, %.0f seeds a minute; hash of all traces %s\n%d violations\n", out.Seconds, out.SeedsPerMinute, out.Trace, out.Violations)
-	for _, f := range out.Found {
+		out.Seeds, out.FirstSeed, out.Steps, out.Faults, out.VirtualHours, out.Entries, out.Commands, out.ProviderCalls, out.Orders)
+	fmt.Fprintf(to, "%.1f s, %.0f seeds a minute; hash of all traces %s\n%d violations\n", out.Seconds, out.SeedsPerMinute, out.TraceHash, out.Violations)
+	for _, f := range out.Failures {
 		plan, err := json.Marshal(f.Plan)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(to, "\nseed %d: %s\n  %s\n  as a file for --plan: %s\n", f.Seed, f.Violated, strings.Join(f.Description, "\n  "), plan)
+		fmt.Fprintf(to, "\nseed %d: %s\n  %s\n  as a file for --plan: %s\n", f.Seed, f.Violation, strings.Join(f.Description, "\n  "), plan)
 	}
 	return nil
 }

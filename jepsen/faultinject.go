@@ -18,13 +18,13 @@ import (
 
 // faultInjectOptions are the flags of the faultinject command.
 type faultInjectOptions struct {
-	faults  string
-	levels  string
-	budget  time.Duration
-	all     bool
-	network string
-	dir     string
-	form    string
+	faults    string
+	levels    string
+	budget    time.Duration
+	allLevels bool
+	network   string
+	dir       string
+	format    string
 }
 
 func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -33,38 +33,38 @@ func faultInjectCommand(ctx context.Context, args []string, stdout, stderr io.Wr
 	set.StringVar(&o.faults, "fault", "all", "all, or a comma-separated list of: "+strings.Join(faultNames(), " "))
 	set.StringVar(&o.levels, "level", "all", "all, or a comma-separated list of: "+strings.Join(levelNames(), " "))
 	set.DurationVar(&o.budget, "budget", time.Minute, "how long a level searches for one fault; starting, recovery and checking take longer")
-	set.BoolVar(&o.all, "all-levels", false, "run all levels on each fault, also after one has detected it, to fill the table")
+	set.BoolVar(&o.allLevels, "all-levels", false, "run all levels on each fault, also after one has detected it, to fill the table")
 	set.StringVar(&o.network, "network", "loopback", "network of real processes: loopback, namespaces or auto")
 	set.StringVar(&o.dir, "dir", "", "folder for binaries and results; default: a new temporary folder")
-	set.StringVar(&o.form, "o", "text", "text, json, or markdown (the table of docs/verification.md)")
-	rest, err := parse(set, args, stderr)
+	set.StringVar(&o.format, "o", "text", "text, json, or markdown (the table of docs/verification.md)")
+	rest, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err
 	}
-	if len(rest) > 0 || o.form != "text" && o.form != "json" && o.form != "markdown" || o.budget < 5*time.Second {
+	if len(rest) > 0 || o.format != "text" && o.format != "json" && o.format != "markdown" || o.budget < 5*time.Second {
 		return fmt.Errorf("%w: see jepsen faultinject -h", errUsage)
 	}
-	rows, err := selectByName("fault", o.faults, faultCases(), func(r faultCase) string { return string(r.fault) })
+	cases, err := selectByName("fault", o.faults, faultCases(), func(fc faultCase) string { return string(fc.fault) })
 	if err != nil {
 		return err
 	}
-	levels, err := selectByName("level", o.levels, testLevels(), func(l testLevel) string { return l.name })
+	levels, err := selectByName("level", o.levels, testLevels(), func(level testLevel) string { return level.name })
 	if err != nil {
 		return err
 	}
 	if o.dir, err = outputDir(o.dir, "faultinject"); err != nil {
 		return err
 	}
-	b := &faultInjector{options: o, rows: rows, log: slog.New(slog.NewTextHandler(stderr, nil)), controlDone: map[string]bool{}}
-	result, err := b.run(ctx, levels)
+	inj := &faultInjector{options: o, cases: cases, log: slog.New(slog.NewTextHandler(stderr, nil)), controlDone: map[string]bool{}}
+	result, err := inj.run(ctx, levels)
 	if err != nil {
 		return err
 	}
 	printText := result.print
-	if o.form == "markdown" {
-		printText = result.table
+	if o.format == "markdown" {
+		printText = result.printTable
 	}
-	return report(stdout, o.form, result, printText, len(result.Undetected))
+	return printResult(stdout, o.format, result, printText, len(result.Undetected))
 }
 
 func faultNames() (names []string) {
@@ -75,8 +75,8 @@ func faultNames() (names []string) {
 }
 
 func levelNames() (names []string) {
-	for _, l := range testLevels() {
-		names = append(names, l.name)
+	for _, level := range testLevels() {
+		names = append(names, level.name)
 	}
 	return names
 }
@@ -88,7 +88,7 @@ type faultInjectResult struct {
 	Undetected []faultinject.Fault `json:"undetected"`
 	Seconds    float64             `json:"seconds"`
 	Controls   []controlRun        `json:"controls"`
-	NotRun     []notRun            `json:"not_run"` // test levels that cannot run on this machine
+	NotRun     []skipped           `json:"not_run"` // test levels that cannot run on this machine
 	Faults     []faultResult       `json:"faults"`
 }
 
@@ -103,17 +103,17 @@ type faultResult struct {
 	Fault     faultinject.Fault `json:"fault"`
 	Invariant string            `json:"invariant"`
 	What      string            `json:"what"`
-	Attempts  []attempt         `json:"attempts"` // one per test level, in the order in which they ran
+	Levels    []levelResult     `json:"attempts"` // one per test level, in the order in which they ran
 }
 
-// attempt is the result of running one test level with one fault injected.
-type attempt struct {
+// levelResult is the result of running one test level with one fault injected.
+type levelResult struct {
 	Level    string  `json:"level"`
 	Detected bool    `json:"detected"`
 	Seconds  float64 `json:"seconds"`
 	Check    string  `json:"check,omitempty"` // the check or the test that detected the fault
-	// Message is the failure message of the check that detected the fault. If none did, it describes any other failure
-	// of the test run.
+	// Message is the failure message of the check that detected the fault. If the fault was not detected, Message
+	// describes any other failure of the test run.
 	Message  string `json:"message,omitempty"`
 	noResult bool   // the test run crashed or timed out, so it proves nothing
 }
@@ -122,7 +122,7 @@ type attempt struct {
 // see testLevels.
 type faultInjector struct {
 	options     faultInjectOptions
-	rows        []faultCase
+	cases       []faultCase
 	log         *slog.Logger
 	controlDone map[string]bool // names of the test levels that have already been run without a fault
 	result      faultInjectResult
@@ -130,55 +130,55 @@ type faultInjector struct {
 
 // run injects each fault in turn and runs the test levels (such as unit tests and simulations) against it, cheapest
 // first. Before a level is first used, it is built and must pass once with no fault injected.
-func (b *faultInjector) run(ctx context.Context, levels []testLevel) (*faultInjectResult, error) {
+func (inj *faultInjector) run(ctx context.Context, levels []testLevel) (*faultInjectResult, error) {
 	began := time.Now()
-	b.result.Undetected, b.result.Controls, b.result.Faults = []faultinject.Fault{}, []controlRun{}, []faultResult{}
-	b.result.NotRun = []notRun{}
-	levels = slices.DeleteFunc(slices.Clone(levels), func(l testLevel) bool {
-		if l.unavailable == nil || l.unavailable() == nil {
+	inj.result.Undetected, inj.result.Controls, inj.result.Faults = []faultinject.Fault{}, []controlRun{}, []faultResult{}
+	inj.result.NotRun = []skipped{}
+	levels = slices.DeleteFunc(slices.Clone(levels), func(level testLevel) bool {
+		if level.unavailable == nil || level.unavailable() == nil {
 			return false
 		}
-		b.result.NotRun = append(b.result.NotRun, notRun{l.name, l.unavailable().Error()})
+		inj.result.NotRun = append(inj.result.NotRun, skipped{level.name, level.unavailable().Error()})
 		return true
 	})
-	for i := range b.rows {
-		if err := b.runFault(ctx, &b.rows[i], levels); err != nil {
+	for i := range inj.cases {
+		if err := inj.runFault(ctx, &inj.cases[i], levels); err != nil {
 			return nil, err
 		}
 	}
-	b.result.Injected, b.result.Seconds = len(b.rows), time.Since(began).Seconds()
-	return &b.result, nil
+	inj.result.Injected, inj.result.Seconds = len(inj.cases), time.Since(began).Seconds()
+	return &inj.result, nil
 }
 
 // runFault runs the test levels that cover one fault, and records which of them detect it.
-func (b *faultInjector) runFault(ctx context.Context, row *faultCase, levels []testLevel) error {
-	f, caught := faultResult{Fault: row.fault, Attempts: []attempt{}}, false
+func (inj *faultInjector) runFault(ctx context.Context, fc *faultCase, levels []testLevel) error {
+	f, caught := faultResult{Fault: fc.fault, Levels: []levelResult{}}, false
 	for _, d := range faultinject.All() {
-		if d.Fault == row.fault {
+		if d.Fault == fc.fault {
 			f.Invariant, f.What = d.Invariant, d.What
 		}
 	}
-	for _, l := range levels {
-		if !l.covers(row) || caught && !b.options.all {
+	for _, level := range levels {
+		if !level.covers(fc) || caught && !inj.options.allLevels {
 			continue
 		}
-		if err := b.runControl(ctx, l); err != nil {
+		if err := inj.runControl(ctx, level); err != nil {
 			return err
 		}
-		s, err := b.runLevel(ctx, l, []faultCase{*row}, row.fault)
+		res, err := inj.runLevel(ctx, level, []faultCase{*fc}, fc.fault)
 		if err != nil {
-			return fmt.Errorf("level %s with fault %s: %w", l.name, row.fault, err)
+			return fmt.Errorf("level %s with fault %s: %w", level.name, fc.fault, err)
 		}
-		b.log.Info("looked", "fault", row.fault, "level", l.name, "caught", s.Detected, "check", s.Check, "seconds", s.Seconds, "says", s.Message)
-		caught = caught || s.Detected
-		f.Attempts = append(f.Attempts, s)
+		inj.log.Info("looked", "fault", fc.fault, "level", level.name, "caught", res.Detected, "check", res.Check, "seconds", res.Seconds, "says", res.Message)
+		caught = caught || res.Detected
+		f.Levels = append(f.Levels, res)
 	}
 	if caught {
-		b.result.Detected++
+		inj.result.Detected++
 	} else {
-		b.result.Undetected = append(b.result.Undetected, row.fault)
+		inj.result.Undetected = append(inj.result.Undetected, fc.fault)
 	}
-	b.result.Faults = append(b.result.Faults, f)
+	inj.result.Faults = append(inj.result.Faults, f)
 	return nil
 }
 
@@ -187,43 +187,43 @@ var errControlFailed = errors.New("the level fails or times out without any faul
 var errFalsePositive = errors.New("the level reports a violation without any fault, so its detections prove nothing")
 
 // runControl runs all of a level's tests once with no fault injected.
-func (b *faultInjector) runControl(ctx context.Context, l testLevel) error {
-	if b.controlDone[l.name] {
+func (inj *faultInjector) runControl(ctx context.Context, level testLevel) error {
+	if inj.controlDone[level.name] {
 		return nil
 	}
-	b.controlDone[l.name] = true
-	var aimed []faultCase
-	for _, r := range b.rows {
-		if l.covers(&r) {
-			aimed = append(aimed, r)
+	inj.controlDone[level.name] = true
+	var covered []faultCase
+	for _, fc := range inj.cases {
+		if level.covers(&fc) {
+			covered = append(covered, fc)
 		}
 	}
-	err := b.build(ctx, l)
+	err := inj.build(ctx, level)
 	if err != nil {
 		return err
 	}
-	s, err := b.runLevel(ctx, l, aimed, "")
+	res, err := inj.runLevel(ctx, level, covered, "")
 	switch {
 	case err != nil:
-	case s.noResult:
-		err = fmt.Errorf("%w: %s", errControlFailed, s.Message)
-	case s.Message != "":
-		err = fmt.Errorf("%w: %s", errFalsePositive, s.Message)
+	case res.noResult:
+		err = fmt.Errorf("%w: %s", errControlFailed, res.Message)
+	case res.Message != "":
+		err = fmt.Errorf("%w: %s", errFalsePositive, res.Message)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", l.name, err)
+		return fmt.Errorf("%s: %w", level.name, err)
 	}
-	b.log.Info("looked", "fault", "none", "level", l.name, "seconds", s.Seconds)
-	b.result.Controls = append(b.result.Controls, controlRun{Level: l.name, Seconds: s.Seconds})
+	inj.log.Info("looked", "fault", "none", "level", level.name, "seconds", res.Seconds)
+	inj.result.Controls = append(inj.result.Controls, controlRun{Level: level.name, Seconds: res.Seconds})
 	return nil
 }
 
 // runLevel runs and times a test level for the given cases, with fault f injected. An empty f injects nothing.
-func (b *faultInjector) runLevel(ctx context.Context, l testLevel, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
+func (inj *faultInjector) runLevel(ctx context.Context, level testLevel, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 	began := time.Now()
-	s, err = l.run(ctx, b, rows, f)
-	s.Level, s.Seconds = l.name, float64(time.Since(began).Milliseconds())/1000
-	return s, err
+	res, err = level.run(ctx, inj, cases, f)
+	res.Level, res.Seconds = level.name, float64(time.Since(began).Milliseconds())/1000
+	return res, err
 }
 
 func (r *faultInjectResult) print(to io.Writer) error {
@@ -235,11 +235,11 @@ func (r *faultInjectResult) print(to io.Writer) error {
 	}
 	for _, f := range r.Faults {
 		fmt.Fprintf(to, "%-17s %-3s %s\n", f.Fault, f.Invariant, f.What)
-		for _, s := range f.Attempts {
-			if s.Detected {
-				fmt.Fprintf(to, "  %-7s %6.1f s  %s: %s\n", s.Level, s.Seconds, s.Check, s.Message)
+		for _, res := range f.Levels {
+			if res.Detected {
+				fmt.Fprintf(to, "  %-7s %6.1f s  %s: %s\n", res.Level, res.Seconds, res.Check, res.Message)
 			} else {
-				fmt.Fprintf(to, "  %-7s %6.1f s  not detected: %s\n", s.Level, s.Seconds, s.Message)
+				fmt.Fprintf(to, "  %-7s %6.1f s  not detected: %s\n", res.Level, res.Seconds, res.Message)
 			}
 		}
 	}
@@ -247,18 +247,18 @@ func (r *faultInjectResult) print(to io.Writer) error {
 	return err
 }
 
-// table prints a Markdown table that shows which test level detected each fault, and how many seconds it took.
-func (r *faultInjectResult) table(to io.Writer) error {
+// printTable prints a Markdown table that shows which test level detected each fault, and how many seconds it took.
+func (r *faultInjectResult) printTable(to io.Writer) error {
 	fmt.Fprintf(to, "| fault | | effect | %s |\n|---|---|---|%s\n", strings.Join(levelNames(), " | "), strings.Repeat("---:|", len(levelNames())))
 	for _, f := range r.Faults {
 		fmt.Fprintf(to, "| `%s` | %s | %s |", f.Fault, f.Invariant, f.What)
 		for _, level := range levelNames() {
 			cell := ""
-			for _, s := range f.Attempts {
+			for _, res := range f.Levels {
 				switch {
-				case s.Level != level:
-				case s.Detected:
-					cell = fmt.Sprintf("%.1f %s", s.Seconds, s.Check)
+				case res.Level != level:
+				case res.Detected:
+					cell = fmt.Sprintf("%.1f %s", res.Seconds, res.Check)
 				default:
 					cell = "not detected"
 				}

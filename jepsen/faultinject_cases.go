@@ -12,7 +12,7 @@ type faultCase struct {
 	checks    []string
 	tests     []testSuite
 	dst       bool   // jepsen dst must detect the fault
-	sim       string // kind of "jepsen sim" plan that exercises the faulty code
+	simPlan   string // kind of "jepsen sim" plan that exercises the faulty code
 	processes *processTarget
 	crashfs   *processTarget // a run on a file system that simulates power failures
 }
@@ -25,9 +25,9 @@ type testSuite struct {
 
 // processTarget selects the "jepsen run" workloads and faults that exercise the faulty code.
 type processTarget struct {
-	workloads []string
-	nemeses   []string
-	snapshots int // log entries between snapshots; 0 uses the default of "jepsen run"
+	workloads       []string
+	nemeses         []string
+	snapshotEntries int // log entries between snapshots; 0 uses the default of "jepsen run"
 }
 
 // testFlags are extra flags for a package's tests. To save time, they stop the rapid property-testing library from
@@ -50,7 +50,8 @@ func storageTests(names ...string) testSuite { return testSuite{"node/storage", 
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
 func settleTests(names ...string) testSuite  { return testSuite{"frontend/settlement", names} }
 
-// Groups of check names that several fault cases share.
+// Groups of checks that several fault cases share: those of the clients' answers, those of the replicas' state, and
+// those that notice a cluster that has stopped working.
 var (
 	answerChecks   = []string{"replay", "linearizable", "order", "log", "final", "durable"}
 	stateChecks    = []string{"replicas", "archive", "invariants"}
@@ -60,46 +61,46 @@ var (
 func faultCases() []faultCase {
 	kill, killAll, isolate := "kill-leader", "kill-all", "isolate-leader"
 	return []faultCase{
-		{fault: faultinject.DoubleSell, dst: true, checks: append([]string{"double_sell", "machine", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, sim: "partitions",
+		{fault: faultinject.DoubleSell, dst: true, checks: append([]string{"double_sell", "machine", "assertion"}, append(answerChecks, stateChecks...)...), tests: []testSuite{replicaSuite, modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}}},
 		{fault: faultinject.OwnerUnchecked, checks: []string{"answers", "replay"}, tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.CounterOff, dst: true, checks: append([]string{"machine"}, stateChecks...), tests: []testSuite{paymentSuite, modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.PartialHold, checks: answerChecks, tests: []testSuite{replicaSuite, fsmTests("TestHoldIsAllOrNothing"), modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.IgnoredExpiry, dst: true, checks: append([]string{"machine", "liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: "partitions",
+		{fault: faultinject.CounterOff, dst: true, checks: append([]string{"machine"}, stateChecks...), tests: []testSuite{paymentSuite, modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
+		{fault: faultinject.PartialHold, checks: answerChecks, tests: []testSuite{replicaSuite, fsmTests("TestHoldIsAllOrNothing"), modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"seats"}}},
+		{fault: faultinject.IgnoredExpiry, dst: true, checks: append([]string{"machine", "liveness"}, append(answerChecks, stateChecks...)...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.EarlyExpiry, dst: true, checks: append([]string{"holds"}, answerChecks...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, sim: "partitions",
+		{fault: faultinject.EarlyExpiry, dst: true, checks: append([]string{"holds"}, answerChecks...), tests: []testSuite{fsmTests("TestHoldExpiresAndReturnsSeats"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
-		{fault: faultinject.WallClock, checks: []string{"clock", "replay"}, sim: "clock-jumps",
+		{fault: faultinject.WallClock, checks: []string{"clock", "replay"}, simPlan: "clock-jumps",
 			processes: &processTarget{workloads: []string{"expiry"}, nemeses: []string{"clock-jump", "clock-strobe"}}},
-		{fault: faultinject.EarlyAck, checks: answerChecks, sim: "crashes",
+		{fault: faultinject.EarlyAck, checks: answerChecks, simPlan: "crashes",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{kill, killAll}}},
-		{fault: faultinject.MinorityWrite, checks: answerChecks, sim: "partitions", processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{isolate}}},
+		{fault: faultinject.MinorityWrite, checks: answerChecks, simPlan: "partitions", processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{isolate}}},
 		{fault: faultinject.MissingSync, checks: append(answerChecks, "liveness"), tests: []testSuite{nodeTests("TestAcknowledgedDataIsOnDisk")},
 			crashfs: &processTarget{workloads: []string{"seats"}, nemeses: []string{"power-cut-all"}}},
-		{fault: faultinject.SnapshotShort, checks: append(answerChecks, stateChecks...), tests: []testSuite{nodeTests("TestNodeRestartsFromSnapshot", "TestReturningFollowerReceivesSnapshot")}, sim: "crashes",
-			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{killAll, kill}, snapshots: 100}},
+		{fault: faultinject.SnapshotShort, checks: append(answerChecks, stateChecks...), tests: []testSuite{nodeTests("TestNodeRestartsFromSnapshot", "TestReturningFollowerReceivesSnapshot")}, simPlan: "crashes",
+			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{killAll, kill}, snapshotEntries: 100}},
 		{fault: faultinject.RestoreUnchecked, checks: append(answerChecks, stateChecks...), tests: []testSuite{fsmTests("TestRestoreDetectsEveryDamage"), storageTests("TestDamagedSnapshotIsRefused")},
-			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"corrupt-snapshot"}, snapshots: 100}},
+			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"corrupt-snapshot"}, snapshotEntries: 100}},
 		{fault: faultinject.WipedVoter, checks: append(answerChecks, "voters"), tests: []testSuite{nodeTests("TestNodeWithEmptyDiskJoinsAsLearner"), storageTests("TestEmptyDiskCreatesNewIdentity")},
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"wiped-voter"}}},
-		{fault: faultinject.StaleRead, checks: append([]string{"clock"}, answerChecks...), tests: []testSuite{nodeTests("TestDisconnectedLeaderRefusesStrictReads")}, sim: "partitions",
+		{fault: faultinject.StaleRead, checks: append([]string{"clock"}, answerChecks...), tests: []testSuite{nodeTests("TestDisconnectedLeaderRefusesStrictReads")}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"seats", "watch"}, nemeses: []string{isolate, "pause-leader"}}},
-		{fault: faultinject.FeedGap, checks: []string{"feed"}, sim: "watch", processes: &processTarget{workloads: []string{"watch"}}},
+		{fault: faultinject.FeedGap, checks: []string{"feed"}, simPlan: "watch", processes: &processTarget{workloads: []string{"watch"}}},
 		{fault: faultinject.LimitLate, checks: answerChecks, tests: []testSuite{fsmTests("TestBuyerLimitCountsHeldAndSoldSeats"), modelSuite}, processes: &processTarget{workloads: []string{"limits"}}},
 		{fault: faultinject.ReusedID, checks: []string{"answers"}, tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.ForgottenOutcome, dst: true, checks: append([]string{"answers", "repeats"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, sim: "partitions",
+		{fault: faultinject.ForgottenOutcome, dst: true, checks: append([]string{"answers", "repeats"}, answerChecks...), tests: []testSuite{fsmTests("TestRetryGetsTheFirstOutcome"), modelSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"seats"}, nemeses: []string{"reset-clients"}}},
-		{fault: faultinject.ForgottenKey, checks: []string{"answers"}, tests: []testSuite{modelSuite}, sim: "checkout", processes: &processTarget{workloads: []string{"checkout"}}},
-		{fault: faultinject.PoisonEntry, checks: livenessChecks, tests: []testSuite{fsmTests("TestReleaseFreesSeatsAtOnce"), modelSuite}, sim: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
+		{fault: faultinject.ForgottenKey, checks: []string{"answers"}, tests: []testSuite{modelSuite}, simPlan: "checkout", processes: &processTarget{workloads: []string{"checkout"}}},
+		{fault: faultinject.PoisonEntry, checks: livenessChecks, tests: []testSuite{fsmTests("TestReleaseFreesSeatsAtOnce"), modelSuite}, simPlan: "partitions", processes: &processTarget{workloads: []string{"expiry"}}},
 		{fault: faultinject.AmountUnchecked, checks: []string{"answers", "money"}, tests: []testSuite{fsmTests("TestFreeAndInvoicedSales"), paymentSuite}, processes: &processTarget{workloads: []string{"seats"}}},
-		{fault: faultinject.VoidForgotten, dst: true, checks: []string{"money", "machine", "invariants", "archive"}, sim: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
-		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, sim: "checkout", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
-		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, sim: "checkout", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
-		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, sim: "queue", tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), sim: "queue", tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
-		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, sim: "queue", tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
+		{fault: faultinject.VoidForgotten, dst: true, checks: []string{"money", "machine", "invariants", "archive"}, simPlan: "checkout", tests: []testSuite{paymentSuite}, processes: &processTarget{workloads: []string{"checkout"}}},
+		{fault: faultinject.RefundLost, dst: true, checks: []string{"money", "machine", "invariants", "archive", "liveness"}, simPlan: "checkout", tests: []testSuite{fsmTests("TestPaymentScenarios"), paymentSuite}},
+		{fault: faultinject.EffectTwice, dst: true, checks: []string{"money"}, simPlan: "checkout", tests: []testSuite{settleTests("TestMoneyMatchesSeatsUnderRandomFaults", "TestRefunds", "TestBankDecisions")}},
+		{fault: faultinject.DrawSteered, checks: []string{"draw", "queue"}, simPlan: "queue", tests: []testSuite{modelSuite}, processes: &processTarget{workloads: []string{"queue"}}},
+		{fault: faultinject.QueueEntryLost, checks: append([]string{"fairness", "answers"}, stateChecks...), simPlan: "queue", tests: []testSuite{replicaSuite, modelSuite}, processes: &processTarget{workloads: []string{"queue"}, nemeses: []string{kill}}},
+		{fault: faultinject.Overtaking, checks: []string{"fairness", "draw", "queue"}, simPlan: "queue", tests: []testSuite{drawTests("TestArrivalDoesNotHelp", "TestHashesAreWhatTheDocumentationSays"), modelSuite},
 			processes: &processTarget{workloads: []string{"queue"}}},
-		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, sim: "partitions",
+		{fault: faultinject.MapOrder, dst: true, checks: append([]string{"feed", "restore"}, stateChecks...), tests: []testSuite{fsmTests("TestHoldsExpireInOrderOfDeadlineAndId"), replicaSuite}, simPlan: "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}}},
 	}
 }

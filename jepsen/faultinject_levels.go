@@ -31,67 +31,67 @@ import (
 type testLevel struct {
 	name string
 	// covers reports whether the level can detect the case's fault.
-	covers func(r *faultCase) bool
+	covers func(fc *faultCase) bool
 	// run runs the level's tests with fault f injected, or with no fault if f is empty. An error means that the tests
 	// could not be run.
-	run func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (attempt, error)
+	run func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (levelResult, error)
 	// unavailable returns an error if the level cannot run on this machine. If the field is nil, the level can always
 	// run.
 	unavailable func() error
 }
 
 func testLevels() []testLevel {
-	onRun, onCrashfs := func(r *faultCase) *processTarget { return r.processes }, func(r *faultCase) *processTarget { return r.crashfs }
+	onRun, onCrashfs := func(fc *faultCase) *processTarget { return fc.processes }, func(fc *faultCase) *processTarget { return fc.crashfs }
 	return []testLevel{
-		{name: "tests", covers: func(r *faultCase) bool { return len(r.tests) > 0 }, run: runTests},
-		{name: "dst", covers: func(r *faultCase) bool { return r.dst }, run: runDST},
-		{name: "sim", covers: func(r *faultCase) bool { return r.sim != "" }, run: runSim},
-		{name: "run", covers: func(r *faultCase) bool { return r.processes != nil }, run: runProcesses("auto", onRun)},
-		{name: "crashfs", covers: func(r *faultCase) bool { return r.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
+		{name: "tests", covers: func(fc *faultCase) bool { return len(fc.tests) > 0 }, run: runTests},
+		{name: "dst", covers: func(fc *faultCase) bool { return fc.dst }, run: runDST},
+		{name: "sim", covers: func(fc *faultCase) bool { return fc.simPlan != "" }, run: runSim},
+		{name: "run", covers: func(fc *faultCase) bool { return fc.processes != nil }, run: runProcesses("auto", onRun)},
+		{name: "crashfs", covers: func(fc *faultCase) bool { return fc.crashfs != nil }, run: runProcesses("crashfs", onCrashfs), unavailable: crashfs.CheckSupported},
 	}
 }
 
 // build compiles the programs that a test level runs, with fault injection enabled. They are separate binaries, so the
 // faults cannot affect this process, which evaluates their output.
-func (b *faultInjector) build(ctx context.Context, l testLevel) error {
-	root, err := cluster.Sources()
+func (inj *faultInjector) build(ctx context.Context, level testLevel) error {
+	root, err := cluster.ModuleRoot()
 	if err != nil {
 		return err
 	}
 	tool := func(args ...string) error {
 		cmd := exec.CommandContext(ctx, "go", args...)
-		cmd.Dir, cmd.Env = root, environment("")
+		cmd.Dir, cmd.Env = root, environmentWithFault("")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 		return nil
 	}
-	switch l.name {
+	switch level.name {
 	case "tests":
-		for pkg := range testsByPackage(b.rows) {
-			if err := tool("test", "-c", "-tags", "faultinject", "-o", b.testBinary(pkg), "./"+pkg); err != nil {
+		for pkg := range testsByPackage(inj.cases) {
+			if err := tool("test", "-c", "-tags", "faultinject", "-o", inj.testBinary(pkg), "./"+pkg); err != nil {
 				return err
 			}
 		}
 	case "dst", "sim":
-		return tool("build", "-tags", "faultinject", "-o", b.harnessBinary(), "./jepsen")
+		return tool("build", "-tags", "faultinject", "-o", inj.harnessBinary(), "./jepsen")
 	case "run", "crashfs":
-		return cluster.Build(b.productBinary(), "faultinject")
+		return cluster.Build(inj.productBinary(), "faultinject")
 	}
 	return nil
 }
 
-func (b *faultInjector) productBinary() string { return filepath.Join(b.options.dir, "holdfast") }
-func (b *faultInjector) harnessBinary() string { return filepath.Join(b.options.dir, "jepsen") }
+func (inj *faultInjector) productBinary() string { return filepath.Join(inj.options.dir, "holdfast") }
+func (inj *faultInjector) harnessBinary() string { return filepath.Join(inj.options.dir, "jepsen") }
 
-func (b *faultInjector) testBinary(pkg string) string {
-	return filepath.Join(b.options.dir, strings.ReplaceAll(pkg, "/", "-")+".test")
+func (inj *faultInjector) testBinary(pkg string) string {
+	return filepath.Join(inj.options.dir, strings.ReplaceAll(pkg, "/", "-")+".test")
 }
 
-// environment returns this process's environment, modified to inject fault f.
-func environment(f faultinject.Fault) []string {
-	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, faultinject.Variable+"=") })
-	return append(env, faultinject.Variable+"="+string(f))
+// environmentWithFault returns this process's environment, modified to inject fault f.
+func environmentWithFault(f faultinject.Fault) []string {
+	env := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, faultinject.EnvVar+"=") })
+	return append(env, faultinject.EnvVar+"="+string(f))
 }
 
 // runProgram runs a program. A non-zero exit is not an error; after a timeout the code is -1.
@@ -100,7 +100,7 @@ func runProgram(ctx context.Context, dir string, f faultinject.Fault, timeout ti
 	defer cancel()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	var out, log bytes.Buffer
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environment(f), &out, &log
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, environmentWithFault(f), &out, &log
 	// Interrupt the program instead of killing it, so that it can stop its own child processes.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
@@ -115,10 +115,10 @@ func runProgram(ctx context.Context, dir string, f faultinject.Fault, timeout ti
 	return out.String(), log.String(), 0, err
 }
 
-func testsByPackage(rows []faultCase) map[string][]string {
+func testsByPackage(cases []faultCase) map[string][]string {
 	all := map[string][]string{}
-	for _, r := range rows {
-		for _, s := range r.tests {
+	for _, fc := range cases {
+		for _, s := range fc.tests {
 			all[s.pkg] = union(all[s.pkg], s.names)
 		}
 	}
@@ -127,34 +127,34 @@ func testsByPackage(rows []faultCase) map[string][]string {
 
 var failedTest = regexp.MustCompile(`(?m)^\s*--- FAIL: (\w+)`)
 
-// runTests runs holdfast's Go tests with fault f injected. The fault counts as detected only if a test listed in rows
+// runTests runs holdfast's Go tests with fault f injected. The fault counts as detected only if a test listed in cases
 // fails.
-func runTests(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
-	root, err := cluster.Sources()
+func runTests(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
+	root, err := cluster.ModuleRoot()
 	if err != nil {
-		return s, err
+		return res, err
 	}
-	all := testsByPackage(rows)
+	all := testsByPackage(cases)
 	for _, pkg := range slices.Sorted(maps.Keys(all)) {
-		args := []string{b.testBinary(pkg), "-test.failfast", "-test.run", "^(" + strings.Join(all[pkg], "|") + ")$", "-test.timeout", "30m"}
+		args := []string{inj.testBinary(pkg), "-test.failfast", "-test.run", "^(" + strings.Join(all[pkg], "|") + ")$", "-test.timeout", "30m"}
 		args = append(args, testFlags[pkg]...)
-		timeout := b.options.budget
+		timeout := inj.options.budget
 		if f == "" {
 			// The run without a fault executes the tests of all fault cases, so it needs more time.
 			timeout *= 10
 		}
 		out, stderr, code, err := runProgram(ctx, filepath.Join(root, pkg), f, timeout, args...)
 		if err != nil || ctx.Err() != nil {
-			return s, cmp.Or(err, ctx.Err())
+			return res, cmp.Or(err, ctx.Err())
 		}
 		if m := failedTest.FindStringSubmatch(out); m != nil && code > 0 && slices.Contains(all[pkg], m[1]) {
-			return attempt{Detected: f != "", Check: m[1], Message: failureMessage(out[strings.Index(out, m[0])+len(m[0]):], stderr)}, nil
+			return levelResult{Detected: f != "", Check: m[1], Message: failureMessage(out[strings.Index(out, m[0])+len(m[0]):], stderr)}, nil
 		}
 		if code != 0 {
-			s.Message = fmt.Sprintf("the tests of %s exited with %d: %.300s", pkg, code, out)
+			res.Message = fmt.Sprintf("the tests of %s exited with %d: %.300s", pkg, code, out)
 		}
 	}
-	return s, nil
+	return res, nil
 }
 
 // failureMessage returns the first informative line of a failed test's output. A panic is printed to stderr.
@@ -171,30 +171,30 @@ func failureMessage(out, stderr string) string {
 }
 
 // evaluate decides whether a test run detected fault f. It did if it reported a violation of one of the checks listed
-// in rows.
-func evaluate(rows []faultCase, f faultinject.Fault, code int, stderr string, found []string) (s attempt) {
+// in cases.
+func evaluate(cases []faultCase, f faultinject.Fault, code int, stderr string, found []string) (res levelResult) {
 	for _, message := range found {
-		for _, r := range rows {
-			if check := r.detectingCheck(message); code == exitViolations && check != "" {
-				return attempt{Detected: f != "", Check: check, Message: fmt.Sprintf("%.200s", message)}
+		for _, fc := range cases {
+			if check := fc.detectingCheck(message); code == exitViolations && check != "" {
+				return levelResult{Detected: f != "", Check: check, Message: fmt.Sprintf("%.200s", message)}
 			}
 		}
 	}
 	switch {
 	case len(found) > 0:
-		s.Message = fmt.Sprintf("detected by another check than expected: %.200s", found[0])
+		res.Message = fmt.Sprintf("detected by another check than expected: %.200s", found[0])
 	case code != exitOK:
-		s.Message, s.noResult = fmt.Sprintf("exit %d: %s", code, stderr[max(0, len(stderr)-300):]), true
+		res.Message, res.noResult = fmt.Sprintf("exit %d: %s", code, stderr[max(0, len(stderr)-300):]), true
 	}
-	return s
+	return res
 }
 
 // detectingCheck extracts the check name from a violation of the form "WHERE CHECK: MESSAGE". It returns that name if
-// it is one of r.checks, and "" otherwise.
-func (r *faultCase) detectingCheck(says string) string {
-	head, _, _ := strings.Cut(says, ":")
+// it is one of fc.checks, and "" otherwise.
+func (fc *faultCase) detectingCheck(violation string) string {
+	head, _, _ := strings.Cut(violation, ":")
 	words := strings.Fields(head)
-	if len(words) > 0 && slices.Contains(r.checks, words[len(words)-1]) {
+	if len(words) > 0 && slices.Contains(fc.checks, words[len(words)-1]) {
 		return words[len(words)-1]
 	}
 	return ""
@@ -206,76 +206,77 @@ const startupMax = 4 * time.Minute
 // dstPlansPerSecondMin is a low estimate of the simulation's speed, used to convert a time budget to a number of plans.
 const dstPlansPerSecondMin = 10
 
-func runDST(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
-	seeds := int(b.options.budget.Seconds()) * dstPlansPerSecondMin
-	out, stderr, code, err := runProgram(ctx, b.options.dir, f, b.options.budget+startupMax, b.harnessBinary(), "dst", "--fail-fast", "--seeds", fmt.Sprint(seeds), "-o", "json")
+func runDST(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
+	seeds := int(inj.options.budget.Seconds()) * dstPlansPerSecondMin
+	out, stderr, code, err := runProgram(ctx, inj.options.dir, f, inj.options.budget+startupMax, inj.harnessBinary(), "dst", "--fail-fast", "--seeds", fmt.Sprint(seeds), "-o", "json")
 	if err != nil || ctx.Err() != nil {
-		return s, cmp.Or(err, ctx.Err())
+		return res, cmp.Or(err, ctx.Err())
 	}
 	var got dstResult
 	var found []string
 	if err := json.Unmarshal([]byte(out), &got); err == nil {
-		for _, one := range got.Found {
-			found = append(found, one.Violated.Check+": "+one.Violated.Detail)
+		for _, one := range got.Failures {
+			found = append(found, one.Violation.Check+": "+one.Violation.Detail)
 		}
 	}
-	return evaluate(rows, f, code, stderr, found), nil
+	return evaluate(cases, f, code, stderr, found), nil
 }
 
 // simLength is how long the simulated clients of one plan send requests.
 const simLength = 20 * time.Second
 
-func runSim(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
+func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 	var found, plans []string
-	// A search for a fault has one plan. The control run without a fault has all plans, which share the budget.
-	for _, r := range rows {
-		plans = union(plans, []string{r.sim})
+	// With a fault injected, there is one kind of plan to run. The control run, which has no fault, runs the plans of
+	// all cases and divides the time budget among them.
+	for _, fc := range cases {
+		plans = union(plans, []string{fc.simPlan})
 	}
 	for _, plan := range plans {
-		duration := b.options.budget / time.Duration(len(plans))
-		args := []string{b.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", simLength.String(), "--plan", plan, "--dir", b.outputDir(f, "sim"), "-o", "json"}
-		out, stderr, code, err := runProgram(ctx, b.options.dir, f, b.options.budget+startupMax, args...)
+		duration := inj.options.budget / time.Duration(len(plans))
+		args := []string{inj.harnessBinary(), "sim", "--fail-fast", "--duration", duration.String(), "--length", simLength.String(), "--plan", plan, "--dir", inj.outputDir(f, "sim"), "-o", "json"}
+		out, stderr, code, err := runProgram(ctx, inj.options.dir, f, inj.options.budget+startupMax, args...)
 		if err != nil || ctx.Err() != nil {
-			return s, cmp.Or(err, ctx.Err())
+			return res, cmp.Or(err, ctx.Err())
 		}
 		var got simResult
 		if err := json.Unmarshal([]byte(out), &got); err == nil {
 			for _, one := range got.Failing {
-				found = append(found, one.All...)
+				found = append(found, one.FirstOfEachCheck...)
 			}
 		}
-		if s = evaluate(rows, f, code, stderr, found); s.Message != "" {
-			return s, nil
+		if res = evaluate(cases, f, code, stderr, found); res.Message != "" {
+			return res, nil
 		}
 	}
-	return s, nil
+	return res, nil
 }
 
 // runProcesses returns the run function of a test level that uses real processes on the given kind of disk.
-func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (attempt, error) {
-	return func(ctx context.Context, b *faultInjector, rows []faultCase, f faultinject.Fault) (s attempt, err error) {
+func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (levelResult, error) {
+	return func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 		self, err := os.Executable()
 		if err != nil {
-			return s, err
+			return res, err
 		}
 		var workloads, nemeses []string
 		snapshots := 2000
-		for _, r := range rows {
-			if target := targetOf(&r); target != nil {
+		for _, fc := range cases {
+			if target := targetOf(&fc); target != nil {
 				workloads, nemeses = union(workloads, target.workloads), union(nemeses, target.nemeses)
-				snapshots = min(snapshots, cmp.Or(target.snapshots, snapshots))
+				snapshots = min(snapshots, cmp.Or(target.snapshotEntries, snapshots))
 			}
 		}
 		selected := cmp.Or(strings.Join(nemeses, ","), "none")
-		out, stderr, code, err := runProgram(ctx, b.options.dir, f, 2*b.options.budget+startupMax, self, "run", "--binary", b.productBinary(), "--fail-fast",
-			"--duration", b.options.budget.String(), "--round", roundLength(b.options.budget).String(), "--workload", strings.Join(workloads, ","), "--nemesis", selected,
-			"--snapshot-entries", fmt.Sprint(snapshots), "--network", b.options.network, "--disk", disk, "--intensity", "0.3", "--dir", b.outputDir(f, disk), "-o", "json")
+		out, stderr, code, err := runProgram(ctx, inj.options.dir, f, 2*inj.options.budget+startupMax, self, "run", "--binary", inj.productBinary(), "--fail-fast",
+			"--duration", inj.options.budget.String(), "--round", roundLength(inj.options.budget).String(), "--workload", strings.Join(workloads, ","), "--nemesis", selected,
+			"--snapshot-entries", fmt.Sprint(snapshots), "--network", inj.options.network, "--disk", disk, "--intensity", "0.3", "--dir", inj.outputDir(f, disk), "-o", "json")
 		if err != nil || ctx.Err() != nil {
-			return s, cmp.Or(err, ctx.Err())
+			return res, cmp.Or(err, ctx.Err())
 		}
-		var got result
+		var got runResult
 		_ = json.Unmarshal([]byte(out), &got) // unparsable output leaves got empty, which counts as no violations
-		return evaluate(rows, f, code, stderr, got.Found), nil
+		return evaluate(cases, f, code, stderr, got.FirstViolations), nil
 	}
 }
 
@@ -291,6 +292,6 @@ func union(all, more []string) []string {
 }
 
 // outputDir is where a level of tests (unit tests, simulation, real processes) saves its results for an injected fault.
-func (b *faultInjector) outputDir(f faultinject.Fault, level string) string {
-	return filepath.Join(b.options.dir, cmp.Or(string(f), "nothing")+"-"+level)
+func (inj *faultInjector) outputDir(f faultinject.Fault, level string) string {
+	return filepath.Join(inj.options.dir, cmp.Or(string(f), "nothing")+"-"+level)
 }

@@ -20,53 +20,53 @@ import (
 )
 
 func TestEveryFaultHasACase(t *testing.T) {
-	rows := faultCases()
+	cases := faultCases()
 	for i, d := range faultinject.All() {
-		if i >= len(rows) || rows[i].fault != d.Fault {
+		if i >= len(cases) || cases[i].fault != d.Fault {
 			t.Fatalf("case %d is not for %s", i, d.Fault)
 		}
 	}
-	if len(rows) != len(faultinject.All()) {
-		t.Errorf("%d cases for %d faults", len(rows), len(faultinject.All()))
+	if len(cases) != len(faultinject.All()) {
+		t.Errorf("%d cases for %d faults", len(cases), len(faultinject.All()))
 	}
 	manual, err := os.ReadFile("../docs/verification.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range rows {
-		if !bytes.Contains(manual, []byte("| `"+string(r.fault)+"` |")) {
-			t.Errorf("docs/verification.md does not describe %s", r.fault)
+	for _, fc := range cases {
+		if !bytes.Contains(manual, []byte("| `"+string(fc.fault)+"` |")) {
+			t.Errorf("docs/verification.md does not describe %s", fc.fault)
 		}
 		levels := 0
-		for _, l := range testLevels() {
-			if l.covers(&r) {
+		for _, level := range testLevels() {
+			if level.covers(&fc) {
 				levels++
 			}
 		}
-		if levels == 0 || levels > len(r.tests)/max(len(r.tests), 1) && len(r.checks) == 0 {
-			t.Errorf("%s: %d levels, expected checks %v", r.fault, levels, r.checks)
+		if levels == 0 || levels > len(fc.tests)/max(len(fc.tests), 1) && len(fc.checks) == 0 {
+			t.Errorf("%s: %d levels, expected checks %v", fc.fault, levels, fc.checks)
 		}
-		for _, s := range r.tests {
+		for _, s := range fc.tests {
 			for _, name := range s.names {
 				if !isTest(t, s.pkg, name) {
-					t.Errorf("%s: package %s has no %s", r.fault, s.pkg, name)
+					t.Errorf("%s: package %s has no %s", fc.fault, s.pkg, name)
 				}
 			}
 		}
-		if r.sim != "" {
-			if _, err := sim.NewPlan(r.sim, 1, simLength); err != nil {
-				t.Errorf("%s: %v", r.fault, err)
+		if fc.simPlan != "" {
+			if _, err := sim.NewPlan(fc.simPlan, 1, simLength); err != nil {
+				t.Errorf("%s: %v", fc.fault, err)
 			}
 		}
-		if r.processes != nil {
-			for _, name := range r.processes.workloads {
+		if fc.processes != nil {
+			for _, name := range fc.processes.workloads {
 				if !slices.Contains(workloadNames(), name) {
-					t.Errorf("%s: there is no workload %s", r.fault, name)
+					t.Errorf("%s: there is no workload %s", fc.fault, name)
 				}
 			}
-			for _, name := range r.processes.nemeses {
+			for _, name := range fc.processes.nemeses {
 				if !slices.Contains(nemesisNames(), name) {
-					t.Errorf("%s: there is no nemesis %s", r.fault, name)
+					t.Errorf("%s: there is no nemesis %s", fc.fault, name)
 				}
 			}
 		}
@@ -93,7 +93,7 @@ func isTest(t *testing.T, pkg, name string) bool {
 // A fault counts as detected only if one of its expected checks reports it. A crash, a violation of another check, or a
 // wrong exit code does not count.
 func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
-	rows := []faultCase{{fault: faultinject.FeedGap, checks: []string{"feed"}}}
+	cases := []faultCase{{fault: faultinject.FeedGap, checks: []string{"feed"}}}
 	for _, c := range []struct {
 		what   string
 		code   int
@@ -109,13 +109,13 @@ func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
 		{"a crash", exitFailed, nil, false, true},
 		{"timeout", -1, nil, false, true},
 	} {
-		s := evaluate(rows, faultinject.FeedGap, c.code, "words", c.found)
-		if s.Detected != c.caught || (s.Message != "") != c.says || s.Detected && s.Check != "feed" {
-			t.Errorf("%s: %+v", c.what, s)
+		res := evaluate(cases, faultinject.FeedGap, c.code, "words", c.found)
+		if res.Detected != c.caught || (res.Message != "") != c.says || res.Detected && res.Check != "feed" {
+			t.Errorf("%s: %+v", c.what, res)
 		}
 	}
-	if s := evaluate(rows, "", exitViolations, "", []string{"feed: a gap"}); s.Detected || s.Message == "" {
-		t.Errorf("control run: %+v", s)
+	if res := evaluate(cases, "", exitViolations, "", []string{"feed: a gap"}); res.Detected || res.Message == "" {
+		t.Errorf("control run: %+v", res)
 	}
 }
 
@@ -138,26 +138,26 @@ func TestFailureMessage(t *testing.T) {
 func TestLevelOrderAndControlRuns(t *testing.T) {
 	aims := func(*faultCase) bool { return true }
 	level := func(name string, catches ...faultinject.Fault) testLevel {
-		return testLevel{name: name, covers: aims, run: func(_ context.Context, _ *faultInjector, _ []faultCase, f faultinject.Fault) (s attempt, err error) {
+		return testLevel{name: name, covers: aims, run: func(_ context.Context, _ *faultInjector, _ []faultCase, f faultinject.Fault) (res levelResult, err error) {
 			if slices.Contains(catches, f) {
-				s = attempt{Detected: f != "", Check: "c", Message: "found"}
+				res = levelResult{Detected: f != "", Check: "c", Message: "found"}
 			}
-			return s, nil
+			return res, nil
 		}}
 	}
 	play := func(all bool, levels ...testLevel) (*faultInjectResult, error) {
-		b := &faultInjector{options: faultInjectOptions{all: all, budget: time.Second, dir: t.TempDir()}, rows: []faultCase{{fault: "a"}, {fault: "b"}, {fault: "c"}},
+		inj := &faultInjector{options: faultInjectOptions{allLevels: all, budget: time.Second, dir: t.TempDir()}, cases: []faultCase{{fault: "a"}, {fault: "b"}, {fault: "c"}},
 			log: slog.New(slog.DiscardHandler), controlDone: map[string]bool{}}
-		return b.run(t.Context(), levels)
+		return inj.run(t.Context(), levels)
 	}
 	r, err := play(false, level("x", "a"), level("y", "a", "b"))
 	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []faultinject.Fault{"c"}) || len(r.Controls) != 2 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	if len(r.Faults[0].Attempts) != 1 || len(r.Faults[1].Attempts) != 2 || len(r.Faults[2].Attempts) != 2 {
+	if len(r.Faults[0].Levels) != 1 || len(r.Faults[1].Levels) != 2 || len(r.Faults[2].Levels) != 2 {
 		t.Errorf("the first level that detects a fault must be the last to run: %+v", r.Faults)
 	}
-	if r, err = play(true, level("x", "a"), level("y", "a", "b")); err != nil || len(r.Faults[0].Attempts) != 2 || r.Detected != 2 {
+	if r, err = play(true, level("x", "a"), level("y", "a", "b")); err != nil || len(r.Faults[0].Levels) != 2 || r.Detected != 2 {
 		t.Errorf("with all levels: %+v, %v", r, err)
 	}
 	var out bytes.Buffer

@@ -1,6 +1,7 @@
 //go:build linux
 
-// Command jepsen injects faults into holdfast and checks that its guarantees hold. Packages:
+// Command jepsen injects faults into holdfast and checks that its guarantees hold. Clients record each request and
+// answer in a history, and checkers then search the history for violations. Packages:
 //
 //   - cluster: starts real processes on real disks, behind proxies or in network namespaces.
 //   - testhooks: clock and routing hooks in binaries that are built for this harness.
@@ -9,7 +10,7 @@
 //   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
 //   - model: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
-//   - check: checks a history against these, the reference model (fsm/model), the log and real time.
+//   - check: checks a history against package model, the reference model (fsm/model), the log and real time.
 //   - dst: deterministic simulation of the shard, its clients and the payment workers, in one goroutine.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
@@ -93,8 +94,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // errUsage marks errors in the arguments.
 var errUsage = errors.New("usage")
 
-// parse parses flags and returns the remaining arguments.
-func parse(set *flag.FlagSet, args []string, stderr io.Writer) ([]string, error) {
+// parseFlags parses flags and returns the remaining arguments.
+func parseFlags(set *flag.FlagSet, args []string, stderr io.Writer) ([]string, error) {
 	set.SetOutput(stderr)
 	if err := set.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
@@ -118,9 +119,9 @@ func outputDir(dir, command string) (_ string, err error) {
 	return filepath.Abs(dir)
 }
 
-// report prints a command's result as JSON or with printText. It returns errViolations if violations is not zero.
-func report(to io.Writer, form string, result any, printText func(io.Writer) error, violations int) (err error) {
-	if form == "json" {
+// printResult prints a command's result as JSON or with printText. It returns errViolations if violations is not zero.
+func printResult(to io.Writer, format string, result any, printText func(io.Writer) error, violations int) (err error) {
+	if format == "json" {
 		err = json.NewEncoder(to).Encode(result)
 	} else {
 		err = printText(to)

@@ -19,29 +19,29 @@ import (
 
 // runOptions are the flags of the run command.
 type runOptions struct {
-	duration  time.Duration
-	round     time.Duration
-	nemeses   string
-	workloads string
-	seed      uint64
-	members   int
-	network   string
-	disk      string
-	dir       string
-	keep      bool
-	snapshots int
-	logStore  string
-	intensity float64
-	binary    string
-	failFast  bool
-	format    string
+	duration        time.Duration
+	roundLength     time.Duration
+	nemeses         string
+	workloads       string
+	seed            uint64
+	members         int
+	network         string
+	disk            string
+	dir             string
+	keep            bool
+	snapshotEntries int
+	logStore        string
+	intensity       float64
+	binary          string
+	failFast        bool
+	format          string
 }
 
 func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	var o runOptions
 	set := flag.NewFlagSet("jepsen run", flag.ContinueOnError)
 	set.DurationVar(&o.duration, "duration", time.Minute, "how long clients and faults are active; checking takes longer")
-	set.DurationVar(&o.round, "round", 30*time.Second, "length of one history; after each round all faults are healed and the result is checked")
+	set.DurationVar(&o.roundLength, "round", 30*time.Second, "length of one history; after each round all faults are healed and the result is checked")
 	set.StringVar(&o.nemeses, "nemesis", "all", "all, none, or a comma-separated list of: "+strings.Join(nemesisNames(), " "))
 	set.StringVar(&o.workloads, "workload", "all", "all, or a comma-separated list of: "+strings.Join(workloadNames(), " "))
 	set.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "determines the faults and what clients do")
@@ -50,17 +50,17 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.StringVar(&o.disk, "disk", "auto", "auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect")
 	set.StringVar(&o.dir, "dir", "", "folder for histories, logs and the report; default: a new temporary folder")
 	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the members' disks")
-	set.IntVar(&o.snapshots, "snapshot-entries", 2000, "entries between two snapshots of a member")
+	set.IntVar(&o.snapshotEntries, "snapshot-entries", 2000, "entries between two snapshots of a member")
 	set.StringVar(&o.logStore, "log-store", "", "store of the members' Raft logs: wal (the default) or bolt")
 	set.Float64Var(&o.intensity, "intensity", 1, "rate of requests; 1 saturates two cores")
 	set.StringVar(&o.binary, "binary", "", "holdfast binary built with the tag jepsen; default: build it")
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first round with a violation")
 	set.StringVar(&o.format, "o", "text", "text or json")
-	rest, err := parse(set, args, stderr)
+	rest, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err
 	}
-	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 || o.duration < 5*time.Second || o.round < 5*time.Second {
+	if len(rest) > 0 || o.format != "text" && o.format != "json" || o.members != 3 && o.members != 5 || o.duration < 5*time.Second || o.roundLength < 5*time.Second {
 		return fmt.Errorf("%w: see jepsen run -h", errUsage)
 	}
 	if o.dir, err = outputDir(o.dir, "jepsen"); err != nil {
@@ -74,7 +74,7 @@ func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if err != nil {
 		return err
 	}
-	return report(stdout, o.format, result, result.print, result.Violations)
+	return printResult(stdout, o.format, result, result.print, result.Violations)
 }
 
 func nemesisNames() (names []string) {
@@ -92,7 +92,7 @@ func workloadNames() (names []string) {
 }
 
 // selectByName returns the items selected by a flag's value: "all", "none" or a comma-separated list of names.
-func selectByName[T any](flag, value string, all []T, name func(T) string) (some []T, err error) {
+func selectByName[T any](flag, value string, all []T, name func(T) string) (selected []T, err error) {
 	switch value {
 	case "all":
 		return all, nil
@@ -104,13 +104,13 @@ func selectByName[T any](flag, value string, all []T, name func(T) string) (some
 		if i < 0 {
 			return nil, fmt.Errorf("%w: --%s: unknown name %q", errUsage, flag, want)
 		}
-		some = append(some, all[i])
+		selected = append(selected, all[i])
 	}
-	return some, nil
+	return selected, nil
 }
 
-// namespaces reports whether each member gets a network namespace. Otherwise all members use the loopback interface.
-func namespaces(value string, log *slog.Logger) (bool, error) {
+// useNamespaces reports whether each member gets a network namespace. Otherwise all members use the loopback interface.
+func useNamespaces(value string, log *slog.Logger) (bool, error) {
 	why := cluster.CheckNamespaces()
 	switch {
 	case value == "loopback":
@@ -125,32 +125,33 @@ func namespaces(value string, log *slog.Logger) (bool, error) {
 	return why == nil, nil
 }
 
-// result is the output of the run command.
-type result struct {
-	Seed       uint64       `json:"seed"`
-	Seconds    float64      `json:"seconds"` // how long the clients sent requests
-	Network    string       `json:"network"`
-	Members    int          `json:"members"`
-	Operations int          `json:"operations"`
-	Histories  int          `json:"histories"`
-	Nemeses    []faultStats `json:"nemeses"`
-	NotRun     []notRun     `json:"not_run"`
-	Faults     int          `json:"faults"`
-	FaultS     float64      `json:"fault_seconds"`
-	Violations int          `json:"violations"`
-	Unknown    int          `json:"unknown_checks"`
+// runResult is the output of the run command.
+type runResult struct {
+	Seed            uint64       `json:"seed"`
+	Seconds         float64      `json:"seconds"` // how long the clients sent requests
+	Network         string       `json:"network"`
+	Members         int          `json:"members"`
+	Operations      int          `json:"operations"`
+	Histories       int          `json:"histories"`
+	Nemeses         []faultStats `json:"nemeses"`
+	NotRun          []skipped    `json:"not_run"`
+	Faults          int          `json:"faults"`
+	FaultSeconds    float64      `json:"fault_seconds"`
+	Violations      int          `json:"violations"`
+	UndecidedChecks int          `json:"unknown_checks"`
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
 	// affected only one member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
 	// LongestAnyGapMs is like LongestGapMs, but covers all faults, including simultaneous ones.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
-	// StallMs is the longest time for which the operating system did not run this process. If the gaps above are no
-	// longer than this, a busy machine may have caused them rather than the cluster.
-	StallMs int64    `json:"longest_stall_ms"`
-	Found   []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
-	Command string   `json:"command"`         // command line that repeats the run
+	// LongestStallMs is the longest time for which the operating system did not run this process. If the gaps above are
+	// no longer than this, a busy machine may have caused them rather than the cluster.
+	LongestStallMs  int64    `json:"longest_stall_ms"`
+	FirstViolations []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
+	Command         string   `json:"command"`         // command line that repeats the run
 }
 
+// faultStats summarizes all injections of one kind of fault.
 type faultStats struct {
 	Name  string `json:"name"`
 	Times int    `json:"times"`
@@ -160,12 +161,13 @@ type faultStats struct {
 	description string
 }
 
-type notRun struct {
+// skipped names a fault or a test level that was not run, and says why.
+type skipped struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`
 }
 
-func (r *result) print(to io.Writer) error {
+func (r *runResult) print(to io.Writer) error {
 	fmt.Fprintf(to, "seed %d, %d members on %s, %.0f s: %d operations in %d histories, %d faults\n", r.Seed, r.Members, r.Network, r.Seconds, r.Operations, r.Histories, r.Faults)
 	for _, n := range r.Nemeses {
 		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n", n.Name, n.Times, n.GapMs, n.description)
@@ -174,9 +176,9 @@ func (r *result) print(to io.Writer) error {
 		fmt.Fprintf(to, "  %-18s not run: %s\n", n.Name, n.Why)
 	}
 	fmt.Fprintf(to, "longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",
-		r.LongestGapMs, r.LongestAnyGapMs, r.StallMs)
-	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n", r.Violations, r.Unknown, r.Command)
-	for _, f := range r.Found {
+		r.LongestGapMs, r.LongestAnyGapMs, r.LongestStallMs)
+	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n", r.Violations, r.UndecidedChecks, r.Command)
+	for _, f := range r.FirstViolations {
 		fmt.Fprintf(to, "  %s\n", f)
 	}
 	return nil

@@ -18,8 +18,8 @@ func TestMissingSyncsAreDetected(t *testing.T) {
 	if err := crashfs.CheckSupported(); err != nil || testing.Short() {
 		t.Skipf("needs real processes and a crashfs file system: %v", err)
 	}
-	o := runOptions{duration: 5 * time.Second, round: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,
-		network: "loopback", disk: "crashfs-nosync", dir: t.TempDir(), snapshots: 2000, intensity: 0.3, logStore: "bolt"}
+	o := runOptions{duration: 5 * time.Second, roundLength: 5 * time.Second, nemeses: "power-cut-all", workloads: "seats", seed: 3, members: 3,
+		network: "loopback", disk: "crashfs-nosync", dir: t.TempDir(), snapshotEntries: 2000, intensity: 0.3, logStore: "bolt"}
 	r, err := newRunner(o, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestMissingSyncsAreDetected(t *testing.T) {
 	if len(result.Nemeses) == 0 {
 		t.Skipf("not available here: %+v", result.NotRun)
 	}
-	if !r.violated["durable"] {
-		t.Errorf("%d violations, none of them for a lost acknowledged sale: %v", result.Violations, result.Found)
+	if !r.failedChecks["durable"] {
+		t.Errorf("%d violations, none of them for a lost acknowledged sale: %v", result.Violations, result.FirstViolations)
 	}
 }

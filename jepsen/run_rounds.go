@@ -21,24 +21,25 @@ import (
 )
 
 // runner runs a sequence of clusters. On each it runs rounds, in which clients send requests while faults are injected.
-// The answers of a round are checked while the next round runs, and a cluster is verified while the next cluster runs.
+// To save time, the answers of a round are checked while the next round runs, and a cluster is verified while the next
+// cluster runs.
 type runner struct {
-	options      runOptions
-	log          *slog.Logger
-	workloads    []workload.Workload
-	faults       []nemesis.Fault // faults that can be injected on this machine
-	schedule     *nemesis.Schedule
-	stall        stallMonitor
-	binary       string // path of the holdfast binary that all clusters run
-	crashfs      cluster.CrashFS
-	clusters     int // number of clusters started so far
-	rounds       int
-	checking     backgroundJob
-	shuttingDown backgroundJob
+	options         runOptions
+	log             *slog.Logger
+	workloads       []workload.Workload
+	faults          []nemesis.Fault // faults that can be injected on this machine
+	schedule        *nemesis.Schedule
+	stall           stallMonitor
+	binary          string // path of the holdfast binary that all clusters run
+	crashfs         cluster.CrashFS
+	clusters        int // number of clusters started so far
+	rounds          int // number of rounds started so far, on all clusters
+	historyChecks   backgroundJob
+	clusterShutdown backgroundJob
 
-	mu       sync.Mutex // guards the fields below; violations are reported by several goroutines
-	result   result
-	violated map[string]bool // the checks that found violations
+	mu           sync.Mutex // guards the fields below; violations are reported by several goroutines
+	result       runResult
+	failedChecks map[string]bool // the checks that found violations
 	// gaps maps a fault's name to its write gaps, one per injection. A write gap is a period in which no command was
 	// answered. The value is 0 if another fault was injected at the same time.
 	gaps map[string][]time.Duration
@@ -55,13 +56,13 @@ const (
 )
 
 func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
-	spaces, err := namespaces(o.network, log)
+	withNamespaces, err := useNamespaces(o.network, log)
 	if err != nil {
 		return nil, err
 	}
-	r := &runner{options: o, log: log, gaps: map[string][]time.Duration{}, violated: map[string]bool{}}
-	r.result = result{Seed: o.seed, Members: o.members, Network: "loopback", Nemeses: []faultStats{}, NotRun: []notRun{}}
-	if spaces {
+	r := &runner{options: o, log: log, gaps: map[string][]time.Duration{}, failedChecks: map[string]bool{}}
+	r.result = runResult{Seed: o.seed, Members: o.members, Network: "loopback", Nemeses: []faultStats{}, NotRun: []skipped{}}
+	if withNamespaces {
 		r.result.Network = "namespaces"
 	}
 	if r.crashfs, err = crashfsConfig(o.disk); err != nil {
@@ -75,7 +76,7 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 }
 
 // run starts one cluster after another until the time is up.
-func (r *runner) run(ctx context.Context) (_ *result, err error) {
+func (r *runner) run(ctx context.Context) (_ *runResult, err error) {
 	if r.binary = r.options.binary; r.binary == "" {
 		r.binary = filepath.Join(r.options.dir, "holdfast")
 		if err := cluster.Build(r.binary); err != nil {
@@ -88,7 +89,7 @@ func (r *runner) run(ctx context.Context) (_ *result, err error) {
 	for done, healthy := time.Duration(0), true; healthy && done < r.options.duration && ctx.Err() == nil && err == nil && !r.stopEarly(); {
 		done, healthy, err = r.runCluster(ctx, done)
 	}
-	if err = errors.Join(err, r.shuttingDown.wait(), r.checking.wait(), ctx.Err()); err != nil {
+	if err = errors.Join(err, r.clusterShutdown.wait(), r.historyChecks.wait(), ctx.Err()); err != nil {
 		return nil, err
 	}
 	r.finish()
@@ -104,22 +105,22 @@ func (r *runner) stopEarly() bool {
 
 // prepareFaults makes a new cluster the target of the fault schedule. The first call also removes the faults that
 // cannot be injected on this machine.
-func (r *runner) prepareFaults(field *nemesis.Target) {
+func (r *runner) prepareFaults(target *nemesis.Target) {
 	if r.schedule != nil {
-		r.schedule.Target = field
+		r.schedule.Target = target
 		return
 	}
 	r.faults = slices.DeleteFunc(r.faults, func(f nemesis.Fault) bool {
 		if f.Unavailable == nil {
 			return false
 		}
-		why := f.Unavailable(field)
+		why := f.Unavailable(target)
 		if why != nil {
-			r.result.NotRun = append(r.result.NotRun, notRun{f.Name, why.Error()})
+			r.result.NotRun = append(r.result.NotRun, skipped{f.Name, why.Error()})
 		}
 		return why != nil
 	})
-	r.schedule = &nemesis.Schedule{Target: field, Faults: r.faults, Seed: r.options.seed, Log: r.log, RecoveryTimeout: recoveryTimeout, Stuck: panicOnStuckFaults, Scale: r.faultScale()}
+	r.schedule = &nemesis.Schedule{Target: target, Faults: r.faults, Seed: r.options.seed, Log: r.log, RecoveryTimeout: recoveryTimeout, OnStuck: panicOnStuckFaults, Scale: r.faultScale()}
 	r.schedule.Begin()
 }
 
@@ -152,11 +153,11 @@ func (r *runner) recordFaults(env *workload.Env, faults []history.Fault, length 
 	for i := range faults {
 		f := &faults[i]
 		r.result.Faults++
-		r.result.FaultS += (f.Healed - f.From).Seconds()
+		r.result.FaultSeconds += (f.Healed - f.From).Seconds()
 		gap := time.Duration(0)
 		// The list is empty if all workloads go through frontends, because such workloads record no answer times.
 		if len(answers) > 0 {
-			gap = answers.Gap(min(f.From, length), min(f.Until, length))
+			gap = answers.LongestGap(min(f.From, length), min(f.Until, length))
 		}
 		r.result.LongestAnyGapMs = max(r.result.LongestAnyGapMs, gap.Milliseconds())
 		if f.Single {
@@ -179,12 +180,12 @@ func (r *runner) finish() {
 			stats := faultStats{f.Name, len(gaps), slices.Max(gaps).Milliseconds(), f.Description}
 			r.result.Nemeses = append(r.result.Nemeses, stats)
 		} else {
-			r.result.NotRun = append(r.result.NotRun, notRun{f.Name, "the run ended before its turn"})
+			r.result.NotRun = append(r.result.NotRun, skipped{f.Name, "the run ended before its turn"})
 		}
 	}
-	r.result.StallMs = time.Duration(r.stall.longest.Load()).Milliseconds()
+	r.result.LongestStallMs = time.Duration(r.stall.longest.Load()).Milliseconds()
 	r.result.Command = fmt.Sprintf("go run ./jepsen run --duration %v --round %v --nemesis %s --workload %s --intensity %v --snapshot-entries %d --members %d --network %s --disk %s --seed %d",
-		r.options.duration, r.options.round, r.options.nemeses, r.options.workloads, r.options.intensity, r.options.snapshots,
+		r.options.duration, r.options.roundLength, r.options.nemeses, r.options.workloads, r.options.intensity, r.options.snapshotEntries,
 		r.result.Members, r.result.Network, r.options.disk, r.result.Seed)
 	if r.options.logStore != "" {
 		r.result.Command += " --log-store " + r.options.logStore

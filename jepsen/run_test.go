@@ -23,7 +23,7 @@ func TestRunOnLoopback(t *testing.T) {
 	var out bytes.Buffer
 	code := run(context.Background(), []string{"run", "--duration", "9s", "--nemesis", "kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",
 		"--workload", "seats,expiry,limits,watch", "--network", "loopback", "--seed", "1", "--intensity", "0.3", "--keep", "--dir", dir, "-o", "json"}, &out, testLog{t})
-	var got result
+	var got runResult
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
 		t.Fatalf("exit %d: %v: %s", code, err, out.String())
 	}

@@ -19,19 +19,19 @@ type backgroundJob struct{ done chan error }
 
 // start waits for the previous function to finish and then starts the given one. It returns the previous function's
 // error.
-func (l *backgroundJob) start(do func() error) error {
-	err, done := l.wait(), make(chan error, 1)
-	l.done = done
+func (j *backgroundJob) start(do func() error) error {
+	err, done := j.wait(), make(chan error, 1)
+	j.done = done
 	go func() { done <- do() }()
 	return err
 }
 
-func (l *backgroundJob) wait() error {
-	if l.done == nil {
+func (j *backgroundJob) wait() error {
+	if j.done == nil {
 		return nil
 	}
-	err := <-l.done
-	l.done = nil
+	err := <-j.done
+	j.done = nil
 	return err
 }
 
@@ -64,17 +64,17 @@ func (r *runner) checkHistory(env *workload.Env, h *history.History) {
 	}
 }
 
-func (r *runner) addViolation(where string, v check.Violation, file string) {
-	r.log.Error("violation", "workload", where, "check", v.Check, "message", v.Message, "history", file)
+func (r *runner) addViolation(workloadName string, v check.Violation, file string) {
+	r.log.Error("violation", "workload", workloadName, "check", v.Check, "message", v.Message, "history", file)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.result.Violations++
 	if v.Check == check.Undecided {
-		r.result.Unknown++
+		r.result.UndecidedChecks++
 	}
 	// Limit the length of the list, but always include the first violation of each check.
-	if len(r.result.Found) < violationsMax || !r.violated[v.Check] {
-		r.result.Found = append(r.result.Found, strings.TrimSpace(where+" "+v.String()))
+	if len(r.result.FirstViolations) < violationsMax || !r.failedChecks[v.Check] {
+		r.result.FirstViolations = append(r.result.FirstViolations, strings.TrimSpace(workloadName+" "+v.String()))
 	}
-	r.violated[v.Check] = true
+	r.failedChecks[v.Check] = true
 }

@@ -50,7 +50,7 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.BoolVar(&o.failFast, "fail-fast", false, "stop after the first violation")
 	set.StringVar(&o.dir, "dir", "", "folder for failed histories; default: a new temporary folder")
 	set.StringVar(&o.format, "o", "text", "text or json")
-	rest, err := parse(set, args, stderr)
+	rest, err := parseFlags(set, args, stderr)
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 		return fmt.Errorf("%w: see jepsen sim -h", errUsage)
 	}
 	if o.replay != "" {
-		kept, err := sim.LoadPlan(o.replay)
+		saved, err := sim.LoadPlan(o.replay)
 		if err != nil {
 			return fmt.Errorf("%w: --replay: %w", errUsage, err)
 		}
-		o.savedPlan, o.replays = &kept.Plan, 0
+		o.savedPlan, o.replays = &saved.Plan, 0
 	}
 	if o.dir, err = outputDir(o.dir, "sim"); err != nil {
 		return err
@@ -74,7 +74,7 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	if err != nil {
 		return err
 	}
-	return report(stdout, o.format, result, result.print, result.Violations)
+	return printResult(stdout, o.format, result, result.print, result.Violations)
 }
 
 // simResult is the output of the sim command.
@@ -90,50 +90,51 @@ type simResult struct {
 	Triggered map[sim.Kind]int `json:"triggered"`
 	// Counters holds the number of operations of each workload, and of faults injected into frontends and the payment
 	// provider.
-	Counters    map[string]int `json:"counters"`
-	Plans       map[string]int `json:"plans_by_kind"`
-	Leaders     uint64         `json:"leader_changes"`
-	Operations  int            `json:"operations"`
-	Entries     uint64         `json:"entries"`
-	Commits     uint64         `json:"commits"` // log entries that contain commands
-	CommitsRate float64        `json:"commits_per_virtual_second"`
-	Speed       float64        `json:"virtual_seconds_per_second"`
+	Counters                map[string]int `json:"counters"`
+	Plans                   map[string]int `json:"plans_by_kind"`
+	LeaderChanges           uint64         `json:"leader_changes"`
+	Operations              int            `json:"operations"`
+	Entries                 uint64         `json:"entries"`
+	Commits                 uint64         `json:"commits"` // log entries that contain commands
+	CommitsPerVirtualSecond float64        `json:"commits_per_virtual_second"`
+	Speed                   float64        `json:"virtual_seconds_per_second"`
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
-	// affected only one member. Only plans that set Load.Pulse measure it. GapsMs has it for each kind of fault.
+	// affected only one member. Only plans that set Load.Pulse measure it. GapsMs is the same figure for each kind of
+	// fault.
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`
 	Failing      []simFailure       `json:"failing"` // sorted by seed; at most failuresMax
 	Dir          string             `json:"dir"`
 
-	load time.Duration
+	loadTime time.Duration
 }
 
 // simFailure describes a simulation in which a check failed.
 type simFailure struct {
-	Seed        uint64   `json:"seed"`
-	Plan        string   `json:"plan"`
-	Violations  int      `json:"violations"`
-	Violation   string   `json:"violation"` // the first violation
-	All         []string `json:"all"`       // the first violation of each check
-	History     string   `json:"history"`   // path of the saved history, for use with "jepsen check"
-	FailedAgain int      `json:"failed_again"`
-	Of          int      `json:"replays"`
-	Command     string   `json:"command"` // command line that repeats the plan
+	Seed             uint64   `json:"seed"`
+	Plan             string   `json:"plan"`
+	Violations       int      `json:"violations"`
+	Violation        string   `json:"violation"` // the first violation
+	FirstOfEachCheck []string `json:"all"`       // the first violation of each check
+	History          string   `json:"history"`   // path of the saved history, for use with "jepsen check"
+	FailedAgain      int      `json:"failed_again"`
+	Replays          int      `json:"replays"`
+	Command          string   `json:"command"` // command line that repeats the plan
 }
 
 const failuresMax = 50
 
 // simulation is the state of one run of the sim command. The goroutines that send plans to worker processes share it.
 type simulation struct {
-	options simOptions
-	began   time.Time
-	stop    context.CancelFunc
+	options   simOptions
+	startedAt time.Time
+	stop      context.CancelFunc
 
-	mu     sync.Mutex
-	next   uint64 // number of seeds handed out
-	result simResult
-	failed error
+	mu           sync.Mutex
+	seedsStarted uint64
+	result       simResult
+	err          error
 }
 
 // simulate runs simulations in o.workers child processes and returns their combined result.
@@ -144,7 +145,7 @@ func simulate(ctx context.Context, o simOptions) (*simResult, error) {
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	s := &simulation{options: o, began: time.Now(), stop: stop}
+	s := &simulation{options: o, startedAt: time.Now(), stop: stop}
 	s.result = simResult{FirstSeed: o.seed, FaultKinds: map[sim.Kind]int{}, Triggered: map[sim.Kind]int{}, Counters: map[string]int{}, GapsMs: map[sim.Kind]int64{}, Plans: map[string]int{}, Failing: []simFailure{}, Dir: o.dir}
 	var playing sync.WaitGroup
 	for range o.workers {
@@ -156,10 +157,10 @@ func simulate(ctx context.Context, o simOptions) (*simResult, error) {
 		})
 	}
 	playing.Wait()
-	if s.failed != nil {
-		return nil, s.failed
+	if s.err != nil {
+		return nil, s.err
 	}
-	return s.result.finish(time.Since(s.began)), nil
+	return s.result.finish(time.Since(s.startedAt)), nil
 }
 
 // planTimeout returns how much real time a simulation of the given length may take. It normally needs far less.
@@ -168,8 +169,8 @@ func planTimeout(load time.Duration) time.Duration { return max(3*time.Minute, l
 func (s *simulation) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.failed == nil {
-		s.failed = err
+	if s.err == nil {
+		s.err = err
 	}
 	s.stop()
 }
@@ -178,11 +179,11 @@ func (s *simulation) fail(err error) {
 func (s *simulation) nextSeed() (seed uint64, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.options.seeds > 0 && s.next == s.options.seeds || time.Since(s.began) >= s.options.duration {
+	if s.options.seeds > 0 && s.seedsStarted == s.options.seeds || time.Since(s.startedAt) >= s.options.duration {
 		return 0, false
 	}
-	s.next++
-	return s.options.seed + s.next - 1, true
+	s.seedsStarted++
+	return s.options.seed + s.seedsStarted - 1, true
 }
 
 // play sends plans to one worker process.
@@ -218,7 +219,7 @@ func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 			if err != nil {
 				return err
 			}
-			failed.Of++
+			failed.Replays++
 			if len(replay.Violations) > 0 {
 				failed.FailedAgain++
 			}
@@ -231,43 +232,43 @@ func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 }
 
 // record adds the summary of one simulation to the result. It returns a simFailure if a check failed, otherwise nil.
-func (s *simulation) record(p *sim.Summary) *simFailure {
+func (s *simulation) record(summary *sim.Summary) *simFailure {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := &s.result
 	r.Seeds++
-	r.Plans[p.Kind]++
-	r.load += p.LoadTime
-	for kind, n := range p.Faults {
+	r.Plans[summary.Kind]++
+	r.loadTime += summary.LoadTime
+	for kind, n := range summary.Faults {
 		r.Faults += n
 		r.FaultKinds[kind] += n
 	}
-	for kind, n := range p.Triggered {
+	for kind, n := range summary.Triggered {
 		r.Triggered[kind] += n
 	}
-	for name, n := range p.Counters {
+	for name, n := range summary.Counters {
 		r.Counters[name] += n
 	}
-	r.Leaders += p.Leaders
-	r.Operations += p.Operations
-	r.Entries += p.Entries
-	r.Commits += p.Commits
-	for kind, gap := range p.Gaps {
+	r.LeaderChanges += summary.LeaderChanges
+	r.Operations += summary.Operations
+	r.Entries += summary.Entries
+	r.Commits += summary.Commits
+	for kind, gap := range summary.Gaps {
 		r.GapsMs[kind] = max(r.GapsMs[kind], gap.Milliseconds())
 		r.LongestGapMs = max(r.LongestGapMs, gap.Milliseconds())
 	}
-	r.Violations += len(p.Violations)
-	if len(p.Violations) == 0 {
+	r.Violations += len(summary.Violations)
+	if len(summary.Violations) == 0 {
 		return nil
 	}
 	f := &simFailure{
-		Seed: p.Seed, Plan: p.Kind, Violations: len(p.Violations), Violation: p.Violations[0].String(), History: p.History,
-		Command: fmt.Sprintf("go run ./jepsen sim --seeds 100 --replay %s", sim.PlanFile(s.options.dir, p.Seed)),
+		Seed: summary.Seed, Plan: summary.Kind, Violations: len(summary.Violations), Violation: summary.Violations[0].String(), History: summary.History,
+		Command: fmt.Sprintf("go run ./jepsen sim --seeds 100 --replay %s", sim.PlanFile(s.options.dir, summary.Seed)),
 	}
 	reported := map[string]bool{}
-	for _, v := range p.Violations {
+	for _, v := range summary.Violations {
 		if !reported[v.Check] {
-			f.All = append(f.All, v.String())
+			f.FirstOfEachCheck = append(f.FirstOfEachCheck, v.String())
 		}
 		reported[v.Check] = true
 	}
@@ -287,9 +288,9 @@ func (s *simulation) addFailure(f simFailure) {
 
 // finish computes the durations and rates of the result, and sorts the failures by seed.
 func (r *simResult) finish(took time.Duration) *simResult {
-	r.Seconds, r.VirtualHours = took.Seconds(), r.load.Hours()
-	if r.load > 0 {
-		r.CommitsRate, r.Speed = float64(r.Commits)/r.load.Seconds(), r.load.Seconds()/took.Seconds()
+	r.Seconds, r.VirtualHours = took.Seconds(), r.loadTime.Hours()
+	if r.loadTime > 0 {
+		r.CommitsPerVirtualSecond, r.Speed = float64(r.Commits)/r.loadTime.Seconds(), r.loadTime.Seconds()/took.Seconds()
 	}
 	slices.SortFunc(r.Failing, func(a, b simFailure) int { return int(a.Seed) - int(b.Seed) })
 	return r
@@ -297,8 +298,8 @@ func (r *simResult) finish(took time.Duration) *simResult {
 
 func (r *simResult) print(to io.Writer) error {
 	fmt.Fprintf(to, "%d plans from seed %d in %.0f s: %.1f virtual hours (%.0f virtual seconds a second), %d faults, %d leader changes\n",
-		r.Seeds, r.FirstSeed, r.Seconds, r.VirtualHours, r.Speed, r.Faults, r.Leaders)
-	fmt.Fprintf(to, "%d operations in %d commits (%.1f a virtual second) of %d entries\n", r.Operations, r.Commits, r.CommitsRate, r.Entries)
+		r.Seeds, r.FirstSeed, r.Seconds, r.VirtualHours, r.Speed, r.Faults, r.LeaderChanges)
+	fmt.Fprintf(to, "%d operations in %d commits (%.1f a virtual second) of %d entries\n", r.Operations, r.Commits, r.CommitsPerVirtualSecond, r.Entries)
 	for _, kind := range slices.Sorted(maps.Keys(r.Plans)) {
 		fmt.Fprintf(to, "  plans %-12s %d\n", kind, r.Plans[kind])
 	}
@@ -314,7 +315,7 @@ func (r *simResult) print(to io.Writer) error {
 	}
 	fmt.Fprintf(to, "longest write gap after a fault of one member alone: %d ms\n%d violations\n", r.LongestGapMs, r.Violations)
 	for _, f := range r.Failing {
-		fmt.Fprintf(to, "  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n", f.Seed, f.Violation, f.Violations, f.FailedAgain, f.Of, f.History, f.Command)
+		fmt.Fprintf(to, "  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n", f.Seed, f.Violation, f.Violations, f.FailedAgain, f.Replays, f.History, f.Command)
 	}
 	return nil
 }

@@ -24,8 +24,8 @@ func TestSimCommand(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != exitOK {
 		t.Fatalf("exit %d: %v: %s", code, err, out.String())
 	}
-	if got.Seeds != 3 || got.VirtualHours < 0.0125 || got.VirtualHours > 0.0126 || got.Faults == 0 || got.Leaders == 0 || got.Operations == 0 ||
-		got.CommitsRate <= 0 || got.Violations != 0 || len(got.Failing) != 0 {
+	if got.Seeds != 3 || got.VirtualHours < 0.0125 || got.VirtualHours > 0.0126 || got.Faults == 0 || got.LeaderChanges == 0 || got.Operations == 0 ||
+		got.CommitsPerVirtualSecond <= 0 || got.Violations != 0 || len(got.Failing) != 0 {
 		t.Errorf("sim says %+v", got)
 	}
 }

@@ -253,7 +253,7 @@ func workUntil(t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand,
 		counts, err = d.Cut(r.Uint64())
 		must(t, err)
 	} else {
-		must(t, d.Deny())
+		must(t, d.FailOperations())
 	}
 	<-heard
 	_ = cmd.Wait() // an error is expected, because the process was killed

@@ -17,8 +17,8 @@ package faultinject
 // Fault is the name of one deliberate bug.
 type Fault string
 
-// Variable is the environment variable that selects a fault in a build with the tag faultinject. Empty: no fault.
-const Variable = "HOLDFAST_FAULT"
+// EnvVar is the environment variable that selects a fault in a build with the tag faultinject. Empty: no fault.
+const EnvVar = "HOLDFAST_FAULT"
 
 // These are the faults that can be injected. The function All describes each of them.
 const (
@@ -52,16 +52,16 @@ const (
 	MapOrder         Fault = "map-order"
 )
 
-// Described is a fault with its description.
-type Described struct {
+// FaultDescription says what a fault does and which invariant it breaks.
+type FaultDescription struct {
 	Fault     Fault
 	Invariant string // the invariant of docs/invariants.md that it breaks
 	What      string // what the faulty build does
 }
 
 // All returns every fault, ordered by invariant.
-func All() []Described {
-	return []Described{
+func All() []FaultDescription {
+	return []FaultDescription{
 		{DoubleSell, "I1", "a held seat is held again for a buyer who asks for this seat alone"},
 		{OwnerUnchecked, "I1", "any buyer who knows a hold's id can change, release and pay it"},
 		{CounterOff, "I2", "a seat that becomes free after a failed payment is not counted as free"},

@@ -83,7 +83,7 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 		t.Skip("builds the program twice, which takes some time")
 	}
 	// Search for the package name too: it would appear in the binary's function and file names.
-	traces := []string{Variable, "faultinject"}
+	traces := []string{EnvVar, "faultinject"}
 	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.previousView")
 	for _, d := range All() {
 		traces = append(traces, d.What)

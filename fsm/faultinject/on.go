@@ -13,13 +13,13 @@ const Built = true
 // Active reports whether the fault f is enabled in this process.
 func Active(f Fault) bool { return f == selected }
 
-var selected = parse(Fault(os.Getenv(Variable)))
+var selected = parse(Fault(os.Getenv(EnvVar)))
 
 // parse returns f, and panics if f is not a known fault. Otherwise a misspelled name would inject nothing, and be
 // reported as a bug that the tests missed.
 func parse(f Fault) Fault {
-	if f != "" && !slices.ContainsFunc(All(), func(d Described) bool { return d.Fault == f }) {
-		panic(Variable + " names the unknown fault " + string(f))
+	if f != "" && !slices.ContainsFunc(All(), func(d FaultDescription) bool { return d.Fault == f }) {
+		panic(EnvVar + " names the unknown fault " + string(f))
 	}
 	return f
 }

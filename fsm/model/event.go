@@ -12,20 +12,20 @@ import (
 // This file implements an event, its seats, and the commands with which an organizer changes them.
 
 type modelEvent struct {
-	id        holdfast.EventID
-	spec      command.EventSpec
-	version   uint32
-	revision  holdfast.Revision
-	sale      holdfast.SaleState
-	units     []modelUnit
-	rows      [][]*modelRow                     // by section and row
-	holdsOf   map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
-	coolUntil map[holdfast.BuyerID]holdfast.Clock
-	queue     *modelQueue                // nil until the queue is opened
-	cameFree  bool                       // units became free since the last waitlist offers
-	phase     int                        // index of the phase that is open, or else of the next one
-	soldFrom  []holdfast.AllocationIndex // cached result of model.soldFrom
-	codes     map[holdfast.AccessCode]command.CodeTerms
+	id               holdfast.EventID
+	spec             command.EventSpec
+	version          uint32            // counts the changes of spec
+	revision         holdfast.Revision // counts the changes that watchers are told about
+	sale             holdfast.SaleState
+	units            []modelUnit
+	rows             [][]*modelRow                     // by section and row
+	holdsOf          map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
+	coolDownUntil    map[holdfast.BuyerID]holdfast.Clock
+	queue            *modelQueue                // nil until the queue is opened
+	waitlistCheckDue bool                       // seats may have become available since offerWaitlist last ran
+	phase            int                        // index of the phase that is open, or else of the next one
+	soldAs           []holdfast.AllocationIndex // cached result of model.computeSoldAs
+	codes            map[holdfast.AccessCode]command.CodeTerms
 }
 
 // modelRow is a row of seats, or all places of a general-admission section.
@@ -34,13 +34,14 @@ type modelRow struct {
 	taken int // how many of the units are not free
 }
 
+// modelUnit is one thing that can be sold: a seat, a general-admission place, or an extra such as parking.
 type modelUnit struct {
 	section, row, position int // in general admission, row is 0 and position counts the section's units
 	tier                   holdfast.TierIndex
-	described              holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
-	allocation             holdfast.AllocationIndex // its current allocation, e.g. Public after a release
+	specAllocation         holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
+	allocation             holdfast.AllocationIndex // the allocation that it is sold in now; see computeSoldAs
 	state                  holdfast.SeatState
-	hold                   *modelHold
+	hold                   *modelHold // the hold or order that has the unit, or nil
 }
 
 func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
@@ -51,7 +52,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	case e == nil && len(m.events) == holdfast.EventsPerShardMax:
 		return holdfast.EventsFull
 	case e == nil:
-		e = &modelEvent{id: c.Event, coolUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]command.CodeTerms{}}
+		e = &modelEvent{id: c.Event, coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{}, codes: map[holdfast.AccessCode]command.CodeTerms{}}
 		e.holdsOf = map[holdfast.BuyerID][]*modelHold{}
 		e.phase = phaseAt(&spec, m.wallMs)
 		m.events[c.Event] = e
@@ -59,14 +60,14 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 		return holdfast.OK
 	case c.Expect != e.version:
 		return holdfast.EventChanged
-	case !compatible(&e.spec, &spec) || e.queue != nil && !m.sameQueue(e, &spec) || len(e.codes) > 0 && !sameNames(&e.spec, &spec):
+	case !compatible(&e.spec, &spec) || e.queue != nil && !m.keepsDrawRules(e, &spec) || len(e.codes) > 0 && !keepsIndexes(&e.spec, &spec):
 		return holdfast.EventConflict
 	}
-	e.cameFree = true
+	e.waitlistCheckDue = true
 	e.version++
 	e.revision++
-	e.describe(spec)
-	m.sellAllocations(e)
+	e.setSpec(spec)
+	m.updateAllocations(e)
 	prices := e.normalPrices()
 	for _, h := range m.holds { // add the prices of new tiers and price types to existing holds
 		if h.event == e {
@@ -77,7 +78,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 			}
 		}
 	}
-	m.onTime(e)
+	m.applySchedule(e)
 	return holdfast.OK
 }
 
@@ -112,12 +113,12 @@ func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
 	if c.Unblock {
 		to = holdfast.Free
 	}
-	e.put(c.Seats, nil, to)
+	e.setUnits(c.Seats, nil, to)
 	return holdfast.OK
 }
 
-// describe replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
-func (e *modelEvent) describe(spec command.EventSpec) {
+// setSpec replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
+func (e *modelEvent) setSpec(spec command.EventSpec) {
 	e.spec = spec
 	add := func(section, row, count int) {
 		if row == len(e.rows[section]) {
@@ -138,7 +139,7 @@ func (e *modelEvent) describe(spec command.EventSpec) {
 		}
 	}
 	for u := range e.units {
-		e.units[u].tier, e.units[u].described = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
+		e.units[u].tier, e.units[u].specAllocation = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
 	}
 }
 
@@ -192,12 +193,13 @@ func allocationIn(spec *command.EventSpec, at modelUnit) holdfast.AllocationInde
 	return holdfast.Public
 }
 
-func (e *modelEvent) general(u holdfast.SeatIndex) bool {
+func (e *modelEvent) isGeneralAdmission(u holdfast.SeatIndex) bool {
 	return len(e.spec.Sections[e.units[u].section].Rows) == 0
 }
 
-// put sets the state and the owning hold of the units. Each unit that changes state increments the event's revision.
-func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
+// setUnits sets the state and the owning hold of the units. Each unit that changes state increments the event's
+// revision.
+func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
 	for _, u := range units {
 		at := &e.units[u]
 		if at.state != state {
@@ -207,7 +209,7 @@ func (e *modelEvent) put(units []holdfast.SeatIndex, h *modelHold, state holdfas
 				row.taken++
 			case state == holdfast.Free:
 				row.taken--
-				e.cameFree = true
+				e.waitlistCheckDue = true
 			}
 		}
 		at.state, at.hold = state, h

@@ -15,53 +15,53 @@ import (
 
 // modelHold is a hold, or the order that it became.
 type modelHold struct {
-	id       holdfast.HoldID
-	event    *modelEvent
-	buyer    holdfast.BuyerID
-	state    holdfast.HoldState
-	units    []holdfast.SeatIndex
-	prices   map[modelPrice]int64 // all prices when the hold was made
-	kinds    map[holdfast.SeatIndex]holdfast.PriceTypeIndex
-	deadline holdfast.Clock
-	attempt  holdfast.Attempt
-	extended bool
-	offer    bool                // made for a buyer on the waitlist
-	code     holdfast.AccessCode // the access code that the hold uses
+	id         holdfast.HoldID
+	event      *modelEvent
+	buyer      holdfast.BuyerID
+	state      holdfast.HoldState
+	units      []holdfast.SeatIndex
+	prices     map[priceKey]int64 // all prices when the hold was made
+	priceTypes map[holdfast.SeatIndex]holdfast.PriceTypeIndex
+	deadline   holdfast.Clock
+	attempt    holdfast.Attempt
+	extended   bool
+	isOffer    bool                // the hold was created as an offer to a buyer on the waitlist
+	code       holdfast.AccessCode // the access code that the hold uses
 
-	sold int // serial number of the sale, from 1
-	sale command.Sell
-	atMs int64
+	saleNumber int // serial number of the sale, from 1
+	sale       command.Sell
+	soldAtMs   int64 // wall clock time of the sale
 }
 
 func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
-	count, rules := countOf(c.Selections), e.rules()
+	count, rules := ticketsRequested(c.Selections), e.rules()
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
 	case !m.requireSession(e, c.Buyer):
 		return holdfast.SessionRequired
 	}
-	if o := m.access(e, c.Allocation, c.Code, holdfast.AccessCode{}); o != holdfast.OK {
+	if o := m.checkAccess(e, c.Allocation, c.Code, holdfast.AccessCode{}); o != holdfast.OK {
 		return o
 	}
-	switch live := m.liveHolds(e, c.Buyer); {
-	case !e.has(c.Allocation, c.Selections) || count == 0:
+	switch unsold := m.unsoldHolds(e, c.Buyer); {
+	case !e.validSelections(c.Allocation, c.Selections) || count == 0:
 		return holdfast.SelectionInvalid
 	case count > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
-	case len(live) > 0 && !rules.ManyOpenHolds:
+	case len(unsold) > 0 && !rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
-	case e.coolUntil[c.Buyer] > m.clock:
+	case e.coolDownUntil[c.Buyer] > m.clock:
 		return holdfast.BuyerCoolingDown
-	case rules.SeatsPerBuyer > 0 && m.unitsOf(e, c.Buyer)+count > int(rules.SeatsPerBuyer):
+	case rules.SeatsPerBuyer > 0 && m.ticketCount(e, c.Buyer)+count > int(rules.SeatsPerBuyer):
 		return holdfast.BuyerOverLimit
 	}
-	pick := e.pickAll(c.Code, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil))
+	pick := e.pickAll(c.Code, e.newSeatRequest(e.allocationFor(c.Allocation, c.Code), c.Selections, nil))
 	if pick.outcome != holdfast.OK {
 		return pick.outcome
 	}
 	h := m.makeHold(e, holdfast.HoldID(c.ID), c.Buyer, pick.units, m.clock.Add(ms(rules.HoldTTLMs)))
-	h.code = e.counted(c.Code)
+	h.code = e.countedCode(c.Code)
 	h.giveCodePrice(modelHold{})
 	return holdfast.OK
 }
@@ -69,27 +69,27 @@ func (m *model) hold(e *modelEvent, c *command.Hold) holdfast.Outcome {
 func (m *model) makeHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.BuyerID, units []holdfast.SeatIndex, deadline holdfast.Clock) *modelHold {
 	h := &modelHold{
 		id: id, event: e, buyer: buyer, state: holdfast.HoldHeld, units: units,
-		deadline: deadline, prices: m.pricesNow(e), kinds: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
+		deadline: deadline, prices: m.pricesNow(e), priceTypes: map[holdfast.SeatIndex]holdfast.PriceTypeIndex{},
 	}
-	m.sessionHolds(h)
+	m.holdCreated(h)
 	m.holds[h.id], e.holdsOf[buyer] = h, append(e.holdsOf[buyer], h)
-	m.earliest = min(m.earliest, deadline) // from here on, the deadline only moves later
-	e.put(h.units, h, holdfast.Held)
+	m.earliestDeadline = min(m.earliestDeadline, deadline) // from here on, the deadline only moves later
+	e.setUnits(h.units, h, holdfast.Held)
 	return h
 }
 
 func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
-	count, rules := countOf(c.Selections), e.rules()
+	count, rules := ticketsRequested(c.Selections), e.rules()
 	if e.sale != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
 	if c.Code != (holdfast.AccessCode{}) {
-		if o := m.access(e, c.Allocation, c.Code, m.codeOf(c.Hold)); o != holdfast.OK {
+		if o := m.checkAccess(e, c.Allocation, c.Code, m.codeOf(c.Hold)); o != holdfast.OK {
 			return o
 		}
 	}
 	switch {
-	case !e.has(c.Allocation, c.Selections):
+	case !e.validSelections(c.Allocation, c.Selections):
 		return holdfast.SelectionInvalid
 	case count > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
@@ -98,23 +98,23 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	if rules.SeatsPerBuyer > 0 && count > 0 && m.unitsOf(e, c.Buyer)-len(e.tickets(h.units))+count > int(rules.SeatsPerBuyer) {
+	if rules.SeatsPerBuyer > 0 && count > 0 && m.ticketCount(e, c.Buyer)-len(e.withoutExtras(h.units))+count > int(rules.SeatsPerBuyer) {
 		return holdfast.BuyerOverLimit
 	}
-	code := cmp.Or(e.counted(c.Code), h.code)
-	pick := e.pickAll(code, e.ask(e.unlocked(c.Allocation, code), c.Selections, h.units))
+	code := cmp.Or(e.countedCode(c.Code), h.code)
+	pick := e.pickAll(code, e.newSeatRequest(e.allocationFor(c.Allocation, code), c.Selections, h.units))
 	if pick.outcome != holdfast.OK {
 		return pick.outcome
 	}
 	for _, u := range h.units {
 		if !slices.Contains(pick.units, u) {
-			e.put([]holdfast.SeatIndex{u}, nil, holdfast.Free)
+			e.setUnits([]holdfast.SeatIndex{u}, nil, holdfast.Free)
 		}
 	}
 	before := *h
-	h.kinds, h.units, h.code = h.swapKinds(e.tickets(pick.units)), pick.units, code
+	h.priceTypes, h.units, h.code = h.priceTypesAfterSwap(e.withoutExtras(pick.units)), pick.units, code
 	h.giveCodePrice(before)
-	e.put(h.units, h, holdfast.Held)
+	e.setUnits(h.units, h, holdfast.Held)
 	return holdfast.OK
 }
 
@@ -133,15 +133,16 @@ func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
 func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 	h, o := m.openHold(e, c.Hold, c.Buyer)
 	if o == holdfast.OK {
-		m.end(h, holdfast.HoldReleased)
+		m.endHold(h, holdfast.HoldReleased)
 		if rules := e.rules(); c.CoolDown {
-			whole := ms(rules.HoldTTLMs)
+			// The cool-down is proportional to the part of the hold's lifetime that the buyer used.
+			lifetime := ms(rules.HoldTTLMs)
 			if h.extended {
-				whole += ms(rules.ExtensionMs)
+				lifetime += ms(rules.ExtensionMs)
 			}
-			used := max(whole-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
-			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (whole / time.Millisecond)).Truncate(time.Second)
-			e.coolUntil[h.buyer] = max(e.coolUntil[h.buyer], m.clock.Add(wait))
+			used := max(lifetime-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
+			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(time.Second)
+			e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], m.clock.Add(wait))
 		}
 	}
 	return o
@@ -165,7 +166,7 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 	}
 	if h.state == holdfast.HoldHeld {
 		h.state, h.deadline = holdfast.HoldPaying, max(h.deadline, m.clock.Add(ms(e.rules().PayWindowMs)))
-		e.put(h.units, h, holdfast.Paying)
+		e.setUnits(h.units, h, holdfast.Paying)
 	}
 	h.attempt = c.Attempt
 	return holdfast.OK
@@ -191,10 +192,10 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		if c.Amount != h.amount() {
 			return holdfast.AmountMismatch
 		}
-		if m.payments[c.Payment] {
+		if m.usedPayments[c.Payment] {
 			return holdfast.PaymentReused
 		}
-		m.payments[c.Payment] = true
+		m.usedPayments[c.Payment] = true
 	case command.SoldFree:
 		free := holdfast.Money{Currency: e.spec.Currency}
 		switch {
@@ -213,26 +214,26 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 			return holdfast.AmountMismatch
 		}
 	}
-	m.sold++
-	h.state, h.deadline, h.sold, h.sale, h.atMs = holdfast.HoldSold, 0, m.sold, *c, m.wallMs
-	e.put(h.units, h, holdfast.Sold)
-	m.bought(h)
+	m.salesCount++
+	h.state, h.deadline, h.saleNumber, h.sale, h.soldAtMs = holdfast.HoldSold, 0, m.salesCount, *c, m.wallMs
+	e.setUnits(h.units, h, holdfast.Sold)
+	m.holdSold(h)
 	return holdfast.OK
 }
 
 // expireHolds ends the holds whose deadline has passed, in the order of deadline and ID. A hold that is being paid for
 // first gets a grace period.
 func (m *model) expireHolds() {
-	for m.earliest <= m.clock {
+	for m.earliestDeadline <= m.clock {
 		var due []*modelHold
-		m.earliest = math.MaxUint64
+		m.earliestDeadline = math.MaxUint64
 		for _, h := range m.holds {
 			switch {
 			case h.state == holdfast.HoldSold:
 			case h.deadline <= m.clock:
 				due = append(due, h)
 			default:
-				m.earliest = min(m.earliest, h.deadline)
+				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 			}
 		}
 		slices.SortFunc(due, func(a, b *modelHold) int {
@@ -241,12 +242,12 @@ func (m *model) expireHolds() {
 		for _, h := range due {
 			if h.state == holdfast.HoldPaying {
 				h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.GraceMax)
-				m.earliest = min(m.earliest, h.deadline)
+				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
 			}
-			m.end(h, holdfast.HoldExpired)
+			m.endHold(h, holdfast.HoldExpired)
 			cool := h.event.rules().CoolDownMs
-			h.event.coolUntil[h.buyer] = max(h.event.coolUntil[h.buyer], h.deadline.Add(ms(cool)))
+			h.event.coolDownUntil[h.buyer] = max(h.event.coolDownUntil[h.buyer], h.deadline.Add(ms(cool)))
 		}
 	}
 }
@@ -257,7 +258,7 @@ func (m *model) findHold(e *modelEvent, id holdfast.HoldID) (*modelHold, holdfas
 	if h := m.holds[id]; h != nil && h.event == e {
 		return h, holdfast.OK
 	}
-	if endReason, ok := m.ended[id]; ok {
+	if endReason, ok := m.endReasons[id]; ok {
 		return nil, endReason
 	}
 	return nil, holdfast.HoldUnknown
@@ -280,28 +281,28 @@ func (m *model) openHold(e *modelEvent, id holdfast.HoldID, buyer holdfast.Buyer
 	return h, holdfast.OK
 }
 
-func (m *model) end(h *modelHold, endReason holdfast.Outcome) {
-	h.event.put(h.units, nil, holdfast.Free)
+func (m *model) endHold(h *modelHold, endReason holdfast.Outcome) {
+	h.event.setUnits(h.units, nil, holdfast.Free)
 	delete(m.holds, h.id)
 	h.event.holdsOf[h.buyer] = slices.DeleteFunc(h.event.holdsOf[h.buyer], func(x *modelHold) bool { return x == h })
-	m.ended[h.id] = endReason
+	m.endReasons[h.id] = endReason
 	m.holdEnded(h, endReason)
 }
 
-// liveHolds returns the buyer's unsold holds for the event, oldest first.
-func (m *model) liveHolds(e *modelEvent, buyer holdfast.BuyerID) (live []*modelHold) {
+// unsoldHolds returns the buyer's unsold holds for the event, oldest first.
+func (m *model) unsoldHolds(e *modelEvent, buyer holdfast.BuyerID) (unsold []*modelHold) {
 	for _, h := range e.holdsOf[buyer] {
 		if h.state != holdfast.HoldSold {
-			live = append(live, h)
+			unsold = append(unsold, h)
 		}
 	}
-	return live
+	return unsold
 }
 
-// unitsOf counts the units that a buyer holds, is paying for, or has bought.
-func (m *model) unitsOf(e *modelEvent, buyer holdfast.BuyerID) (n int) {
+// ticketCount counts the tickets (not extras) that a buyer holds, is paying for, or has bought.
+func (m *model) ticketCount(e *modelEvent, buyer holdfast.BuyerID) (n int) {
 	for _, h := range e.holdsOf[buyer] {
-		n += len(e.tickets(h.units))
+		n += len(e.withoutExtras(h.units))
 	}
 	return n
 }
@@ -314,7 +315,7 @@ func (h *modelHold) amount() holdfast.Money {
 	return total
 }
 
-func countOf(selections []command.SeatSelection) (n int) {
+func ticketsRequested(selections []command.SeatSelection) (n int) {
 	for _, selection := range selections {
 		if selection.Kind != command.SelectExtra {
 			n += max(int(selection.Count), len(selection.Seats))

@@ -1,9 +1,10 @@
-// Package model is the reference model of a shard's state machine. It predicts the result of a command exactly, with
-// maps, slices and loops in place of the machine's counters, bitmaps and timers. It was written from the documentation
-// (docs/invariants.md, outcome.go, the comments on the commands) and shares no code with package fsm.
+// Package model is the reference model of a shard's state machine. It predicts the exact result of each command, but
+// uses plain maps, slices and loops where the real state machine (package fsm, "the machine") uses counters, bitmaps
+// and timers. It was written from the documentation (docs/invariants.md, outcome.go, the comments on the commands) and
+// shares no code with package fsm.
 //
 // The tests of this package apply transcripts and random commands to both the machine and the model, and compare them.
-// The fault harness checks recorded histories with a Replayer.
+// The fault harness checks recorded histories with a Replayer. Start with model.decide, which handles one command.
 package model
 
 import (
@@ -17,34 +18,37 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// model has the state of one shard.
+// model is the state of one shard. A log entry is applied by calling beginEntry, then decide for each command, then
+// finishEntry.
 type model struct {
 	shard          holdfast.ShardID
-	outcomesMax    int
+	dedupTableMax  int  // capacity of dedupTable
 	noAlternatives bool // refusals suggest no other seats, which saves time
 
-	index  uint64
-	clock  holdfast.Clock
-	wallMs int64
-	marked bool
+	index         uint64         // index of the current log entry
+	clock         holdfast.Clock // the hold clock, by which holds expire
+	wallMs        int64          // the latest wall clock time in the log, in Unix milliseconds
+	hashRequested bool           // the current entry has a HashState command
 
-	events     map[holdfast.EventID]*modelEvent
-	holds      map[holdfast.HoldID]*modelHold // open holds and orders
-	sold       int                            // serial number of the latest sale, used for sorting
-	earliest   holdfast.Clock                 // no unsold hold has an earlier deadline
-	payments   map[string]bool                // the payments that have bought an order
-	ended      map[holdfast.HoldID]holdfast.Outcome
-	remembered map[holdfast.CommandID]modelOutcome
-	requests   map[modelKey]modelRequest
-	trees      map[[32]byte][]holdfast.QueueKey // the visitors' keys in each join batch, by the batch's Merkle root
-	keys       map[draw.Hash]holdfast.QueueKey  // the key of each leaf that a JoinBatch has listed
+	events           map[holdfast.EventID]*modelEvent
+	holds            map[holdfast.HoldID]*modelHold       // open holds and orders
+	salesCount       int                                  // number of holds sold so far
+	earliestDeadline holdfast.Clock                       // no unsold hold has an earlier deadline
+	usedPayments     map[string]bool                      // the payments that have bought an order
+	endReasons       map[holdfast.HoldID]holdfast.Outcome // why each expired or released hold ended
+	dedupTable       map[holdfast.CommandID]modelOutcome  // outcomes of recent commands, to answer retries
+	requests         map[modelKey]modelRequest            // outcomes by idempotency key
+	keysByRoot       map[[32]byte][]holdfast.QueueKey     // the visitors' keys of each join batch, by Merkle root
+	keysByLeaf       map[draw.Hash]holdfast.QueueKey      // the key of each leaf that a JoinBatch has listed
 }
 
+// modelOutcome is one record of the deduplication table.
 type modelOutcome struct {
-	packed  string // the encoded command
+	encoded string
 	outcome holdfast.Outcome
 }
 
+// modelKey is an idempotency key with the event for which it was used.
 type modelKey struct {
 	key   holdfast.IdempotencyKey
 	event holdfast.EventID
@@ -53,73 +57,73 @@ type modelKey struct {
 // modelRequest records the first command that used an idempotency key, and its outcome. The model never deletes these
 // records, because no test runs long enough for a key to expire.
 type modelRequest struct {
-	first   holdfast.CommandID
-	packed  string // the encoded command with a zero id
+	firstID holdfast.CommandID
+	encoded string // the command with a zero id
 	outcome holdfast.Outcome
 }
 
 func newModel(shard holdfast.ShardID, outcomesMax int) *model {
 	return &model{
-		shard: shard, outcomesMax: outcomesMax,
+		shard: shard, dedupTableMax: outcomesMax,
 		events: map[holdfast.EventID]*modelEvent{}, holds: map[holdfast.HoldID]*modelHold{},
-		payments: map[string]bool{},
-		ended:    map[holdfast.HoldID]holdfast.Outcome{}, remembered: map[holdfast.CommandID]modelOutcome{},
-		requests: map[modelKey]modelRequest{}, trees: map[[32]byte][]holdfast.QueueKey{}, keys: map[draw.Hash]holdfast.QueueKey{},
+		usedPayments: map[string]bool{},
+		endReasons:   map[holdfast.HoldID]holdfast.Outcome{}, dedupTable: map[holdfast.CommandID]modelOutcome{},
+		requests: map[modelKey]modelRequest{}, keysByRoot: map[[32]byte][]holdfast.QueueKey{}, keysByLeaf: map[draw.Hash]holdfast.QueueKey{},
 	}
 }
 
-// begin starts a log entry. Like the real machine, it advances the clocks and expires holds and sessions before any
-// command runs.
-func (m *model) begin(index uint64, stepMicros uint32, wallMs int64) {
-	m.index, m.marked = index, false
+// beginEntry starts a log entry. Like the real machine, it advances the clocks and expires holds and sessions before
+// any command runs.
+func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
+	m.index, m.hashRequested = index, false
 	m.clock += holdfast.Clock(min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
 	m.wallMs = max(m.wallMs, wallMs)
 	m.expireHolds()
 	m.expireSessions()
 	for _, id := range m.eventIDs() {
-		m.onTime(m.events[id])
+		m.applySchedule(m.events[id])
 	}
 	m.offerWaitlist()
-	for id := range m.remembered {
-		if span(id.ValidUntil()) < span(m.clock) {
-			delete(m.remembered, id)
+	for id := range m.dedupTable {
+		if dedupPeriod(id.ValidUntil()) < dedupPeriod(m.clock) {
+			delete(m.dedupTable, id)
 		}
 	}
 }
 
-// span returns the number of the 256 ms period that contains c. The real deduplication table expires its records one
-// such period at a time. The model must do the same to predict when the table is full.
-func span(c holdfast.Clock) uint64 { return uint64(c) / 256_000 }
+// dedupPeriod returns the number of the 256 ms period that contains c. The real deduplication table expires its records
+// one such period at a time. The model must do the same to predict when the table is full.
+func dedupPeriod(c holdfast.Clock) uint64 { return uint64(c) / 256_000 }
 
 func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// decide executes a command and returns its result.
+// decide returns a command's result. It executes the command, unless it is a retry or its id is not valid.
 func (m *model) decide(c command.Command) (r command.Result) {
 	id, packed := c.Head().ID, string(c.Append(nil))
-	key, contents := modelKey{c.Head().IdempotencyKey, c.Head().Event}, packWithoutID(c)
+	key, contents := modelKey{c.Head().IdempotencyKey, c.Head().Event}, encodeWithoutID(c)
 	request, repeated := m.requests[key]
-	before, found := m.remembered[id]
+	before, found := m.dedupTable[id]
 	switch {
-	case repeated && request.packed != contents:
+	case repeated && request.encoded != contents:
 		return command.Result{Outcome: holdfast.CommandReused}
 	case repeated:
-		c = withID(c, request.first)
+		c = withID(c, request.firstID)
 		r = command.Result{Outcome: request.outcome, Repeated: true}
 	case id.ValidUntil() < m.clock:
 		return command.Result{Outcome: holdfast.CommandExpired}
 	case id.ValidUntil() > m.clock.Add(holdfast.ValidityMax):
 		return command.Result{Outcome: holdfast.CommandIDInFuture}
-	case found && before.packed != packed:
+	case found && before.encoded != packed:
 		return command.Result{Outcome: holdfast.CommandReused}
 	case found:
 		r = command.Result{Outcome: before.outcome, Repeated: true}
-	case len(m.remembered) >= m.outcomesMax:
+	case len(m.dedupTable) >= m.dedupTableMax:
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)
 		// Make waitlist offers only after fillResult, because the result must show the state before them.
 		defer m.offerWaitlist()
-		m.remembered[id] = modelOutcome{packed, r.Outcome}
+		m.dedupTable[id] = modelOutcome{packed, r.Outcome}
 		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.Keyed() {
 			m.requests[key] = modelRequest{id, contents, r.Outcome}
 		}
@@ -175,15 +179,15 @@ func withID(c command.Command, id holdfast.CommandID) command.Command {
 	return other
 }
 
-func packWithoutID(c command.Command) string {
+func encodeWithoutID(c command.Command) string {
 	return string(withID(c, holdfast.CommandID{}).Append(nil))
 }
 
-// finish runs at the end of each log entry. It increments the revision of each event whose queue has changed.
-func (m *model) finish() {
+// finishEntry runs at the end of each log entry. It increments the revision of each event whose queue has changed.
+func (m *model) finishEntry() {
 	for _, e := range m.events {
-		if e.queue != nil && e.queue.touched {
-			e.queue.touched = false
+		if e.queue != nil && e.queue.changed {
+			e.queue.changed = false
 			e.revision++
 		}
 	}

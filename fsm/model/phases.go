@@ -16,7 +16,7 @@ func phaseAt(spec *command.EventSpec, ms int64) (index int) {
 	for i, p := range spec.Phases {
 		end := p.Closes.UnixMs
 		if end == 0 && i+1 < len(spec.Phases) {
-			end = joinsAt(spec.Phases[i+1])
+			end = joinTimeMs(spec.Phases[i+1])
 		}
 		if end != 0 && end <= ms {
 			index = i + 1
@@ -25,8 +25,8 @@ func phaseAt(spec *command.EventSpec, ms int64) (index int) {
 	return index
 }
 
-// joinsAt returns when the phase's waiting room opens or, if it has no waiting room, when the phase itself opens.
-func joinsAt(p command.Phase) int64 {
+// joinTimeMs returns when the phase's waiting room opens or, if it has no waiting room, when the phase itself opens.
+func joinTimeMs(p command.Phase) int64 {
 	if !p.WaitingRoom {
 		return p.Opens.UnixMs
 	}
@@ -36,8 +36,8 @@ func joinsAt(p command.Phase) int64 {
 	return p.Opens.UnixMs - int64(p.JoinMs)
 }
 
-// current returns the phase that is open or comes next; nil if there is none.
-func (e *modelEvent) current() *command.Phase {
+// currentPhase returns the phase that is open or comes next; nil if there is none.
+func (e *modelEvent) currentPhase() *command.Phase {
 	if e.phase >= len(e.spec.Phases) {
 		return nil
 	}
@@ -46,11 +46,11 @@ func (e *modelEvent) current() *command.Phase {
 
 // inPhase reports whether one of the event's phases is open now. It is always true for an event without phases.
 func (m *model) inPhase(e *modelEvent) bool {
-	return len(e.spec.Phases) == 0 || e.current() != nil && e.current().Opens.UnixMs <= m.wallMs
+	return len(e.spec.Phases) == 0 || e.currentPhase() != nil && e.currentPhase().Opens.UnixMs <= m.wallMs
 }
 
 func (e *modelEvent) audience() command.Audience {
-	if p := e.current(); p != nil {
+	if p := e.currentPhase(); p != nil {
 		return p.Audience
 	}
 	return command.ForEveryone
@@ -58,10 +58,10 @@ func (e *modelEvent) audience() command.Audience {
 
 func (e *modelEvent) rules() command.Rules {
 	rules := e.spec.Rules
-	if p := e.current(); p != nil && p.SeatsPerOrder > 0 {
+	if p := e.currentPhase(); p != nil && p.SeatsPerOrder > 0 {
 		rules.SeatsPerHold = p.SeatsPerOrder
 	}
-	if p := e.current(); p != nil && p.SeatsPerPerson > 0 {
+	if p := e.currentPhase(); p != nil && p.SeatsPerPerson > 0 {
 		rules.SeatsPerBuyer = p.SeatsPerPerson
 	}
 	return rules.WithDefaults()
@@ -69,19 +69,20 @@ func (e *modelEvent) rules() command.Rules {
 
 func (e *modelEvent) queueSpec() command.QueueRules { return queueOf(&e.spec, e.phase) }
 
+// queueOf returns the queue rules of the given phase, whose times replace those in spec.Queue.
 func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 	queue := spec.Queue
 	if len(spec.Phases) == 0 {
 		return queue
 	}
 	if queue.Enabled = phase < len(spec.Phases) && spec.Phases[phase].WaitingRoom; queue.Enabled {
-		queue.OpensMs, queue.DrawMs = joinsAt(spec.Phases[phase]), spec.Phases[phase].Opens.UnixMs
+		queue.OpensMs, queue.DrawMs = joinTimeMs(spec.Phases[phase]), spec.Phases[phase].Opens.UnixMs
 	}
 	return queue
 }
 
-// sameDraw reports whether a and b agree on the rules that cannot change once the queue is open.
-func sameDraw(a, b *command.QueueRules) bool {
+// sameDrawRules reports whether a and b agree on the rules that cannot change once the queue is open.
+func sameDrawRules(a, b *command.QueueRules) bool {
 	x, y := *a, *b
 	for _, l := range []*command.QueueRules{&x, &y} {
 		*l = command.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Who: l.Who}
@@ -89,31 +90,32 @@ func sameDraw(a, b *command.QueueRules) bool {
 	return x == y
 }
 
-// sameQueue reports whether spec leaves the draw rules unchanged. It is always true before the queue is opened.
-func (m *model) sameQueue(e *modelEvent, spec *command.EventSpec) bool {
+// keepsDrawRules reports whether spec leaves the draw rules unchanged. It is always true before the queue is opened.
+func (m *model) keepsDrawRules(e *modelEvent, spec *command.EventSpec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
-	return e.queue == nil || sameDraw(&next, &before)
+	return e.queue == nil || sameDrawRules(&next, &before)
 }
 
 func (e *modelEvent) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.sale == holdfast.SalePaused:
 		return holdfast.EventPaused
-	case e.sale == holdfast.SaleClosed, len(e.spec.Phases) > 0 && e.current() == nil:
+	case e.sale == holdfast.SaleClosed, len(e.spec.Phases) > 0 && e.currentPhase() == nil:
 		return holdfast.EventClosed
 	}
 	return holdfast.EventNotOpen
 }
 
-// soldFrom returns, for each allocation (a reserved group of seats), the allocation whose buyers can currently get its
-// seats. For example, sponsors' seats that have been released for general sale map to holdfast.Public.
-func (m *model) soldFrom(e *modelEvent) (from []holdfast.AllocationIndex) {
+// computeSoldAs maps each allocation (a reserved group of seats) to the allocation in which its seats are sold now. For
+// example, sponsors' seats that have been released for general sale map to holdfast.Public.
+func (m *model) computeSoldAs(e *modelEvent) (from []holdfast.AllocationIndex) {
 	onSale := []holdfast.AllocationIndex{holdfast.Public}
 	if phase := phaseAt(&e.spec, m.wallMs); phase < len(e.spec.Phases) && len(e.spec.Phases[phase].Allocations) > 0 {
 		onSale = e.spec.Phases[phase].Allocations
 	}
 	public := holdfast.Public
 	if !slices.Contains(onSale, holdfast.Public) {
+		// This phase does not sell the public seats, so map them to an allocation that does not exist.
 		public = holdfast.AllocationIndex(len(e.spec.Allocations) + 1)
 	}
 	from = append(from, public)
@@ -129,11 +131,11 @@ func (m *model) soldFrom(e *modelEvent) (from []holdfast.AllocationIndex) {
 	return from
 }
 
-func (m *model) sellAllocations(e *modelEvent) {
-	e.soldFrom = m.soldFrom(e)
+func (m *model) updateAllocations(e *modelEvent) {
+	e.soldAs = m.computeSoldAs(e)
 	for u := range e.units {
-		e.units[u].allocation = e.soldFrom[e.units[u].described]
-		if e.extra(holdfast.SeatIndex(u)) {
+		e.units[u].allocation = e.soldAs[e.units[u].specAllocation]
+		if e.isExtra(holdfast.SeatIndex(u)) {
 			e.units[u].allocation = noAllocation
 		}
 	}
@@ -142,13 +144,13 @@ func (m *model) sellAllocations(e *modelEvent) {
 // changePhase updates the phase and allocations to match the wall clock.
 func (m *model) changePhase(e *modelEvent) {
 	next := phaseAt(&e.spec, m.wallMs)
-	changed := next != e.phase || !slices.Equal(m.soldFrom(e), e.soldFrom)
+	changed := next != e.phase || !slices.Equal(m.computeSoldAs(e), e.soldAs)
 	if changed {
 		if next != e.phase {
 			e.phase, e.queue = next, nil
 		}
-		m.sellAllocations(e)
-		e.cameFree = true
+		m.updateAllocations(e)
+		e.waitlistCheckDue = true
 	}
 	switch open := m.inPhase(e); {
 	case open && e.sale == holdfast.SaleDraft && len(e.spec.Phases) > 0:
@@ -160,9 +162,9 @@ func (m *model) changePhase(e *modelEvent) {
 	}
 }
 
-// sameNames reports whether every phase and allocation in old has the same index in next. This is required because
+// keepsIndexes reports whether every phase and allocation in old has the same index in next. This is required because
 // access codes refer to them by index.
-func sameNames(old, next *command.EventSpec) bool {
+func keepsIndexes(old, next *command.EventSpec) bool {
 	if len(next.Phases) < len(old.Phases) || len(next.Allocations) < len(old.Allocations) {
 		return false
 	}
@@ -185,7 +187,7 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 			return holdfast.CodeInvalid
 		}
 	}
-	if int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.kinds() {
+	if int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypeCount() {
 		return holdfast.SelectionInvalid
 	}
 	for _, u := range c.Seats {
@@ -205,9 +207,9 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// access returns OK if the access code allows a buyer to hold seats, and otherwise the refusal. own is the code that
-// the buyer's hold already uses, if any.
-func (m *model) access(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
+// checkAccess returns OK if the access code allows a buyer to hold seats, and otherwise the refusal. own is the code
+// that the buyer's hold already uses, if any.
+func (m *model) checkAccess(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
 	none := code == holdfast.AccessCode{}
 	if allocation == holdfast.Public && e.audience() != command.ForEveryone && none {
 		return holdfast.CodeRequired
@@ -216,7 +218,7 @@ func (m *model) access(e *modelEvent, allocation holdfast.AllocationIndex, code,
 		return holdfast.OK
 	}
 	if allocation == holdfast.Public && e.audience() == command.ForAddresses {
-		if slices.Contains(e.current().Addresses, code) {
+		if slices.Contains(e.currentPhase().Addresses, code) {
 			return holdfast.OK
 		}
 		return holdfast.CodeInvalid
@@ -244,39 +246,39 @@ func (m *model) codeOf(id holdfast.HoldID) (code holdfast.AccessCode) {
 	return code
 }
 
-// counted returns code if it is one of the event's access codes, whose uses are counted. For anything else, such as the
-// hash of an email address, it returns the zero code.
-func (e *modelEvent) counted(code holdfast.AccessCode) holdfast.AccessCode {
+// countedCode returns code if it is one of the event's access codes, whose uses are counted. For anything else, such as
+// the hash of an email address, it returns the zero code.
+func (e *modelEvent) countedCode(code holdfast.AccessCode) holdfast.AccessCode {
 	if _, known := e.codes[code]; known {
 		return code
 	}
 	return holdfast.AccessCode{}
 }
 
-// unlocked returns the allocation from which a buyer with this access code gets seats.
-func (e *modelEvent) unlocked(allocation holdfast.AllocationIndex, code holdfast.AccessCode) holdfast.AllocationIndex {
+// allocationFor returns the allocation from which a buyer with this access code gets seats.
+func (e *modelEvent) allocationFor(allocation holdfast.AllocationIndex, code holdfast.AccessCode) holdfast.AllocationIndex {
 	if terms := e.codes[code]; terms.Allocation != holdfast.Public {
 		allocation = terms.Allocation
 	}
-	if allocation != holdfast.Public && int(allocation) < len(e.soldFrom) {
-		return e.soldFrom[allocation]
+	if allocation != holdfast.Public && int(allocation) < len(e.soldAs) {
+		return e.soldAs[allocation]
 	}
 	return allocation
 }
 
-// pickWith picks seats for a buyer with an access code. If the code lists specific seats, only those can be picked.
-func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelPick {
+// pickWithCode picks seats for a buyer with an access code. If the code lists specific seats, only those can be picked.
+func (e *modelEvent) pickWithCode(code holdfast.AccessCode, req seatRequest) modelPick {
 	only := e.codes[code].Seats
 	if len(only) == 0 {
-		return e.pick(a)
+		return e.pick(req)
 	}
-	named, more := a.named(), countOf(a.wants)-len(a.named())
+	named, more := req.namedSeats(), ticketsRequested(req.selections)-len(req.namedSeats())
 	for _, u := range named {
 		if !slices.Contains(only, u) {
 			return modelPick{outcome: holdfast.SeatRestricted}
 		}
 	}
-	free := e.freeFor(a, named)
+	free := e.freeFor(req, named)
 	for _, u := range only {
 		if more > 0 && free(u) {
 			named, more = append(named, u), more-1
@@ -285,6 +287,6 @@ func (e *modelEvent) pickWith(code holdfast.AccessCode, a modelSelection) modelP
 	if more > 0 {
 		return modelPick{outcome: holdfast.SeatRestricted}
 	}
-	a.wants = []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(named)), Seats: named}}
-	return e.pick(a)
+	req.selections = []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(named)), Seats: named}}
+	return e.pick(req)
 }

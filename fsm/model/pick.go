@@ -8,10 +8,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file implements seat selection. It selects seats by trying every possibility.
+// This file implements seat selection, by trying every possibility.
 
-// has reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
-func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
+// validSelections reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
+func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
 	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
 	for _, selection := range selections {
 		known := int(selection.Section) < len(e.spec.Sections)
@@ -41,57 +41,58 @@ func (e *modelEvent) has(allocation holdfast.AllocationIndex, selections []comma
 	return int(allocation) <= len(e.spec.Allocations)
 }
 
-// modelSelection describes the seats that a Hold or Swap command asks for.
-type modelSelection struct {
+// seatRequest describes the seats that a Hold or Swap command asks for.
+type seatRequest struct {
 	allocation holdfast.AllocationIndex
-	wants      []command.SeatSelection
-	own        []holdfast.SeatIndex // for a Swap, the seats that the hold has now
-	tidy       bool                 // avoid leaving single free seats (the event's NoOrphans rule)
+	selections []command.SeatSelection
+	ownSeats   []holdfast.SeatIndex // for a Swap, the seats that the hold has now
+	noOrphans  bool                 // avoid leaving single free seats (the event's NoOrphans rule)
 }
 
-func (e *modelEvent) ask(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) modelSelection {
-	return modelSelection{allocation, selections, own, e.rules().NoOrphans}
+func (e *modelEvent) newSeatRequest(allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex) seatRequest {
+	return seatRequest{allocation, selections, own, e.rules().NoOrphans}
 }
 
-func (a modelSelection) named() (units []holdfast.SeatIndex) {
-	for _, selection := range a.wants {
+func (req seatRequest) namedSeats() (units []holdfast.SeatIndex) {
+	for _, selection := range req.selections {
 		units = append(units, selection.Seats...)
 	}
 	return units
 }
 
+// modelPick is the result of seat selection: the chosen units if outcome is OK, or else the reason for the refusal.
 type modelPick struct {
 	outcome holdfast.Outcome
 	units   []holdfast.SeatIndex
 }
 
 // pick chooses all requested seats. If that is not possible, the result contains the reason instead.
-func (e *modelEvent) pick(a modelSelection) modelPick {
-	got := e.pickNamed(a)
+func (e *modelEvent) pick(req seatRequest) modelPick {
+	got := e.pickNamed(req)
 	if got.outcome != holdfast.OK {
 		return got
 	}
-	for _, selection := range a.wants {
+	for _, selection := range req.selections {
 		if selection.Kind == command.SelectSeats {
 			continue
 		}
-		units := e.pickAny(a, selection, got.units)
+		units := e.pickAny(req, selection, got.units)
 		if units == nil {
-			return modelPick{outcome: e.shortage(a, selection, got.units)}
+			return modelPick{outcome: e.shortageOutcome(req, selection, got.units)}
 		}
 		got.units = append(got.units, units...)
 	}
-	if e.orphanFreeAlternative(a) != nil {
+	if e.orphanFreeAlternative(req) != nil {
 		return modelPick{outcome: holdfast.SeatOrphaned}
 	}
 	return got
 }
 
 // pickNamed picks the seats that the buyer selected explicitly, provided that all of them are available.
-func (e *modelEvent) pickNamed(a modelSelection) modelPick {
+func (e *modelEvent) pickNamed(req seatRequest) modelPick {
 	refusals := []holdfast.Outcome{}
-	for _, u := range a.named() {
-		if o := e.unavailableReason(a, u); o != holdfast.OK {
+	for _, u := range req.namedSeats() {
+		if o := e.unavailableReason(req, u); o != holdfast.OK {
 			refusals = append(refusals, o)
 		}
 	}
@@ -99,15 +100,15 @@ func (e *modelEvent) pickNamed(a modelSelection) modelPick {
 		// Of these refusals, the one with the lowest numeric value takes precedence.
 		return modelPick{outcome: slices.Min(refusals)}
 	}
-	return modelPick{holdfast.OK, a.named()}
+	return modelPick{holdfast.OK, req.namedSeats()}
 }
 
 // unavailableReason returns the reason why a unit is unavailable, or OK.
-func (e *modelEvent) unavailableReason(a modelSelection, u holdfast.SeatIndex) holdfast.Outcome {
+func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) holdfast.Outcome {
 	switch {
-	case e.units[u].allocation != a.allocation:
+	case e.units[u].allocation != req.allocation:
 		return holdfast.SeatRestricted
-	case slices.Contains(a.own, u):
+	case slices.Contains(req.ownSeats, u):
 		return holdfast.OK
 	}
 	return outcomeOfState[e.units[u].state]
@@ -118,10 +119,10 @@ var outcomeOfState = [holdfast.SeatStates]holdfast.Outcome{
 	holdfast.Sold: holdfast.SeatSold, holdfast.Blocked: holdfast.SeatRestricted,
 }
 
-// refused returns the explicitly selected seats that are unavailable.
-func (e *modelEvent) refused(a modelSelection) (units []holdfast.SeatIndex) {
-	for _, u := range a.named() {
-		if e.unavailableReason(a, u) != holdfast.OK && !slices.Contains(a.own, u) {
+// unavailableSeats returns the explicitly selected seats that are unavailable.
+func (e *modelEvent) unavailableSeats(req seatRequest) (units []holdfast.SeatIndex) {
+	for _, u := range req.namedSeats() {
+		if e.unavailableReason(req, u) != holdfast.OK && !slices.Contains(req.ownSeats, u) {
 			units = append(units, u)
 		}
 	}
@@ -130,28 +131,28 @@ func (e *modelEvent) refused(a modelSelection) (units []holdfast.SeatIndex) {
 
 // freeFor returns a predicate that tells whether the request can still take a seat: the seat must be free or already in
 // the buyer's hold, and must not be in chosen. The predicate ignores allocations.
-func (e *modelEvent) freeFor(a modelSelection, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
+func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(holdfast.SeatIndex) bool {
 	return func(u holdfast.SeatIndex) bool {
-		return (e.units[u].state == holdfast.Free || slices.Contains(a.own, u)) && !slices.Contains(chosen, u)
+		return (e.units[u].state == holdfast.Free || slices.Contains(req.ownSeats, u)) && !slices.Contains(chosen, u)
 	}
 }
 
 // fits reports whether seat u has the allocation, section and tier that a best-available or general-admission request
 // asks for. It does not check whether the seat is free.
-func (e *modelEvent) fits(a modelSelection, selection command.SeatSelection, u holdfast.SeatIndex) bool {
-	return e.units[u].allocation == a.allocation && e.general(u) == (selection.Kind == command.SelectGeneral) &&
+func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
+	return e.units[u].allocation == req.allocation && e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
 }
 
-// shortage returns the refusal for a request that found too few free seats. It is NotEnough if the request could
+// shortageOutcome returns the refusal for a request that found too few free seats. It is NotEnough if the request could
 // succeed once other buyers release their holds, and SoldOut otherwise.
-func (e *modelEvent) shortage(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
+func (e *modelEvent) shortageOutcome(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) holdfast.Outcome {
 	free, others := 0, 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
-		case !e.fits(a, selection, u) || slices.Contains(chosen, u):
-		case e.freeFor(a, chosen)(u):
+		case !e.fits(req, selection, u) || slices.Contains(chosen, u):
+		case e.freeFor(req, chosen)(u):
 			free++
 		case state == holdfast.Held || state == holdfast.Paying:
 			others++
@@ -164,16 +165,16 @@ func (e *modelEvent) shortage(a modelSelection, selection command.SeatSelection,
 }
 
 // pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
-func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-	free := e.freeFor(a, chosen)
+func (e *modelEvent) pickAny(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+	free := e.freeFor(req, chosen)
 	if selection.Kind == command.SelectGeneral {
 		for u := range holdfast.SeatIndex(len(e.units)) {
-			if len(units) < int(selection.Count) && e.fits(a, selection, u) && free(u) {
+			if len(units) < int(selection.Count) && e.fits(req, selection, u) && free(u) {
 				units = append(units, u)
 			}
 		}
 	} else {
-		units = e.pickBest(a, selection, chosen)
+		units = e.pickBest(req, selection, chosen)
 	}
 	if len(units) < int(selection.Count) {
 		return nil
@@ -183,7 +184,7 @@ func (e *modelEvent) pickAny(a modelSelection, selection command.SeatSelection, 
 
 // pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
 // enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
-func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+func (e *modelEvent) pickBest(req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	rows := slices.Concat(e.rows...) // section by section, with front rows first
 	for left := int(selection.Count); left > 0; {
 		var run []holdfast.SeatIndex
@@ -192,9 +193,9 @@ func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection,
 				return nil
 			}
 			for _, r := range rows {
-				tooFull := len(r.units)-r.taken+len(a.own) < n // only saves time
-				if row := r.units; run == nil && !tooFull && e.fitsRow(a, selection, row) {
-					run = e.bestRun(a, row, n, row[0]+row[len(row)-1], slices.Concat(chosen, units))
+				tooFull := len(r.units)-r.taken+len(req.ownSeats) < n // a shortcut that does not change the result
+				if row := r.units; run == nil && !tooFull && e.fitsRow(req, selection, row) {
+					run = e.bestRun(req, row, n, row[0]+row[len(row)-1], slices.Concat(chosen, units))
 				}
 			}
 		}
@@ -207,17 +208,17 @@ func (e *modelEvent) pickBest(a modelSelection, selection command.SeatSelection,
 	return units
 }
 
-func (e *modelEvent) fitsRow(a modelSelection, selection command.SeatSelection, row []holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(a, selection, u) })
+func (e *modelEvent) fitsRow(req seatRequest, selection command.SeatSelection, row []holdfast.SeatIndex) bool {
+	return slices.ContainsFunc(row, func(u holdfast.SeatIndex) bool { return e.fits(req, selection, u) })
 }
 
 func (e *modelEvent) row(section, row int) []holdfast.SeatIndex { return e.rows[section][row].units }
 
-// runs lists every group of n adjacent seats in the row that are free and in the requested allocation.
-func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
-	free := e.freeFor(a, chosen)
+// freeRuns lists every group of n adjacent seats in the row that are free and in the requested allocation.
+func (e *modelEvent) freeRuns(req seatRequest, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex) (runs [][]holdfast.SeatIndex) {
+	free := e.freeFor(req, chosen)
 	for i := 0; i+n <= len(row); i++ {
-		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != a.allocation }) {
+		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != req.allocation }) {
 			runs = append(runs, row[i:i+n])
 		}
 	}
@@ -227,32 +228,33 @@ func (e *modelEvent) runs(a modelSelection, row []holdfast.SeatIndex, n int, cho
 // bestRun returns the best group of n adjacent free seats in a row. Under the NoOrphans rule, it prefers groups that
 // leave no isolated free seat. Next it prefers the group closest to a target position, and then lower seat numbers.
 // twiceMiddle is the target position, doubled so that it can lie between two seats.
-func (e *modelEvent) bestRun(a modelSelection, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
-	runs := e.runs(a, row, n, chosen)
+func (e *modelEvent) bestRun(req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
+	runs := e.freeRuns(req, row, n, chosen)
 	if len(runs) == 0 {
 		return nil
 	}
 	orphans := func(run []holdfast.SeatIndex) int {
-		if a.tidy && e.orphans(a, row, run, chosen) {
+		if req.noOrphans && e.leavesOrphan(req, row, run, chosen) {
 			return 1
 		}
 		return 0
 	}
-	far := func(run []holdfast.SeatIndex) int {
+	distance := func(run []holdfast.SeatIndex) int {
 		middle := int(run[0]) + int(run[n-1])
 		return max(middle-int(twiceMiddle), int(twiceMiddle)-middle)
 	}
 	return slices.MinFunc(runs, func(x, y []holdfast.SeatIndex) int {
-		return cmp.Or(cmp.Compare(orphans(x), orphans(y)), cmp.Compare(far(x), far(y)), cmp.Compare(x[0], y[0]))
+		return cmp.Or(cmp.Compare(orphans(x), orphans(y)), cmp.Compare(distance(x), distance(y)), cmp.Compare(x[0], y[0]))
 	})
 }
 
-// orphans reports whether taking the given seats would newly isolate a free seat, leaving it without a free neighbour.
-func (e *modelEvent) orphans(a modelSelection, row, take, chosen []holdfast.SeatIndex) bool {
+// leavesOrphan reports whether taking the given seats would newly isolate a free seat, leaving it without a free
+// neighbour.
+func (e *modelEvent) leavesOrphan(req seatRequest, row, take, chosen []holdfast.SeatIndex) bool {
 	alone := func(i int, free func(holdfast.SeatIndex) bool) bool {
 		return free(row[i]) && (i == 0 || !free(row[i-1])) && (i == len(row)-1 || !free(row[i+1]))
 	}
-	before, after := e.freeFor(a, chosen), e.freeFor(a, slices.Concat(chosen, take))
+	before, after := e.freeFor(req, chosen), e.freeFor(req, slices.Concat(chosen, take))
 	for i := range row {
 		if alone(i, after) && !alone(i, before) {
 			return true
@@ -263,17 +265,17 @@ func (e *modelEvent) orphans(a modelSelection, row, take, chosen []holdfast.Seat
 
 // orphanFreeAlternative suggests other seats if the buyer's choice breaks the NoOrphans rule by leaving an isolated
 // free seat. It returns nil if the choice is allowed.
-func (e *modelEvent) orphanFreeAlternative(a modelSelection) (instead []holdfast.SeatIndex) {
-	if !a.tidy {
+func (e *modelEvent) orphanFreeAlternative(req seatRequest) (instead []holdfast.SeatIndex) {
+	if !req.noOrphans {
 		return nil
 	}
 	broken := false
-	for _, units := range e.byRow(a.named()) {
+	for _, units := range e.byRow(req.namedSeats()) {
 		row := e.row(e.units[units[0]].section, e.units[units[0]].row)
 		best := units
-		if !e.general(units[0]) && e.orphans(a, row, units, nil) {
-			run := e.bestRun(a, row, len(units), units[0]+units[len(units)-1], nil)
-			if run != nil && !e.orphans(a, row, run, nil) {
+		if !e.isGeneralAdmission(units[0]) && e.leavesOrphan(req, row, units, nil) {
+			run := e.bestRun(req, row, len(units), units[0]+units[len(units)-1], nil)
+			if run != nil && !e.leavesOrphan(req, row, run, nil) {
 				best, broken = run, true
 			}
 		}
@@ -297,14 +299,14 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	return rows
 }
 
-// near suggests other seats when the requested seat (missed) is unavailable. It looks for as many adjacent free seats
-// as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the same section
-// and tier. In general admission, any free places of the section will do.
-func (e *modelEvent) near(a modelSelection, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
-	a.own = nil // do not suggest the buyer's own seats
-	named, at := a.named(), e.units[missed]
-	if e.general(missed) {
-		return e.pickAny(a, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(len(named))}, nil)
+// nearbyAlternative suggests other seats when the requested seat (missed) is unavailable. It looks for as many adjacent
+// free seats as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the
+// same section and tier. In general admission, any free places of the section will do.
+func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
+	req.ownSeats = nil // do not suggest the buyer's own seats
+	named, at := req.namedSeats(), e.units[missed]
+	if e.isGeneralAdmission(missed) {
+		return e.pickAny(req, command.SeatSelection{Kind: command.SelectGeneral, Section: holdfast.SectionIndex(at.section), Count: uint8(len(named))}, nil)
 	}
 	row := e.row(at.section, at.row)
 	var here []holdfast.SeatIndex
@@ -313,22 +315,22 @@ func (e *modelEvent) near(a modelSelection, missed holdfast.SeatIndex) (units []
 			here = append(here, u)
 		}
 	}
-	if run := e.bestRun(a, row, len(named), slices.Min(here)+slices.Max(here), nil); run != nil {
+	if run := e.bestRun(req, row, len(named), slices.Min(here)+slices.Max(here), nil); run != nil {
 		return run
 	}
 	var others [][]holdfast.SeatIndex
 	for r := range e.spec.Sections[at.section].Rows {
 		other := e.row(at.section, r)
-		if e.units[other[0]].tier == at.tier && len(e.runs(a, other, len(named), nil)) > 0 {
+		if e.units[other[0]].tier == at.tier && len(e.freeRuns(req, other, len(named), nil)) > 0 {
 			others = append(others, other)
 		}
 	}
 	if len(others) == 0 {
 		return nil
 	}
-	far := func(row []holdfast.SeatIndex) int { return max(e.units[row[0]].row-at.row, at.row-e.units[row[0]].row) }
+	distance := func(row []holdfast.SeatIndex) int { return max(e.units[row[0]].row-at.row, at.row-e.units[row[0]].row) }
 	nearest := slices.MinFunc(others, func(x, y []holdfast.SeatIndex) int {
-		return cmp.Or(cmp.Compare(far(x), far(y)), cmp.Compare(e.units[x[0]].row, e.units[y[0]].row))
+		return cmp.Or(cmp.Compare(distance(x), distance(y)), cmp.Compare(e.units[x[0]].row, e.units[y[0]].row))
 	})
-	return e.bestRun(a, nearest, len(named), nearest[0]+nearest[len(nearest)-1], nil)
+	return e.bestRun(req, nearest, len(named), nearest[0]+nearest[len(nearest)-1], nil)
 }

@@ -310,7 +310,7 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 		}
 		return slices.Index(order, o)
 	}
-	reached := reached{}
+	reached := outcomeCounts{}
 	for name, ladder := range precedenceCases {
 		t.Run(name, func(t *testing.T) {
 			s := newTranscript(t, fsm.Config{})
@@ -382,10 +382,10 @@ func (s *transcript) mustApply(lines string) {
 	}
 }
 
-// newSmallEvent returns a machine whose event has one place, without the model, which is too slow for full tables. The
-// function do applies commands as one log entry, and counts their outcomes.
-func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes reached, do func(...command.Command)) {
-	m, outcomes = fsm.New(fsm.Config{}), reached{}
+// newSmallEvent returns a machine with an event that has a single ticket. It is for tests that fill the machine's
+// tables, for which the model is too slow. do applies commands as one log entry, and counts their outcomes.
+func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do func(...command.Command)) {
+	m, outcomes = fsm.New(fsm.Config{}), outcomeCounts{}
 	serial := uint64(0)
 	do = func(cmds ...command.Command) {
 		b := command.BeginEntry(nil)
@@ -414,7 +414,7 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes reached, do func(...c
 
 // fillQueue fills the queue and the waitlist to their limits, and then tries to exceed each limit. It returns how often
 // each outcome occurred.
-func fillQueue(t *testing.T) reached {
+func fillQueue(t *testing.T) outcomeCounts {
 	m, refused, do := newSmallEvent(t)
 	key := func(i int) (k holdfast.QueueKey) {
 		binary.BigEndian.PutUint32(k[:], uint32(i))
@@ -432,7 +432,7 @@ func fillQueue(t *testing.T) reached {
 	first := command.Proof{Key: key(0), Path: draw.Path(three, 0)}
 	do(&command.StartSession{Proof: first}, &command.Hold{Buyer: key(0).Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
 	cmds = []command.Command{&command.JoinWaitlist{Proof: command.Proof{Number: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1}}
-	// Join in reverse queue order, so that each visitor is inserted near the front of the waitlist.
+	// Join the waitlist in reverse queue order, so that each visitor is inserted near the front of the waitlist.
 	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- {
 		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{Number: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
 	}
@@ -455,7 +455,7 @@ func fillQueue(t *testing.T) reached {
 
 // fillCodes creates the maximum number of access codes for an event, and then tries to create one more. It returns how
 // often each outcome occurred.
-func fillCodes(t *testing.T) reached {
+func fillCodes(t *testing.T) outcomeCounts {
 	_, outcomes, do := newSmallEvent(t)
 	codes := make([]holdfast.AccessCode, command.CodesPerCommandMax)
 	batches := holdfast.CodesPerEventMax / len(codes)
@@ -467,7 +467,7 @@ func fillCodes(t *testing.T) reached {
 	}
 	// The refused command must not have created any of its codes.
 	do(&command.PutCodes{Codes: codes[:1], CodeTerms: command.CodeTerms{Revoked: true}})
-	want := reached{holdfast.OK: 1 + batches, holdfast.CodesFull: 1, holdfast.CodeInvalid: 1}
+	want := outcomeCounts{holdfast.OK: 1 + batches, holdfast.CodesFull: 1, holdfast.CodeInvalid: 1}
 	if !maps.Equal(outcomes, want) {
 		t.Errorf("the outcomes are %v, want %v", outcomes, want)
 	}

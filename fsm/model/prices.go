@@ -9,21 +9,21 @@ import (
 
 // This file implements prices for the reference model.
 
-// modelPrice is the key of a price: a tier and a price type.
-type modelPrice struct {
-	tier holdfast.TierIndex
-	kind holdfast.PriceTypeIndex
+// priceKey is the key of a price: a tier and a price type.
+type priceKey struct {
+	tier      holdfast.TierIndex
+	priceType holdfast.PriceTypeIndex
 }
 
-func (e *modelEvent) kinds() int { return max(1, len(e.spec.Prices.Types)) }
+func (e *modelEvent) priceTypeCount() int { return max(1, len(e.spec.Prices.Types)) }
 
 // normalPrices returns the base price of each tier and price type, ignoring temporary reductions such as early-bird
 // prices.
-func (e *modelEvent) normalPrices() map[modelPrice]int64 {
-	prices := map[modelPrice]int64{}
+func (e *modelEvent) normalPrices() map[priceKey]int64 {
+	prices := map[priceKey]int64{}
 	for i, t := range e.spec.Tiers {
-		for k := range e.kinds() {
-			at := modelPrice{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}
+		for k := range e.priceTypeCount() {
+			at := priceKey{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}
 			if prices[at] = t.PriceMinor; k > 0 {
 				prices[at] = e.spec.Prices.Types[k].TierMinor[i]
 			}
@@ -33,16 +33,16 @@ func (e *modelEvent) normalPrices() map[modelPrice]int64 {
 }
 
 // pricesNow returns the prices for a new hold.
-func (m *model) pricesNow(e *modelEvent) map[modelPrice]int64 {
+func (m *model) pricesNow(e *modelEvent) map[priceKey]int64 {
 	prices := e.normalPrices()
 	for i := range e.spec.Tiers {
 		at := slices.IndexFunc(e.spec.Prices.Steps, func(s command.PriceStep) bool {
-			over := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier)
-			return int(s.Tier) == i && !over
+			ended := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= e.takenIn(s.Tier)
+			return int(s.Tier) == i && !ended
 		})
 		if at >= 0 {
 			for k, minor := range e.spec.Prices.Steps[at].TypeMinor {
-				prices[modelPrice{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}] = minor
+				prices[priceKey{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}] = minor
 			}
 		}
 	}
@@ -60,13 +60,13 @@ func (e *modelEvent) takenIn(tier holdfast.TierIndex) (n int) {
 }
 
 func (h *modelHold) priceOf(u holdfast.SeatIndex) int64 {
-	return h.prices[modelPrice{h.event.units[u].tier, h.kinds[u]}]
+	return h.prices[priceKey{h.event.units[u].tier, h.priceTypes[u]}]
 }
 
 func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.Outcome {
 	wanted := map[holdfast.SeatIndex]holdfast.PriceTypeIndex{}
 	for _, s := range c.Seats {
-		if _, twice := wanted[s.Seat]; twice || int(s.Seat) >= len(e.units) || int(s.Type) >= e.kinds() {
+		if _, twice := wanted[s.Seat]; twice || int(s.Seat) >= len(e.units) || int(s.Type) >= e.priceTypeCount() {
 			return holdfast.SelectionInvalid
 		}
 		wanted[s.Seat] = s.Type
@@ -75,42 +75,42 @@ func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.
 	if o != holdfast.OK {
 		return o
 	}
-	counts := make([]int, e.kinds())
+	counts := make([]int, e.priceTypeCount())
 	for _, u := range h.units {
-		kind, changed := wanted[u]
+		priceType, changed := wanted[u]
 		if !changed {
-			wanted[u], kind = h.kinds[u], h.kinds[u]
+			wanted[u], priceType = h.priceTypes[u], h.priceTypes[u]
 		}
-		counts[kind]++
+		counts[priceType]++
 	}
-	if len(wanted) > len(h.units) || slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return e.extra(s.Seat) }) {
+	if len(wanted) > len(h.units) || slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return e.isExtra(s.Seat) }) {
 		return holdfast.SeatRestricted
 	}
-	if slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return h.locked(s.Type) }) {
+	if slices.ContainsFunc(c.Seats, func(s command.SeatPriceType) bool { return h.lacksCodeFor(s.Type) }) {
 		return holdfast.PriceTypeLimit
 	}
-	for k := 1; k < e.kinds(); k++ {
+	for k := 1; k < e.priceTypeCount(); k++ {
 		if most := int(e.spec.Prices.Types[k].PerOrderMax); most > 0 && counts[k] > most {
 			return holdfast.PriceTypeLimit
 		}
 	}
-	h.kinds = wanted
+	h.priceTypes = wanted
 	return holdfast.OK
 }
 
-// swapKinds returns each unit's price type after a swap. Units that stay in the hold keep their type. New units inherit
-// the types of the released units, in order.
-func (h *modelHold) swapKinds(units []holdfast.SeatIndex) map[holdfast.SeatIndex]holdfast.PriceTypeIndex {
+// priceTypesAfterSwap returns each unit's price type after a swap. Units that stay in the hold keep their type. New
+// units inherit the types of the released units, in order.
+func (h *modelHold) priceTypesAfterSwap(units []holdfast.SeatIndex) map[holdfast.SeatIndex]holdfast.PriceTypeIndex {
 	kinds := map[holdfast.SeatIndex]holdfast.PriceTypeIndex{}
 	var left []holdfast.PriceTypeIndex
 	for _, u := range h.units {
 		if !slices.Contains(units, u) {
-			left = append(left, h.kinds[u])
+			left = append(left, h.priceTypes[u])
 		}
 	}
 	for _, u := range units {
 		if slices.Contains(h.units, u) {
-			kinds[u] = h.kinds[u]
+			kinds[u] = h.priceTypes[u]
 		} else if len(left) > 0 {
 			kinds[u], left = left[0], left[1:]
 		}

@@ -133,7 +133,7 @@ func (d *driver) putCodes(t *rapid.T, h command.Header, e *modelEvent) *command.
 		c.Allocation = holdfast.AllocationIndex(uniform(2+len(e.spec.Allocations)).Draw(t, "allocation"))
 	}
 	if often(t, "for a price type", 1, 2) {
-		c.PriceType = holdfast.PriceTypeIndex(between(t, "type", 0, e.kinds()))
+		c.PriceType = holdfast.PriceTypeIndex(between(t, "type", 0, e.priceTypeCount()))
 	}
 	if often(t, "for seats", 1, 4) {
 		c.Seats = rapid.SliceOfNDistinct(d.unit(e), 1, 4, rapid.ID).Draw(t, "seats")
@@ -248,14 +248,14 @@ func (d *driver) command(t *rapid.T) command.Command {
 		return d.past[len(d.past)-1-uniform(min(len(d.past), 60)).Draw(t, "back")]
 	}
 	// Sometimes resend the last command that had an idempotency key, under a new command ID.
-	if c := d.keyed; c != nil && often(t, "repeat a request", 1, 8) {
+	if c := d.lastKeyed; c != nil && often(t, "repeat a request", 1, 8) {
 		return withID(c, d.headerUntil(0, one(t, "valid until", 0, d.model.clock.Add(1_000_000_000))).ID)
 	}
-	c := d.fresh(t)
+	c := d.newCommand(t)
 	c.Append(nil) // encoding sets c.Head().Kind, which the next line needs
 	if kind := c.Head().Kind; (kind.Keyed() || kind.Prepares()) && often(t, "keyed", 1, 4) {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: byte(uniform(30).Draw(t, "key"))}
-		d.keyed = c
+		d.lastKeyed = c
 	}
 	switch {
 	case len(d.past) > 0 && often(t, "reuse", 1, 20):
@@ -269,8 +269,8 @@ func (d *driver) command(t *rapid.T) command.Command {
 	return c
 }
 
-// fresh generates a random command of any kind, with a new ID.
-func (d *driver) fresh(t *rapid.T) command.Command {
+// newCommand generates a random command of any kind, with a new ID.
+func (d *driver) newCommand(t *rapid.T) command.Command {
 	id := one(t, "event", d.model.eventIDs()...)
 	e := d.model.events[id]
 	if e.sale != holdfast.SaleOpen && often(t, "open", 1, 4) {
@@ -301,7 +301,7 @@ func (d *driver) fresh(t *rapid.T) command.Command {
 			if held := d.model.holds[hold]; held != nil && len(held.units) > 0 && often(t, "own seat", 9, 10) {
 				seat = one(t, "own", held.units...)
 			}
-			c.Seats = append(c.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(between(t, "type", 0, e.kinds()))})
+			c.Seats = append(c.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(between(t, "type", 0, e.priceTypeCount()))})
 		}
 		return c
 	case "extend":
@@ -345,7 +345,7 @@ func (d *driver) hold(t *rapid.T, event *holdfast.EventID) (holdfast.BuyerID, ho
 			live = append(live, id)
 		}
 	}
-	for id := range d.model.ended {
+	for id := range d.model.endReasons {
 		other = append(other, id)
 	}
 	byID := func(a, b holdfast.HoldID) int { return bytes.Compare(a[:], b[:]) }

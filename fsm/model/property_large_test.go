@@ -18,7 +18,7 @@ import (
 func TestLargeEventAgainstTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := &driver{cfg: fsm.Config{}, model: modelFor(fsm.Config{}), answering: fsm.New(fsm.Config{}), silent: fsm.New(fsm.Config{}), singly: fsm.New(fsm.Config{}),
-			seen: map[holdfast.EventID]*mirror{}, reached: reached{}}
+			seen: map[holdfast.EventID]*mirror{}, reached: outcomeCounts{}}
 		spec := drawLargeSpec(t)
 		d.apply(t, 0, 1, func() command.Command { return &command.PutEvent{Header: d.header(7), Spec: spec} })
 		d.apply(t, 0, 1, func() command.Command { return &command.SetSale{Header: d.header(7), State: holdfast.SaleOpen} })

@@ -42,9 +42,9 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// fast opens the event's queue and makes the draw right away, in three runs out of four. Many queue commands are
-// refused before the draw, and would otherwise rarely be tested.
-func (d *driver) fast(t *rapid.T, id holdfast.EventID) {
+// openAndDrawQueue opens the event's queue and makes the draw right away, with a probability of 3/4. Many queue
+// commands are refused before the draw, and would otherwise rarely be tested.
+func (d *driver) openAndDrawQueue(t *rapid.T, id holdfast.EventID) {
 	if !d.model.events[id].spec.Queue.Enabled || often(t, "slow", 1, 4) {
 		return
 	}
@@ -52,13 +52,13 @@ func (d *driver) fast(t *rapid.T, id holdfast.EventID) {
 		return &command.OpenQueue{Header: d.header(id), Secret: holdfast.QueueSecret{1}}
 	})
 	for range 3 {
-		d.apply(t, 1000, 1, func() command.Command { return d.enter(t, id) })
+		d.apply(t, 1000, 1, func() command.Command { return d.joinBatch(t, id) })
 		d.apply(t, 1000, 1, func() command.Command { return d.queueCommand(t, id, "draw") })
 	}
 }
 
-// enter generates a JoinBatch command for one to six random people.
-func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
+// joinBatch generates a JoinBatch command for one to six random people.
+func (d *driver) joinBatch(t *rapid.T, id holdfast.EventID) command.Command {
 	var tree []holdfast.QueueKey
 	for range between(t, "joiners", 1, 6) {
 		tree = append(tree, keyOf(one(t, "joiner", peopleNames...)))
@@ -66,12 +66,12 @@ func (d *driver) enter(t *rapid.T, id holdfast.EventID) command.Command {
 	if often(t, "listed", 1, 3) {
 		leaves := leavesOf(id, tree)
 		for i, leaf := range leaves {
-			d.model.keys[leaf] = tree[i]
+			d.model.keysByLeaf[leaf] = tree[i]
 		}
 		return &command.JoinBatch{Header: d.header(id), Leaves: leaves}
 	}
 	root := draw.Root(leavesOf(id, tree))
-	d.model.trees[root] = tree
+	d.model.keysByRoot[root] = tree
 	return &command.JoinBatch{Header: d.header(id), Count: uint16(len(tree)), Root: root}
 }
 
@@ -102,9 +102,9 @@ func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 
 // proofsOf lists the proofs of all queue entries.
 func proofsOf(m *model, e *modelEvent) (proofs []command.Proof) {
-	for _, enter := range e.queue.enters {
-		for i, key := range m.trees[enter.root] {
-			proofs = append(proofs, command.Proof{Number: holdfast.QueueNumber(enter.base) + holdfast.QueueNumber(i), Key: key, Path: pathIn(e.id, m.trees[enter.root], i)})
+	for _, enter := range e.queue.joinBatches {
+		for i, key := range m.keysByRoot[enter.root] {
+			proofs = append(proofs, command.Proof{Number: holdfast.QueueNumber(enter.base) + holdfast.QueueNumber(i), Key: key, Path: pathIn(e.id, m.keysByRoot[enter.root], i)})
 		}
 	}
 	return proofs
@@ -117,7 +117,7 @@ func (d *driver) queueCommand(t *rapid.T, id holdfast.EventID, kind string) comm
 	case "open-line":
 		return &command.OpenQueue{Header: h, Secret: holdfast.QueueSecret{one[byte](t, "secret", 1, 1, 1, 2)}}
 	case "enter":
-		return d.enter(t, id)
+		return d.joinBatch(t, id)
 	case "draw":
 		c := &command.Draw{Header: h}
 		if rules := e.queueRules(); rules.Beacon.Kind != holdfast.BeaconNone && e.queue != nil && often(t, "a round", 7, 8) {
@@ -199,8 +199,8 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 		}
 		v := e.queue.visitors[p.Key.Buyer()]
 		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
-		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != uint32(d.model.unitsOf(e, p.Key.Buyer())) || visitor.Waitlist != (v.waits != nil) ||
-			len(visitor.Holds) != len(d.model.liveHolds(e, p.Key.Buyer()))) {
+		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != uint32(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlist != (v.waitlistRequest != nil) ||
+			len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
 			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.Number, e.id, ok, visitor)
 		}
 	}

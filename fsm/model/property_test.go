@@ -17,11 +17,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Random commands from competing buyers are applied to several machines and to a simple model. After each entry, all
-// results and all views of the machines must equal those of the model.
+// Random commands from competing buyers are applied to several machines and to the reference model. After each entry,
+// all results and all views of the machines must equal those of the model.
 //
-// The machines differ in ways that must not matter: one is saved and restored from time to time, one returns no results,
-// and one gets each command in its own entry.
+// The machines differ in ways that must not matter: one is saved and restored from time to time, one returns no
+// results, and one gets each command in its own entry.
 
 // The number of log entries in one random test run. It is large enough for a hold to be paid for, or for a hold to
 // expire and its buyer to be allowed a new one.
@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestMachineAgainstTheModel(t *testing.T) {
-	reached := reached{}
+	reached := outcomeCounts{}
 	defer reached.report(t)
 	rapid.Check(t, func(t *rapid.T) { againstTheModel(t, fsm.Config{Shard: 3}, reached) })
 }
@@ -53,18 +53,18 @@ func TestMachineAgainstTheModel(t *testing.T) {
 // TestMachineAgainstTheModelWithASmallDedupTable: a command that is refused because the deduplication table is full
 // must have no effect.
 func TestMachineAgainstTheModelWithASmallDedupTable(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { againstTheModel(t, fsm.Config{Shard: 3, OutcomesMax: 40}, reached{}) })
+	rapid.Check(t, func(t *rapid.T) { againstTheModel(t, fsm.Config{Shard: 3, OutcomesMax: 40}, outcomeCounts{}) })
 }
 
-func againstTheModel(t *rapid.T, cfg fsm.Config, reached reached) {
+func againstTheModel(t *rapid.T, cfg fsm.Config, reached outcomeCounts) {
 	d := newDriver(t, cfg, reached)
 	t.Repeat(map[string]func(*rapid.T){"entry": d.entry, "crowd": d.crowd, "idle": d.idle, "restore": d.restore, "cut": d.takeView})
 }
 
-// reached counts each outcome. Run with -v to check that the generators reach them all.
-type reached map[holdfast.Outcome]int
+// outcomeCounts counts how often each outcome occurred. Run with -v to check that the generators reach them all.
+type outcomeCounts map[holdfast.Outcome]int
 
-func (r reached) report(t *testing.T) {
+func (r outcomeCounts) report(t *testing.T) {
 	for _, o := range holdfast.Outcomes() {
 		t.Logf("%6d %s", r[o], o.String())
 	}
@@ -75,24 +75,24 @@ type driver struct {
 	cfg   fsm.Config
 	model *model
 
-	answering *fsm.Machine // returns results; restored from time to time
-	silent    *fsm.Machine // a replica that returns no results and is never restored
-	singly    *fsm.Machine // gets each command in its own entry
-	singles   uint64       // last log index applied to the machine d.singly
+	answering   *fsm.Machine // returns results; restored from time to time
+	silent      *fsm.Machine // a replica that returns no results and is never restored
+	singly      *fsm.Machine // gets each command in its own entry
+	singlyIndex uint64       // last log index applied to the machine d.singly
 
-	out    command.Output
-	serial uint64            // makes command IDs unique
-	past   []command.Command // all commands so far, from which retries are picked
-	keyed  command.Command   // the last command with an idempotency key
-	seen   map[holdfast.EventID]*mirror
+	out       command.Output
+	serial    uint64            // makes command IDs unique
+	past      []command.Command // all commands so far, from which retries are picked
+	lastKeyed command.Command   // the last command with an idempotency key
+	seen      map[holdfast.EventID]*mirror
 
-	cuts []frozen // read-only views of d.silent, kept to check that later log entries do not change them
+	views []savedView // views of d.silent, kept to check that later log entries do not change them
 
-	reached reached
+	reached outcomeCounts
 }
 
-// frozen is a state view with its digest at the time when it was taken.
-type frozen struct {
+// savedView is a state view with its digest at the time when it was taken.
+type savedView struct {
 	view   *fsm.StateView
 	digest [32]byte
 }
@@ -104,13 +104,13 @@ type mirror struct {
 	sale     holdfast.SaleState
 }
 
-func newDriver(t *rapid.T, cfg fsm.Config, reached reached) *driver {
+func newDriver(t *rapid.T, cfg fsm.Config, reached outcomeCounts) *driver {
 	d := &driver{cfg: cfg, model: modelFor(cfg), answering: fsm.New(cfg), silent: fsm.New(cfg), singly: fsm.New(cfg),
 		seen: map[holdfast.EventID]*mirror{}, reached: reached}
 	for _, id := range []holdfast.EventID{7, 9}[:between(t, "events", 1, 2)] {
 		d.apply(t, 0, 1, func() command.Command { return &command.PutEvent{Header: d.header(id), Spec: drawSpec(t)} })
 		d.apply(t, 0, 1, func() command.Command { return &command.SetSale{Header: d.header(id), State: holdfast.SaleOpen} })
-		d.fast(t, id)
+		d.openAndDrawQueue(t, id)
 	}
 	return d
 }
@@ -153,17 +153,17 @@ func (d *driver) idle(t *rapid.T) {
 // before the next is generated.
 func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.Command) {
 	wall := int64(1_900_000_000_000) + int64(between(t, "wall", 0, 2000))
-	d.model.begin(d.model.index+uint64(between(t, "index", 1, 2)), step, wall)
+	d.model.beginEntry(d.model.index+uint64(between(t, "index", 1, 2)), step, wall)
 	var cmds []command.Command
 	var want []command.Result
 	for range count {
 		c := draw()
 		r := d.model.decide(c)
 		r.Seats, r.Unavailable, r.Alternatives = slices.Clone(r.Seats), slices.Clone(r.Unavailable), slices.Clone(r.Alternatives)
-		d.checkNear(t, c, r)
+		d.checkAlternatives(t, c, r)
 		cmds, want = append(cmds, c), append(want, r)
 	}
-	d.model.finish()
+	d.model.finishEntry()
 	d.past = append(d.past, cmds...)
 	entry := d.pack(step, wall, cmds...)
 
@@ -175,15 +175,15 @@ func (d *driver) apply(t *rapid.T, step uint32, count int, draw func() command.C
 	}
 	var got []command.Result
 	for i := range max(len(cmds), 1) {
-		d.singles++
-		got = append(got, d.applyTo(t, d.singly, d.singles, d.pack(step, wall, cmds[min(i, len(cmds)):min(i+1, len(cmds))]...))...)
+		d.singlyIndex++
+		got = append(got, d.applyTo(t, d.singly, d.singlyIndex, d.pack(step, wall, cmds[min(i, len(cmds)):min(i+1, len(cmds))]...))...)
 		step = 0
 	}
 	d.compare(t, cmds, got, want)
 }
 
-// checkNear checks that the alternative seats suggested for a refused Hold can really be held.
-func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
+// checkAlternatives checks that the alternative seats suggested for a refused Hold can really be held.
+func (d *driver) checkAlternatives(t *rapid.T, c command.Command, r command.Result) {
 	hold, ok := c.(*command.Hold)
 	if !ok || len(r.Alternatives) == 0 || slices.ContainsFunc(hold.Selections, func(selection command.SeatSelection) bool { return selection.Kind != command.SelectSeats }) {
 		return
@@ -194,8 +194,8 @@ func (d *driver) checkNear(t *rapid.T, c command.Command, r command.Result) {
 		// account.
 		return
 	}
-	pick := e.pick(e.ask(e.unlocked(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
-	if pick.outcome != holdfast.OK || len(r.Alternatives) != countOf(hold.Selections) {
+	pick := e.pick(e.newSeatRequest(e.allocationFor(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
+	if pick.outcome != holdfast.OK || len(r.Alternatives) != ticketsRequested(hold.Selections) {
 		t.Fatalf("%s: the alternatives were %v, but holding them returns %s", formatCommand(c), r.Alternatives, pick.outcome.String())
 	}
 }
@@ -211,7 +211,7 @@ func (d *driver) verify(t *rapid.T) {
 		}
 		d.observe(t, m)
 	}
-	for _, f := range d.cuts {
+	for _, f := range d.views {
 		if f.view.Digest() != f.digest {
 			t.Fatalf("the view of entry %d had changed by entry %d", f.view.Index(), d.model.index)
 		}
@@ -220,12 +220,12 @@ func (d *driver) verify(t *rapid.T) {
 
 // takeView saves a StateView of d.silent, to check later that it has not changed. Only the last three views are kept.
 func (d *driver) takeView(t *rapid.T) {
-	if len(d.cuts) == 3 {
-		d.cuts[0].view.Release()
-		d.cuts = d.cuts[1:]
+	if len(d.views) == 3 {
+		d.views[0].view.Release()
+		d.views = d.views[1:]
 	}
 	c := d.silent.StateView()
-	d.cuts = append(d.cuts, frozen{c, c.Digest()})
+	d.views = append(d.views, savedView{c, c.Digest()})
 }
 
 func (d *driver) pack(step uint32, wall int64, cmds ...command.Command) []byte {
@@ -328,14 +328,14 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	if m != d.singly {
 		must("index", m.Index(), d.model.index)
 		must("index of the view", stateView.Index(), d.model.index)
-		must("marked", m.HashRequested(), d.model.marked)
+		must("marked", m.HashRequested(), d.model.hashRequested)
 	}
 	must("clock", m.Clock(), d.model.clock)
 	must("clock of the view", stateView.Clock(), d.model.clock)
 	must("wall clock", m.WallMs(), d.model.wallMs)
-	must("timed", m.HasTimers(), d.model.timed())
+	must("timed", m.HasTimers(), d.model.hasTimers())
 
-	stats := fsm.Stats{Events: len(d.model.events), DedupEntries: len(d.model.remembered), DedupEntriesMax: d.model.outcomesMax}
+	stats := fsm.Stats{Events: len(d.model.events), DedupEntries: len(d.model.dedupTable), DedupEntriesMax: d.model.dedupTableMax}
 	var views []fsm.EventView
 	for _, id := range d.model.eventIDs() {
 		e := d.model.events[id]
@@ -390,7 +390,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 			must("order", order, orderOf(h))
 		}
 	}
-	for id, endReason := range d.model.ended {
+	for id, endReason := range d.model.endReasons {
 		_, there := m.Hold(id)
 		got, ok := m.OutcomeOf(id)
 		if there || !ok || got != endReason {
@@ -420,7 +420,7 @@ func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
 
 func orderOf(h *modelHold) fsm.OrderView {
 	return fsm.OrderView{ID: h.id.Order(), Event: h.event.id, Buyer: h.buyer, Seats: h.units, Prices: h.seatPrices(), Amount: h.amount(),
-		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.atMs, EventVersion: h.event.version, Remaining: h.amount().AmountMinor,
+		SaleKind: h.sale.SaleKind, Payment: h.sale.Payment, Attempt: h.attempt, SoldAtMs: h.soldAtMs, EventVersion: h.event.version, Remaining: h.amount().AmountMinor,
 		State: holdfast.OrderPaid, LineItems: []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: h.amount().AmountMinor}}}
 }
 
@@ -428,12 +428,12 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 	v := fsm.EventView{ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: &e.spec,
 		Total: e.counts(func(holdfast.SeatIndex) bool { return true })}
 	if e.queue != nil {
-		v.Waitlist = len(e.queue.waiting())
+		v.Waitlist = len(e.queue.waitlist())
 	}
 	prices := d.model.pricesNow(e)
 	for i := range e.spec.Tiers {
-		for k := range e.kinds() {
-			v.Prices = append(v.Prices, prices[modelPrice{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}])
+		for k := range e.priceTypeCount() {
+			v.Prices = append(v.Prices, prices[priceKey{holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)}])
 		}
 	}
 	for i := range e.spec.Sections {
@@ -443,7 +443,7 @@ func (d *driver) viewOf(e *modelEvent) fsm.EventView {
 		v.Tiers = append(v.Tiers, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].tier) == i }))
 	}
 	for i := range 1 + len(e.spec.Allocations) {
-		v.Allocations = append(v.Allocations, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].described) == i && !e.extra(u) }))
+		v.Allocations = append(v.Allocations, e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }))
 	}
 	for _, h := range d.model.holds {
 		switch {
@@ -464,7 +464,7 @@ func (d *driver) restore(t *rapid.T) {
 		t.Errorf("restored: %s", v)
 	}
 	// Snapshots do not store the HashRequested flag, so the model must expect it to be false now.
-	d.model.marked = false
+	d.model.hashRequested = false
 	d.answering = restored
 	d.observe(t, restored)
 }

@@ -8,53 +8,58 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// This file implements the waiting room for the reference model. Unlike the machine, the model knows every visitor's
-// key, so it looks up the owner of a queue entry instead of verifying a Merkle proof.
+// This file implements the waiting room for the reference model. Visitors join in batches, and the machine stores only
+// the Merkle root of each batch's keys. The model knows every visitor's key, so it can look up the owner of a queue
+// entry directly.
 
+// modelQueue is the waiting room of one event. Visitors join until the queue is frozen, and a lottery (the draw) then
+// orders them. Later visitors queue behind them. Visitors are called in order: each gets a turn, a limited time in
+// which to start a shopping session.
 type modelQueue struct {
-	state                       holdfast.QueueState
-	paused, frozen, drawn       bool
-	secret                      holdfast.QueueSecret
-	openedMs, frozenMs, drawnMs int64
-	cohort                      uint32
-	round                       *holdfast.BeaconRound
-	fallback                    bool
-	seed                        [32]byte
-	enters                      []modelJoinBatch
-	issued                      uint32
-	served, tail                holdfast.QueuePosition
-	calls                       []modelCall
-	credit                      uint64
-	creditAt                    holdfast.Clock
-	ceiling, rate               uint32
-	stopped                     bool
-	stoppedAt                   holdfast.Clock
-	closedMs                    int64
-	deferred, arrivals          uint32
-	offers                      uint64
-	visitors                    map[holdfast.BuyerID]*modelVisitor
-	// Moving averages, scaled by 65,536. show is the fraction of visitors who use their turn, units is the number of
-	// seats per sale, and pays is the fraction of holds that end in a sale.
-	show, units, pays int64
-	sessionMs         int64
-	signals           command.AdvanceQueue
-	totals            modelTotals
-	touched           bool
+	state                        holdfast.QueueState
+	paused, frozen, drawn        bool
+	secret                       holdfast.QueueSecret
+	openedMs, frozenMs, drawnMs  int64
+	cohortSize                   uint32                // number of visitors in the draw
+	round                        *holdfast.BeaconRound // the public random value used in the draw, if any
+	drawnWithoutBeacon           bool                  // the beacon's value did not arrive in time
+	seed                         [32]byte
+	joinBatches                  []modelJoinBatch
+	issued                       uint32                 // queue numbers issued so far
+	calledUpTo, tail             holdfast.QueuePosition // the first position not called yet; the first unused one
+	calls                        []modelCall
+	rateCredit                   uint64 // token bucket of the rate limit, in millionths of a visitor
+	rateCreditAt                 holdfast.Clock
+	ceiling, rate                uint32 // an operator's limits on sessions and calls per second; 0: use the rules
+	turnClockStopped             bool   // turns do not expire, because the queue or the sale is not running
+	stoppedAt                    holdfast.Clock
+	closedMs                     int64
+	requeuedTurns, waitlistJoins uint32 // counts of missed turns and of waitlist joins
+	offers                       uint64 // waitlist offers made so far
+	visitors                     map[holdfast.BuyerID]*modelVisitor
+	// Moving averages, scaled by 65,536: the fraction of visitors who use their turn, the number of seats per order,
+	// and the fraction of holds that end in a sale.
+	showRate, unitsPerOrder, payRate int64
+	sessionMeanMs                    int64
+	lastAdvance                      command.AdvanceQueue
+	totals                           modelTotals
+	changed                          bool // the current log entry has changed the queue
 }
 
 // modelTotals has the fields of fsm.QueueTotals.
 type modelTotals struct{ Arrived, ArrivalMs, Held, Units, Sold uint64 }
 
+// modelJoinBatch is a group of visitors who joined with one JoinBatch command.
 type modelJoinBatch struct {
-	base   uint32
+	base   uint32 // queue number of the first visitor
 	count  uint32
-	root   [32]byte
+	root   [32]byte            // Merkle root of the visitors' keys
 	listed []holdfast.QueueKey // empty unless the command listed its visitors
 }
 
-// listedEntry returns the entry of a visitor whom a JoinBatch has listed.
+// listedEntry finds a visitor's queue entry, among the batches whose JoinBatch command listed each visitor.
 func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
-	for _, b := range e.queue.enters {
+	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
 			return command.JoinedEntry{Number: holdfast.QueueNumber(b.base + uint32(i)), Index: uint16(i), Path: pathIn(e.id, b.listed, i)}, true
 		}
@@ -62,35 +67,36 @@ func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bo
 	return command.JoinedEntry{}, false
 }
 
+// modelCall is a range of queue positions whose visitors got their turn at the same time.
 type modelCall struct {
-	from, before holdfast.QueuePosition
-	at           holdfast.Clock
-	came         uint32
-	over         bool
+	from, end holdfast.QueuePosition // end is exclusive
+	calledAt  holdfast.Clock
+	arrived   uint32 // visitors who have started a session
+	expired   bool
 }
 
 // modelVisitor is the queue entry of a visitor who has sent at least one command.
 type modelVisitor struct {
-	number     holdfast.QueueNumber
-	state      holdfast.QueueEntryState
-	position   holdfast.QueuePosition
-	deferrals  int
-	ends, idle holdfast.Clock
-	waits      *command.JoinWaitlist // the visitor's waitlist request; nil if not on the waitlist
-	waitsAt    holdfast.QueuePosition
-	arrival    uint32
+	number                   holdfast.QueueNumber
+	state                    holdfast.QueueEntryState
+	position                 holdfast.QueuePosition
+	missedTurns              int
+	sessionEnd, idleDeadline holdfast.Clock
+	waitlistRequest          *command.JoinWaitlist // the visitor's waitlist request; nil if not on the waitlist
+	waitlistPosition         holdfast.QueuePosition
+	waitlistArrival          uint32
 }
 
 func (e *modelEvent) queueRules() command.QueueRules { return e.queueSpec().WithDefaults() }
 
-// proves reports whether the visitor who got queue number p.Number joined with the key p.Key.
-func (m *model) proves(e *modelEvent, p *command.Proof) bool {
+// validProof reports whether the visitor who got queue number p.Number joined with the key p.Key.
+func (m *model) validProof(e *modelEvent, p *command.Proof) bool {
 	if e.queue == nil {
 		return false
 	}
-	for _, enter := range e.queue.enters {
-		if n := uint32(p.Number) - enter.base; uint32(p.Number) >= enter.base && n < enter.count {
-			tree := m.trees[enter.root]
+	for _, batch := range e.queue.joinBatches {
+		if n := uint32(p.Number) - batch.base; uint32(p.Number) >= batch.base && n < batch.count {
+			tree := m.keysByRoot[batch.root]
 			return int(n) < len(tree) && tree[n] == p.Key && slices.Equal(p.Path, pathIn(e.id, tree, int(n)))
 		}
 	}
@@ -119,7 +125,7 @@ func (m *model) executeQueue(e *modelEvent, c command.Command) holdfast.Outcome 
 	case *command.StartSession:
 		return m.startSession(e, c)
 	case *command.AdvanceQueue:
-		return m.admit(e, c)
+		return m.advanceQueue(e, c)
 	case *command.SetQueue:
 		return m.setQueue(e, c)
 	case *command.LeaveQueue:
@@ -147,61 +153,61 @@ func (m *model) openQueue(e *modelEvent, c *command.OpenQueue) holdfast.Outcome 
 	case e.queue != nil:
 		return holdfast.QueueConflict
 	}
-	e.queue = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, creditAt: m.clock,
-		show: 65536, units: 2 * 65536, pays: 65536 * 7 / 10, touched: true}
+	e.queue = &modelQueue{secret: c.Secret, openedMs: m.wallMs, visitors: map[holdfast.BuyerID]*modelVisitor{}, rateCreditAt: m.clock,
+		showRate: 65536, unitsPerOrder: 2 * 65536, payRate: 65536 * 7 / 10, changed: true}
 	m.updateTurnClock(e)
-	m.onTime(e)
+	m.applySchedule(e)
 	return holdfast.OK
 }
 
 // checkQueueOpen returns OK if the event has a queue that is open, or else the reason for a refusal.
 func (e *modelEvent) checkQueueOpen() holdfast.Outcome {
-	l := e.queue
+	q := e.queue
 	switch {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case l == nil || l.state == holdfast.QueueClosed:
+	case q == nil || q.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
-	case l.state == holdfast.QueueOver:
+	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
 	return holdfast.OK
 }
 
 func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome {
-	l := e.queue
+	q := e.queue
 	if o := e.checkQueueOpen(); o != holdfast.OK {
 		return o
 	}
-	b := modelJoinBatch{base: l.issued, count: uint32(c.Count), root: c.Root}
+	b := modelJoinBatch{base: q.issued, count: uint32(c.Count), root: c.Root}
 	for _, leaf := range c.Leaves {
-		if _, joined := e.listedEntry(m.keys[leaf]); !joined && !slices.Contains(b.listed, m.keys[leaf]) {
-			b.listed = append(b.listed, m.keys[leaf])
+		if _, joined := e.listedEntry(m.keysByLeaf[leaf]); !joined && !slices.Contains(b.listed, m.keysByLeaf[leaf]) {
+			b.listed = append(b.listed, m.keysByLeaf[leaf])
 			b.count, b.root = b.count+1, draw.Root(leavesOf(e.id, b.listed))
-			m.trees[b.root] = b.listed
+			m.keysByRoot[b.root] = b.listed
 		}
 	}
 	switch {
 	case b.count == 0:
 		return holdfast.OK
-	case len(l.enters) == holdfast.JoinBatchesMax:
+	case len(q.joinBatches) == holdfast.JoinBatchesMax:
 		return holdfast.QueueFull
 	}
-	l.enters = append(l.enters, b)
-	l.issued += b.count
-	l.tail = max(l.tail, holdfast.QueuePosition(l.issued))
-	l.touched = true
+	q.joinBatches = append(q.joinBatches, b)
+	q.issued += b.count
+	q.tail = max(q.tail, holdfast.QueuePosition(q.issued))
+	q.changed = true
 	return holdfast.OK
 }
 
-// onTime applies the scheduled changes whose wall clock time has come.
-func (m *model) onTime(e *modelEvent) {
+// applySchedule applies the scheduled changes whose wall clock time has come.
+func (m *model) applySchedule(e *modelEvent) {
 	m.changePhase(e)
-	rules, l := e.queueSpec(), e.queue
-	if l != nil && l.state == holdfast.QueueClosed && rules.OpensMs <= m.wallMs {
-		l.state, l.touched = holdfast.QueueOpen, true
+	rules, q := e.queueSpec(), e.queue
+	if q != nil && q.state == holdfast.QueueClosed && rules.OpensMs <= m.wallMs {
+		q.state, q.changed = holdfast.QueueOpen, true
 	}
-	if l != nil && l.state == holdfast.QueueOpen && rules.DrawMs > 0 && rules.DrawMs <= m.wallMs {
+	if q != nil && q.state == holdfast.QueueOpen && rules.DrawMs > 0 && rules.DrawMs <= m.wallMs {
 		m.freeze(e)
 	}
 	if rules.Enabled && e.sale == holdfast.SaleDraft && rules.SaleMs > 0 && rules.SaleMs <= m.wallMs {
@@ -211,7 +217,7 @@ func (m *model) onTime(e *modelEvent) {
 
 func (m *model) freeze(e *modelEvent) {
 	e.queue.frozen = true
-	e.queue.state, e.queue.frozenMs, e.queue.cohort, e.queue.touched = holdfast.QueueFrozen, m.wallMs, e.queue.issued, true
+	e.queue.state, e.queue.frozenMs, e.queue.cohortSize, e.queue.changed = holdfast.QueueFrozen, m.wallMs, e.queue.issued, true
 }
 
 func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
@@ -220,62 +226,64 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 		e.queue.closedMs = m.wallMs
 	}
 	m.updateTurnClock(e)
-	e.cameFree = true
+	e.waitlistCheckDue = true
 	e.revision++
 }
 
+// updateTurnClock keeps turns from expiring while the queue is paused or the sale is not open. On resuming, it
+// postpones their deadlines by the length of the pause.
 func (m *model) updateTurnClock(e *modelEvent) {
-	l := e.queue
-	if l == nil {
+	q := e.queue
+	if q == nil {
 		return
 	}
-	stop := l.paused || e.sale != holdfast.SaleOpen
-	if stop && !l.stopped {
-		l.stopped, l.stoppedAt = true, m.clock
+	stop := q.paused || e.sale != holdfast.SaleOpen
+	if stop && !q.turnClockStopped {
+		q.turnClockStopped, q.stoppedAt = true, m.clock
 	}
-	if !stop && l.stopped {
-		for i := range l.calls {
-			l.calls[i].at += m.clock - l.stoppedAt
+	if !stop && q.turnClockStopped {
+		for i := range q.calls {
+			q.calls[i].calledAt += m.clock - q.stoppedAt
 		}
-		l.stopped = false
+		q.turnClockStopped = false
 	}
 }
 
 // chain returns the hash over all join batches that take part in the draw.
-func (l *modelQueue) chain(event holdfast.EventID) draw.Hash {
+func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.Start(event)
-	for _, h := range l.enters {
-		if !l.frozen || h.base < l.cohort {
-			chain = draw.Extend(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(h.base), Count: h.count, Root: h.root})
+	for _, batch := range q.joinBatches {
+		if !q.frozen || batch.base < q.cohortSize {
+			chain = draw.Extend(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root})
 		}
 	}
 	return chain
 }
 
 func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
-	l := e.queue
+	q := e.queue
 	if o := e.checkQueueOpen(); o != holdfast.OK {
 		return o
 	}
 	rules := e.queueRules()
-	alone := rules.Beacon.Kind == holdfast.BeaconNone
-	if l.state == holdfast.QueueDrawn {
-		if l.round == nil && c.Beacon.IsZero() || l.round != nil && *l.round == c.Beacon {
+	noBeacon := rules.Beacon.Kind == holdfast.BeaconNone
+	if q.state == holdfast.QueueDrawn {
+		if q.round == nil && c.Beacon.IsZero() || q.round != nil && *q.round == c.Beacon {
 			return holdfast.OK
 		}
 		return holdfast.QueueConflict
 	}
-	if l.state == holdfast.QueueOpen && !(alone && rules.DrawMs == 0) {
+	if q.state == holdfast.QueueOpen && !(noBeacon && rules.DrawMs == 0) {
 		return holdfast.QueueConflict
 	}
 	var round *holdfast.BeaconRound
 	fallback := false
-	if alone {
+	if noBeacon {
 		if !c.Beacon.IsZero() {
 			return holdfast.BeaconInvalid
 		}
 	} else {
-		want := max(rules.Beacon.Round, rules.Beacon.RoundAfter(l.frozenMs))
+		want := max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
 		switch {
 		case !c.Beacon.IsZero():
 			if c.Beacon.Round != want || !draw.ValidRound(&rules.Beacon, &c.Beacon) {
@@ -288,61 +296,62 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 			fallback = true
 		}
 	}
-	if l.state == holdfast.QueueOpen {
+	if q.state == holdfast.QueueOpen {
 		m.freeze(e)
 	}
-	l.drawn = true
-	l.state, l.drawnMs, l.round, l.fallback, l.touched = holdfast.QueueDrawn, m.wallMs, round, fallback, true
-	l.seed = draw.Seed(l.secret, l.chain(e.id), l.cohort, round)
+	q.drawn = true
+	q.state, q.drawnMs, q.round, q.drawnWithoutBeacon, q.changed = holdfast.QueueDrawn, m.wallMs, round, fallback, true
+	q.seed = draw.Seed(q.secret, q.chain(e.id), q.cohortSize, round)
 	return holdfast.OK
 }
 
 func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
-	l := e.queue
+	q := e.queue
 	freeze := c.Change == command.QueueFreeze
 	switch {
-	case l == nil:
+	case q == nil:
 		return holdfast.QueueNotOpen
-	case l.state == holdfast.QueueOver && c.Change == command.QueueClose:
+	case q.state == holdfast.QueueOver && c.Change == command.QueueClose:
 		return holdfast.OK
-	case l.state == holdfast.QueueOver:
+	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case freeze && l.state == holdfast.QueueClosed:
+	case freeze && q.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
-	case freeze && (e.queueSpec().DrawMs > 0 || l.state == holdfast.QueueDrawn):
+	case freeze && (e.queueSpec().DrawMs > 0 || q.state == holdfast.QueueDrawn):
 		return holdfast.QueueConflict
 	}
-	l.touched = true
+	q.changed = true
 	switch c.Change {
 	case command.QueuePause:
-		l.paused = true
+		q.paused = true
 	case command.QueueResume:
-		l.paused = false
+		q.paused = false
 	case command.QueueCeiling:
-		l.ceiling = c.Value
+		q.ceiling = c.Value
 	case command.QueueRate:
-		l.rate = c.Value
+		q.rate = c.Value
 	case command.QueueFreeze:
-		if l.state == holdfast.QueueOpen {
+		if q.state == holdfast.QueueOpen {
 			m.freeze(e)
 		}
 	case command.QueueClose:
-		l.state = holdfast.QueueOver
+		q.state = holdfast.QueueOver
 	}
 	m.updateTurnClock(e)
 	return holdfast.OK
 }
 
-// drawnQueue returns OK if the event's queue is usable and its draw has taken place. Otherwise it returns the refusal.
-func (e *modelEvent) drawnQueue() holdfast.Outcome {
-	switch l := e.queue; {
+// checkQueueDrawn returns OK if the event's queue is usable and its draw has taken place. Otherwise it returns the
+// refusal.
+func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
+	switch q := e.queue; {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case l == nil || l.state == holdfast.QueueClosed:
+	case q == nil || q.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
-	case !l.drawn && l.state == holdfast.QueueOver:
+	case !q.drawn && q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case !l.drawn:
+	case !q.drawn:
 		return holdfast.QueueNotDrawn
 	}
 	return holdfast.OK

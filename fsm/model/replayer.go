@@ -6,8 +6,9 @@ import (
 )
 
 // Replayer predicts the results of the commands in a recorded history of one event. Such a history lacks the log
-// entries themselves and the commands for other events. So the caller sets the hold clock, and the wall clock stands
-// still: the event must have no waiting room, phases or dated prices. It is not safe for concurrent use.
+// entries themselves and the commands for other events. The caller must therefore set the hold clock itself. The wall
+// clock does not advance, so the event must have no waiting room, phases or dated prices. A Replayer is not safe for
+// concurrent use.
 type Replayer struct {
 	model *model
 	event *modelEvent
@@ -33,8 +34,8 @@ func (r *Replayer) SetClock(now holdfast.Clock) {
 // header. It does not recognize retries, so pass each command once, at its first position in the log. The result's
 // slices must not be changed.
 //
-// The model remembers how every hold ended, whereas a shard answers HoldUnknown once dedup.EndedHoldsMax further holds
-// have ended. It also never answers DedupTableFull or CommandIDInFuture.
+// Apply differs from a real shard in two ways. It remembers how every hold ended, whereas a shard answers HoldUnknown
+// once dedup.EndedHoldsMax further holds have ended. And it never answers DedupTableFull or CommandIDInFuture.
 func (r *Replayer) Apply(c command.Command) command.Result {
 	if c.Head().ID.ValidUntil() < r.model.clock {
 		return command.Result{Outcome: holdfast.CommandExpired}

@@ -10,13 +10,13 @@ import (
 
 // This file fills in the details of results. queueresult.go does the same for the commands of the queue.
 
-// fillResult fills in the details of a command's result, depending on its outcome. For a retried command they describe
-// the current state, not that of the first attempt.
+// fillResult fills in the details of a command's result, depending on its outcome. For a retried command, the details
+// describe the current state, not the state at the first execution.
 func (m *model) fillResult(c command.Command, r *command.Result) {
 	e := m.events[c.Head().Event]
 	switch c := c.(type) {
 	case *command.HashState:
-		m.marked = true
+		m.hashRequested = true
 	case *command.PutCodes:
 	case *command.PutEvent, *command.SetSale:
 		if e != nil {
@@ -32,7 +32,7 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			m.addHoldToResult(holdfast.HoldID(c.ID), r)
 		}
 		if e != nil {
-			m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, c.Code), c.Selections, nil), r)
+			m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, c.Code), c.Selections, nil), r)
 		}
 	case *command.Swap:
 		if e == nil {
@@ -45,14 +45,14 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		if outcome != holdfast.HoldUnknown && (h == nil || h.buyer == c.Buyer) {
 			m.fillHoldUnlessUnknown(c.Hold, r)
 		}
-		code := e.counted(c.Code)
+		code := e.countedCode(c.Code)
 		if h != nil && h.buyer == c.Buyer {
 			code = cmp.Or(code, h.code)
 		}
 		if h != nil && h.buyer == c.Buyer && h.state == holdfast.HoldHeld {
 			own = h.units
 		}
-		m.fillSelections(e, c.Buyer, e.ask(e.unlocked(c.Allocation, code), c.Selections, own), r)
+		m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, code), c.Selections, own), r)
 	case *command.Extend:
 		m.fillHoldUnlessUnknown(c.Hold, r)
 	case *command.Release:
@@ -84,13 +84,13 @@ func (m *model) fillHoldUnlessUnknown(id holdfast.HoldID, r *command.Result) {
 
 // fillSelections adds to the result how many more seats the buyer may hold, which requested seats are unavailable, and
 // which seats are suggested instead.
-func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelSelection, r *command.Result) {
+func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask seatRequest, r *command.Result) {
 	m.addBuyerToResult(e, buyer, r)
 	switch r.Outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
-		r.Unavailable = e.refused(ask)
-		if !m.noAlternatives && len(r.Unavailable) > 0 && !e.extra(r.Unavailable[0]) {
-			r.Alternatives = e.near(ask, r.Unavailable[0])
+		r.Unavailable = e.unavailableSeats(ask)
+		if !m.noAlternatives && len(r.Unavailable) > 0 && !e.isExtra(r.Unavailable[0]) {
+			r.Alternatives = e.nearbyAlternative(ask, r.Unavailable[0])
 		}
 	case holdfast.SeatOrphaned:
 		if pick := e.pickNamed(ask); !m.noAlternatives && pick.outcome == holdfast.OK {
@@ -99,19 +99,19 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask modelS
 	}
 }
 
-// addBuyerToResult adds to the result how many more seats the buyer may hold. If an existing hold caused the refusal, it adds
-// that hold too.
+// addBuyerToResult adds to the result how many more seats the buyer may hold. If an existing hold caused the refusal,
+// it adds that hold too.
 func (m *model) addBuyerToResult(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 {
-		r.RemainingLimit = uint16(max(limit-m.unitsOf(e, buyer), 0))
+		r.RemainingLimit = uint16(max(limit-m.ticketCount(e, buyer), 0))
 	}
 	switch r.Outcome {
 	case holdfast.BuyerHasHold:
-		if live := m.liveHolds(e, buyer); len(live) > 0 {
-			m.addHoldToResult(live[len(live)-1].id, r)
+		if unsold := m.unsoldHolds(e, buyer); len(unsold) > 0 {
+			m.addHoldToResult(unsold[len(unsold)-1].id, r)
 		}
 	case holdfast.BuyerCoolingDown:
-		left := m.clock.Until(e.coolUntil[buyer])
+		left := m.clock.Until(e.coolDownUntil[buyer])
 		r.RetryAfterMs = uint32((left + time.Millisecond - 1) / time.Millisecond)
 	}
 }

@@ -384,7 +384,7 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
-				// Named allocations are numbered from 1. An unknown name has at == -1, which gives 0, the public
+				// Named allocations are numbered from 1. For an unknown name, at is -1, so the result is 0, the public
 				// allocation.
 				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1))
 			}

@@ -38,8 +38,8 @@ import (
 //	entry ann    the state of her entry
 //	record       the record of the draw: whether it is valid, and the positions
 
-// ticket contains the data that proves that a visitor owns a queue entry.
-type ticket struct {
+// entryProof contains the data that proves that a visitor owns a queue entry.
+type entryProof struct {
 	key  holdfast.QueueKey
 	tree []holdfast.QueueKey
 	at   int
@@ -116,7 +116,7 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 	}
 	root := draw.Root(leavesOf(h.Event, tree))
 	base := func() holdfast.QueueNumber {
-		for _, e := range s.model.events[h.Event].queue.enters {
+		for _, e := range s.model.events[h.Event].queue.joinBatches {
 			if e.root == root {
 				return holdfast.QueueNumber(e.base)
 			}
@@ -124,11 +124,11 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 		return 0
 	}
 	for i, name := range names {
-		if _, has := s.tickets[name]; !has || s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.enters) == 0 {
-			s.tickets[name] = ticket{key: keyOf(name), tree: tree, at: i, base: base}
+		if _, has := s.tickets[name]; !has || s.model.events[h.Event].queue != nil && len(s.model.events[h.Event].queue.joinBatches) == 0 {
+			s.tickets[name] = entryProof{key: keyOf(name), tree: tree, at: i, base: base}
 		}
 	}
-	s.model.trees[root] = tree
+	s.model.keysByRoot[root] = tree
 	return &command.JoinBatch{Header: h, Count: uint16(len(names)), Root: root}
 }
 

@@ -97,13 +97,13 @@ type transcript struct {
 	names   map[holdfast.CommandID]string
 	buyers  []string
 	wallMs  int64
-	tickets map[string]ticket
+	tickets map[string]entryProof
 }
 
 func newTranscript(t *testing.T, cfg fsm.Config) *transcript {
 	return &transcript{t: t, cfg: cfg, machine: fsm.New(cfg), model: modelFor(cfg),
 		ids: map[string]holdfast.CommandID{}, names: map[holdfast.CommandID]string{},
-		wallMs: transcriptStart, tickets: map[string]ticket{}}
+		wallMs: transcriptStart, tickets: map[string]entryProof{}}
 }
 
 // run executes a transcript and returns its text with the actual output in place of the expected output.
@@ -186,7 +186,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 	}
 	out := command.Output{Answer: true}
 	s.machine.Apply(s.machine.Index()+1, command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
-	s.model.begin(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
+	s.model.beginEntry(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
 	rest := out.Results
 	for i := range answers {
 		a := &answers[i]
@@ -198,7 +198,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 			s.t.Errorf("%s:\nmachine %s\n  model %s", formatCommand(a.command), formatResult(&a.result), formatResult(&want))
 		}
 	}
-	s.model.finish()
+	s.model.finishEntry()
 	for _, v := range s.machine.Check() {
 		s.t.Errorf("%s", v)
 	}
@@ -221,7 +221,7 @@ func (s *transcript) wait(d time.Duration) string {
 	return fmt.Sprintf("%sthe clock is at %s\n", output.String(), at(s.machine.Clock()))
 }
 
-// at formats an instant of the hold clock.
+// at formats a hold clock value as a duration, such as "1.5s".
 func at(c holdfast.Clock) string { return (time.Duration(c) * time.Microsecond).String() }
 
 func duration(t *testing.T, text string) time.Duration {

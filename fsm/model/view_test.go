@@ -18,15 +18,15 @@ func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault))
 }
 
-// timed reports whether any timer is running on the hold clock, such as the expiry of a hold.
-func (m *model) timed() bool {
+// hasTimers reports whether any timer is running on the hold clock, such as the expiry of a hold.
+func (m *model) hasTimers() bool {
 	for _, h := range m.holds {
 		if h.state != holdfast.HoldSold {
 			return true
 		}
 	}
 	for _, e := range m.events {
-		for _, until := range e.coolUntil {
+		for _, until := range e.coolDownUntil {
 			if until > m.clock {
 				return true
 			}
@@ -34,12 +34,12 @@ func (m *model) timed() bool {
 		if e.queue == nil {
 			continue
 		}
-		running := func(c modelCall) bool { return !c.over && c.at.Add(ms(e.queueRules().CallMs)) > m.clock }
-		if m.browsing(e) > 0 || !e.queue.stopped && slices.ContainsFunc(e.queue.calls, running) {
+		running := func(c modelCall) bool { return !c.expired && c.calledAt.Add(ms(e.queueRules().CallMs)) > m.clock }
+		if m.browsing(e) > 0 || !e.queue.turnClockStopped && slices.ContainsFunc(e.queue.calls, running) {
 			return true
 		}
 	}
-	return len(m.remembered) > 0
+	return len(m.dedupTable) > 0
 }
 
 // orders returns the event's orders, in the order of sale.
@@ -49,7 +49,7 @@ func (m *model) orders(e *modelEvent) (orders []*modelHold) {
 			orders = append(orders, h)
 		}
 	}
-	slices.SortFunc(orders, func(a, b *modelHold) int { return cmp.Compare(a.sold, b.sold) })
+	slices.SortFunc(orders, func(a, b *modelHold) int { return cmp.Compare(a.saleNumber, b.saleNumber) })
 	return orders
 }
 
@@ -65,7 +65,7 @@ func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) (counts seating.
 
 func (h *modelHold) seatPrices() (all []command.SeatPrice) {
 	for _, u := range h.units {
-		all = append(all, command.SeatPrice{Type: h.kinds[u], AmountMinor: h.priceOf(u)})
+		all = append(all, command.SeatPrice{Type: h.priceTypes[u], AmountMinor: h.priceOf(u)})
 	}
 	return all
 }
@@ -73,8 +73,8 @@ func (h *modelHold) seatPrices() (all []command.SeatPrice) {
 // called counts the visitors whose turn has started and not expired, but who have not entered the shop yet.
 func (m *model) called(e *modelEvent) (n uint32) {
 	for _, c := range e.queue.calls {
-		if turn, _ := m.turn(e, c.before-1); turn == holdfast.EntryCalled {
-			n += uint32(c.before-c.from) - min(c.came, uint32(c.before-c.from))
+		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.EntryCalled {
+			n += uint32(c.end-c.from) - min(c.arrived, uint32(c.end-c.from))
 		}
 	}
 	return n
@@ -82,37 +82,37 @@ func (m *model) called(e *modelEvent) (n uint32) {
 
 // queueView returns the expected view of the queue.
 func (m *model) queueView(e *modelEvent) fsm.QueueView {
-	rules, l := e.queueRules(), e.queue
+	rules, q := e.queueRules(), e.queue
 	v := fsm.QueueView{Ceiling: rules.CeilingMax, Rate: rules.RateMax,
 		Units: e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })}
-	if l == nil {
+	if q == nil {
 		return v
 	}
-	v.State, v.Paused, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.state, l.paused, l.openedMs, l.frozenMs, l.drawnMs
-	v.Commitment, v.Fallback, v.Seed = draw.Commitment(e.id, l.secret), l.fallback, l.seed
-	if l.frozen {
-		v.Cohort, v.Chain = l.cohort, l.chain(e.id)
+	v.State, v.Paused, v.OpenedMs, v.FrozenMs, v.DrawnMs = q.state, q.paused, q.openedMs, q.frozenMs, q.drawnMs
+	v.Commitment, v.Fallback, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
+	if q.frozen {
+		v.Cohort, v.Chain = q.cohortSize, q.chain(e.id)
 		if rules.Beacon.Kind != holdfast.BeaconNone {
-			v.Round = max(rules.Beacon.Round, rules.Beacon.RoundAfter(l.frozenMs))
+			v.Round = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
 			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
 		}
 	}
-	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.issued, uint32(len(l.enters)), l.served, l.tail
-	v.Sessions, v.Browsing, v.Called, v.Waitlist = l.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(l.waiting()))
+	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
+	v.Sessions, v.Browsing, v.Called, v.Waitlist = q.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(q.waitlist()))
 	v.Ceiling, v.Rate = e.ceiling(), e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
-		v.Counts[s] = l.count(s)
+		v.Counts[s] = q.count(s)
 	}
-	left := l.issued - uint32(len(l.visitors))
+	left := q.issued - uint32(len(q.visitors))
 	called := min(v.Called, left)
-	missed := min(max(int(min(uint32(l.served), l.issued))-len(l.visitors)-int(called), 0), int(left-called))
+	missed := min(max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(called), 0), int(left-called))
 	v.Counts[holdfast.EntryCalled] += called
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
-	v.Totals, v.CalledRecently = fsm.QueueTotals(l.totals), m.fresh(e)
-	v.Target, v.BusyPermille, v.ProviderPerMinute = l.signals.Target, l.signals.BusyPermille, l.signals.ProviderPerMinute
-	v.LimitedBy = l.signals.LimitedBy
-	v.ShowPermille, v.UnitsPerHoldMilli = uint32(l.show*1000/65536), uint32(l.units*1000/65536)
-	v.PayPermille, v.SessionMeanMs = uint32(l.pays*1000/65536), uint32(l.sessionMs)
+	v.Totals, v.CalledRecently = fsm.QueueTotals(q.totals), m.recentlyCalled(e)
+	v.Target, v.BusyPermille, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.BusyPermille, q.lastAdvance.ProviderPerMinute
+	v.LimitedBy = q.lastAdvance.LimitedBy
+	v.ShowPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
+	v.PayPermille, v.SessionMeanMs = uint32(q.payRate*1000/65536), uint32(q.sessionMeanMs)
 	return v
 }

@@ -1,5 +1,5 @@
 // Package check checks recorded histories (see package history) for violated guarantees. It shares types with holdfast
-// but no logic, so that a bug in holdfast is not repeated in the checks.
+// but no logic, so that a bug in holdfast is not repeated in the checks. Start with Check.
 package check
 
 import (
@@ -24,34 +24,34 @@ type Violation struct {
 
 func (v Violation) String() string { return v.Check + ": " + v.Message }
 
-// searchMax bounds the search for a linearization. A search that takes longer proves nothing, and counts as a
-// violation.
-const searchMax = 60 * time.Second
+// searchTimeout limits the search for a linearization: an order of the operations that agrees with their call and
+// return times and explains every answer. A search that times out proves nothing, and is reported as a violation.
+const searchTimeout = 60 * time.Second
 
-// Undecided is the Violation.Check of searches that took longer than searchMax.
+// Undecided is the Violation.Check of searches that took longer than searchTimeout.
 const Undecided = "undecided"
 
-// expiringTTLMax is the longest hold lifetime for which the checks expect holds to expire. Longer holds are assumed to
-// outlast the test run.
+// expiringTTLMax separates two kinds of histories. If holds last at most this long, the checks allow for their expiry.
+// Longer holds are assumed to outlast the test run.
 const expiringTTLMax = 5 * time.Minute
 
 // Check runs every check for which the history has data.
 func Check(h *history.History) []Violation {
 	if len(h.Visits) > 0 {
-		_, owners := ordersAndOwners(h.Final)
-		return slices.Concat(owners, Money(h), QueueFairness(h))
+		_, violations := ordersAndOwners(h.Final)
+		return slices.Concat(violations, Money(h), QueueFairness(h))
 	}
 	// A workload that holds seats over HTTP leaves h.Operations empty, so only its response times can be checked.
 	if len(h.WebHolds) > 0 {
 		return Responsive(h)
 	}
-	seen := slices.Clone(h.Operations)
+	operations := slices.Clone(h.Operations)
 	for _, s := range h.FullReads {
 		if !s.Stale {
-			seen = append(seen, history.Operation{Client: s.Client, Kind: history.Read, Call: s.Call, Return: s.Return, Outcome: holdfast.OK, LogPosition: s.LogPosition})
+			operations = append(operations, history.Operation{Client: s.Client, Kind: history.Read, Call: s.Call, Return: s.Return, Outcome: holdfast.OK, LogPosition: s.LogPosition})
 		}
 	}
-	found := slices.Concat(Order(seen), Clock(seen), Linearizable(h), Counters(h), Sale(h), Durable(h.Operations, h.Final), Feeds(h), PersonalData(h))
+	found := slices.Concat(Order(operations), Clock(operations), Linearizable(h), Counters(h), Sale(h), Durable(h.Operations, h.Final), Feeds(h), PersonalData(h))
 	if h.Final.Logged {
 		found = append(found, Replay(h)...)
 	}
@@ -98,8 +98,8 @@ func Order(operations []history.Operation) (found []Violation) {
 }
 
 // Clock checks the hold clock values in answers. They must increase with the log index and never run faster than real
-// time, or a hold could expire early. Between two entries, the clock may advance by at most the time from the first
-// operation's call to the second operation's return.
+// time, or a hold could expire early. For any two operations, the clock may advance by at most the time from the call
+// of the first to the return of the second.
 func Clock(operations []history.Operation) (found []Violation) {
 	var answered []*history.Operation
 	for i := range operations {
@@ -109,17 +109,17 @@ func Clock(operations []history.Operation) (found []Violation) {
 	}
 	slices.SortFunc(answered, func(a, b *history.Operation) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	var latest holdfast.Clock
-	ahead := time.Duration(math.MaxInt64) // smallest lead of the hold clock over the test's clock so far
+	leadMin := time.Duration(math.MaxInt64) // smallest lead of the hold clock over the test's clock so far
 	for _, o := range answered {
 		clock := time.Duration(o.LogPosition.Clock) * time.Microsecond
 		if o.LogPosition.Clock < latest {
 			found = append(found, Violation{"clock", fmt.Sprintf("at index %d the hold clock is %v, before it was %v", o.LogPosition.Index, clock, latest)})
 		}
 		latest = max(latest, o.LogPosition.Clock)
-		if fast := clock - withMaxDrift(o.Return) - clockResolution; fast > ahead {
-			found = append(found, Violation{"clock", fmt.Sprintf("at index %d the hold clock is %v ahead of real time", o.LogPosition.Index, fast-ahead)})
+		if fast := clock - withMaxDrift(o.Return) - clockResolution; fast > leadMin {
+			found = append(found, Violation{"clock", fmt.Sprintf("at index %d the hold clock is %v ahead of real time", o.LogPosition.Index, fast-leadMin)})
 		}
-		ahead = min(ahead, clock-withMaxDrift(o.Call))
+		leadMin = min(leadMin, clock-withMaxDrift(o.Call))
 	}
 	return found
 }
@@ -131,8 +131,8 @@ func withMaxDrift(d time.Duration) time.Duration { return d + d/2000 }
 
 // Linearizable checks that the operations on each seat and on each hold have a linearization.
 func Linearizable(h *history.History) (found []Violation) {
-	for _, one := range searchParts(h) {
-		found = append(found, findOrder(one.name, one.model, one.operations)...)
+	for _, part := range searchParts(h) {
+		found = append(found, checkLinearizable(part.name, part.model, part.operations)...)
 	}
 	return found
 }
@@ -140,27 +140,27 @@ func Linearizable(h *history.History) (found []Violation) {
 // searchParts splits the history into one linearizability check per seat and one per hold.
 func searchParts(h *history.History) (parts []searchPart) {
 	mayExpire := h.HoldTTL > 0 && h.HoldTTL <= expiringTTLMax
-	seat, life := model.SeatModel(mayExpire), model.HoldModel(mayExpire)
+	seatModel, holdModel := model.SeatModel(mayExpire), model.HoldModel(mayExpire)
 	for s, ops := range bySeat(h.Operations) {
-		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seat, ops})
+		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seatModel, ops})
 	}
 	for id, ops := range byHold(h.Operations) {
 		// Skip holds whose only operation is their creation. The hold model accepts any outcome for a creation, and the
 		// per-seat checks already cover it.
 		if len(ops) > 1 || ops[0].Input.(model.HoldInput).Kind != history.Hold {
-			parts = append(parts, searchPart{id.String(), life, ops})
+			parts = append(parts, searchPart{id.String(), holdModel, ops})
 		}
 	}
 	return parts
 }
 
-// findOrder searches for a linearization of the operations.
-func findOrder(what string, m porcupine.Model, ops []porcupine.Operation) []Violation {
-	switch porcupine.CheckOperationsTimeout(m, ops, searchMax) {
+// checkLinearizable searches for a linearization of the operations.
+func checkLinearizable(what string, m porcupine.Model, ops []porcupine.Operation) []Violation {
+	switch porcupine.CheckOperationsTimeout(m, ops, searchTimeout) {
 	case porcupine.Illegal:
 		return []Violation{{"linearizable", fmt.Sprintf("%s: no order of its %d operations explains the answers", what, len(ops))}}
 	case porcupine.Unknown:
-		return []Violation{{Undecided, fmt.Sprintf("%s: the search over %d operations took longer than %v", what, len(ops), searchMax)}}
+		return []Violation{{Undecided, fmt.Sprintf("%s: the search over %d operations took longer than %v", what, len(ops), searchTimeout)}}
 	}
 	return nil
 }
@@ -170,18 +170,18 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 	seats := map[holdfast.SeatIndex][]porcupine.Operation{}
 	for i := range operations {
 		o := &operations[i]
-		about := slices.Clone(o.Seats)
+		affected := slices.Clone(o.Seats)
 		for _, s := range o.PreviousSeats {
-			if !slices.Contains(about, s) {
-				about = append(about, s)
+			if !slices.Contains(affected, s) {
+				affected = append(affected, s)
 			}
 		}
-		for j, s := range about {
-			out := model.SeatOutput{Outcome: o.Outcome, Denied: slices.Contains(o.Unavailable, s)}
+		for j, s := range affected {
+			out := model.SeatOutput{Outcome: o.Outcome, Unavailable: slices.Contains(o.Unavailable, s)}
 			// The answer to a retry lists the seats that are unavailable now, not those that caused the original
 			// refusal. The cause is certain only if a single seat was requested.
 			if o.Repeated {
-				out.Denied = len(o.Seats) == 1 && j == 0
+				out.Unavailable = len(o.Seats) == 1 && j == 0
 			}
 			if o.Kind == history.Read {
 				if o.Unknown() {
@@ -189,8 +189,8 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 				}
 				out.State = o.States[j]
 			}
-			seats[s] = append(seats[s], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: end(o),
-				Input: model.SeatInput{Kind: o.Kind, Hold: o.Hold, Paid: o.Attempt != 0, Leaves: j >= len(o.Seats)}, Output: out})
+			seats[s] = append(seats[s], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o),
+				Input: model.SeatInput{Kind: o.Kind, Hold: o.Hold, PaidOnline: o.Attempt != 0, SwappedAway: j >= len(o.Seats)}, Output: out})
 		}
 	}
 	return seats
@@ -201,16 +201,16 @@ func byHold(operations []history.Operation) map[holdfast.HoldID][]porcupine.Oper
 	holds := map[holdfast.HoldID][]porcupine.Operation{}
 	for i := range operations {
 		if o := &operations[i]; o.Hold != (holdfast.HoldID{}) {
-			holds[o.Hold] = append(holds[o.Hold], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: end(o),
+			holds[o.Hold] = append(holds[o.Hold], porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o),
 				Input: model.HoldInput{Kind: o.Kind, Buyer: o.Buyer, Attempt: o.Attempt}, Output: model.HoldOutput{Outcome: o.Outcome}})
 		}
 	}
 	return holds
 }
 
-// end is the time at which an operation returned. An operation with an unknown outcome has no end, since it may still
-// take effect.
-func end(o *history.Operation) int64 {
+// returnTime is the time at which an operation returned. An operation with an unknown outcome has no end, since it may
+// still take effect.
+func returnTime(o *history.Operation) int64 {
 	if o.Unknown() {
 		return math.MaxInt64
 	}
@@ -221,13 +221,13 @@ func end(o *history.Operation) int64 {
 // and orders and seats agree.
 func Durable(operations []history.Operation, final history.Final) (found []Violation) {
 	orders, found := ordersAndOwners(final)
-	asked := map[holdfast.OrderID]bool{}
+	mayExist := map[holdfast.OrderID]bool{}
 	for i := range operations {
 		o := &operations[i]
 		if o.Kind != history.Sell {
 			continue
 		}
-		asked[o.Hold.Order()] = asked[o.Hold.Order()] || o.Outcome == holdfast.OK || o.Unknown()
+		mayExist[o.Hold.Order()] = mayExist[o.Hold.Order()] || o.Outcome == holdfast.OK || o.Unknown()
 		if o.Outcome != holdfast.OK {
 			continue
 		}
@@ -239,7 +239,7 @@ func Durable(operations []history.Operation, final history.Final) (found []Viola
 		}
 	}
 	for id := range orders {
-		if !asked[id] {
+		if !mayExist[id] {
 			found = append(found, Violation{"final", fmt.Sprintf("%s exists, but no client could have bought it", id)})
 		}
 	}

@@ -52,10 +52,10 @@ func wantViolation(t *testing.T, h *history.History, check string) {
 	}
 }
 
-// clean returns a history without violations. Buyer 1 pays for seats 0 and 1, one of which buyer 2 also wanted. Seat 2
-// is held three times: the first hold is released, the second expires, and the third belongs to buyer 4. The history
-// ends with two hold requests whose outcomes are unknown.
-func clean() ([]history.Operation, history.Final) {
+// cleanHistory returns a history without violations. Buyer 1 pays for seats 0 and 1, one of which buyer 2 also wanted.
+// Seat 2 is held three times: the first hold is released, the second expires, and the third belongs to buyer 4. The
+// history ends with two hold requests whose outcomes are unknown.
+func cleanHistory() ([]history.Operation, history.Final) {
 	priced := func(o history.Operation) history.Operation {
 		return with(o, func(o *history.Operation) { o.Amount = rules.Price * int64(len(o.Seats)) })
 	}
@@ -93,7 +93,7 @@ func clean() ([]history.Operation, history.Final) {
 }
 
 func TestCleanHistoryPasses(t *testing.T) {
-	ops, final := clean()
+	ops, final := cleanHistory()
 	wantNoViolation(t, &history.History{Head: rules, Operations: ops, Final: final})
 }
 
@@ -148,7 +148,7 @@ func TestEveryMutationIsCaught(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ops, final := clean()
+			ops, final := cleanHistory()
 			c.mutate(ops, &final)
 			wantViolation(t, &history.History{Head: rules, Operations: ops, Final: final}, c.check)
 		})
@@ -158,7 +158,7 @@ func TestEveryMutationIsCaught(t *testing.T) {
 // If holds cannot expire, Linearizable must detect a seat that was held twice from the clients' answers alone, without
 // the Raft log.
 func TestSearchIsStrictWithoutExpiry(t *testing.T) {
-	ops, _ := clean()
+	ops, _ := cleanHistory()
 	ops = ops[:5]
 	if found := Linearizable(&history.History{Operations: ops}); len(found) != 0 {
 		t.Errorf("violations in a correct history: %v", found)
@@ -169,9 +169,9 @@ func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	}
 }
 
-// rich returns a correct history with the features that clean() omits: best-available seats, a per-buyer limit, general
-// admission, watchers, and reads of all seats.
-func rich() *history.History {
+// richHistory returns a correct history with the features that clean() omits: best-available seats, a per-buyer limit,
+// general admission, watchers, and reads of all seats.
+func richHistory() *history.History {
 	h := &history.History{Head: history.Head{
 		Layout:  history.Layout{{First: 0, Count: 4}, {First: 4, Count: 2, Section: 1, General: true}},
 		HoldTTL: time.Hour, PayWindow: time.Hour, SeatsPerBuyer: 3, ManyHolds: true,
@@ -216,12 +216,12 @@ func rich() *history.History {
 }
 
 func TestARichHistoryPasses(t *testing.T) {
-	wantNoViolation(t, rich())
+	wantNoViolation(t, richHistory())
 }
 
 // The model knows which seats a committed command got, even if its client never learned them.
 func TestChosenSeatsNeedNoAnswer(t *testing.T) {
-	h := rich()
+	h := richHistory()
 	h.Operations[0].Outcome, h.Operations[0].Seats = 0, nil
 	h.Operations[3].Repeated, h.Operations[3].Seats = true, nil
 	for _, v := range Replay(h) {
@@ -264,7 +264,7 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := rich()
+			h := richHistory()
 			c.mutate(h)
 			wantViolation(t, h, c.check)
 		})
@@ -272,7 +272,7 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 }
 
 func TestSmallestFailingHistoryEndsAtTheViolation(t *testing.T) {
-	h := rich()
+	h := richHistory()
 	if page, ok := SmallestFailure(h); ok {
 		t.Errorf("a correct history has a failure: %s", page)
 	}

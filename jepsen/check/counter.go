@@ -18,8 +18,8 @@ func Counters(h *history.History) (found []Violation) {
 	if h.HoldTTL < expiringTTLMax {
 		return nil
 	}
-	for _, p := range counters(h) {
-		found = append(found, findOrder(p.name, p.model, p.operations)...)
+	for _, p := range counterParts(h) {
+		found = append(found, checkLinearizable(p.name, p.model, p.operations)...)
 	}
 	return found
 }
@@ -32,7 +32,7 @@ type searchPart struct {
 	operations []porcupine.Operation
 }
 
-func counters(h *history.History) (parts []searchPart) {
+func counterParts(h *history.History) (parts []searchPart) {
 	if h.SeatsPerBuyer > 0 {
 		buyers := map[holdfast.BuyerID][]porcupine.Operation{}
 		for i := range h.Operations {
@@ -48,7 +48,8 @@ func counters(h *history.History) (parts []searchPart) {
 	return append(parts, generalAdmissionParts(h)...)
 }
 
-// generalAdmissionParts returns one counter check for each general admission section with a fixed capacity.
+// generalAdmissionParts returns one counter check for each general admission section. It skips sections whose capacity
+// changed during the run, because places were added or blocked.
 func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	general := map[holdfast.SectionIndex]*searchPart{}
 	for _, b := range h.Layout {
@@ -78,7 +79,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 	}
 	for i := range h.Operations {
 		o := &h.Operations[i]
-		for section, units := range inSections(o, sectionOf) {
+		for section, units := range unitsBySection(o, sectionOf) {
 			p := general[section]
 			var refusals []holdfast.Outcome
 			// A refusal proves that this section had too few free places only if the request asked for nothing else.
@@ -108,9 +109,9 @@ func unitsTaken(o *history.Operation) int {
 	return 0
 }
 
-// inSections returns how many units an operation takes from each section. It counts the operation's seats or, if those
-// are unknown, the requested quantities.
-func inSections(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex) map[holdfast.SectionIndex]int {
+// unitsBySection returns how many units an operation takes from each section. It counts the operation's seats or, if
+// those are unknown, the requested quantities.
+func unitsBySection(o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex) map[holdfast.SectionIndex]int {
 	units := map[holdfast.SectionIndex]int{}
 	count := func(seats []holdfast.SeatIndex, each int) {
 		for _, s := range seats {
@@ -147,5 +148,5 @@ func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outc
 	if !out.Unknown && o.Outcome != holdfast.OK && !out.Refused {
 		return one, false
 	}
-	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: end(o), Input: model.CounterInput{Take: takes}, Output: out}, true
+	return porcupine.Operation{ClientId: o.Client, Call: int64(o.Call), Return: returnTime(o), Input: model.CounterInput{Take: takes}, Output: out}, true
 }

@@ -14,22 +14,23 @@ import (
 // checkDraw verifies the waiting room's lottery against its public record, as an independent implementation of
 // docs/draw.md. The revealed secret must match the hash that was published before anyone joined. The seed must follow
 // from the secret and the participants, and each position from the seed and the visitor's key. Visitors who joined
-// after the cut-off must be in order of arrival.
+// after the cut-off must be in order of arrival. The positions of exempt visitors, who may have been moved after a
+// missed turn, are not checked.
 func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 	d := h.Draw
 	if d == nil {
 		return nil
 	}
-	wrong := func(format string, args ...any) {
+	violation := func(format string, args ...any) {
 		found = append(found, Violation{"draw", fmt.Sprintf(format, args...)})
 	}
 	secret, seed := unhex(d.Secret), unhex(d.Seed)
 	commitment := sha256.Sum256(append(binary.BigEndian.AppendUint32([]byte{4}, uint32(d.Event)), secret...))
 	if d.PublishedCommitment != d.Commitment || hex.EncodeToString(commitment[:]) != d.Commitment {
-		wrong("the secret does not match the commitment")
+		violation("the secret does not match the commitment")
 	}
 	if want := mac(secret, append(binary.BigEndian.AppendUint32(unhex(d.Chain), d.Cohort), unhex(d.Beacon)...)); hex.EncodeToString(want) != d.Seed {
-		wrong("the seed does not follow from the secret, the participants and the beacon")
+		violation("the seed does not follow from the secret, the participants and the beacon")
 	}
 	keys := map[int]string{}
 	for _, v := range h.Visits {
@@ -44,7 +45,7 @@ func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 			want, _ = bits.Mul64(binary.BigEndian.Uint64(mac(seed, unhex(keys[p.Visit]))), uint64(d.Cohort))
 		}
 		if uint64(p.Position) != want {
-			wrong("visitor %d with entry %d was told position %d; by the draw it is %d", p.Visit, p.QueueNumber, p.Position, want)
+			violation("visitor %d with entry %d was told position %d; by the draw it is %d", p.Visit, p.QueueNumber, p.Position, want)
 		}
 	}
 	return found

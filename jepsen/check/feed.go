@@ -14,7 +14,7 @@ import (
 // all reads and the final state must show the same seat states. A stream may merge several changes of the same seat.
 func Feeds(h *history.History) (found []Violation) {
 	grows := slices.ContainsFunc(h.Operations, func(o history.Operation) bool { return o.EventChange != nil && len(o.EventChange.Added) > 0 })
-	f := feedChecker{grows: grows, units: len(h.Final.Seats), seed: maphash.MakeSeed(), stateHashes: map[holdfast.Revision]uint64{}, watchers: map[int]*watcherState{}}
+	f := feedChecker{eventGrows: grows, units: len(h.Final.Seats), seed: maphash.MakeSeed(), stateHashes: map[holdfast.Revision]uint64{}, watchers: map[int]*watcherState{}}
 	f.compare("the end", h.Final.Revision, h.Final.Seats)
 	for i := range h.Changes {
 		f.apply(&h.Changes[i])
@@ -37,13 +37,13 @@ type feedChecker struct {
 	stateHashes map[holdfast.Revision]uint64 // hash of the seats' states at a revision
 	watchers    map[int]*watcherState
 	found       []Violation
-	// grows is true if seats are added to the event during the run. Watchers learn of a new seat only when its state
-	// changes, so until then the checker treats it as free.
-	grows bool
-	units int // number of units in the final state
+	// eventGrows is true if seats are added to the event during the run. Watchers learn of a new seat only when its
+	// state changes, so until then the checker treats it as free.
+	eventGrows bool
+	units      int // number of units in the final state
 }
 
-// watcherState is the state that a watcher has received.
+// watcherState is one watcher's copy of the seat states, built from the changes that it has received.
 type watcherState struct {
 	revision holdfast.Revision
 	states   []holdfast.SeatState
@@ -79,7 +79,7 @@ func (f *feedChecker) apply(c *history.Change) {
 	}
 	if !c.Full {
 		for i, s := range c.Seats {
-			if more := int(s) + 1 - len(w.states); f.grows && more > 0 && int(s) < f.units {
+			if more := int(s) + 1 - len(w.states); f.eventGrows && more > 0 && int(s) < f.units {
 				w.states = append(w.states, make([]holdfast.SeatState, more)...)
 			}
 			if int(s) < len(w.states) {
@@ -96,7 +96,7 @@ func (f *feedChecker) compare(who string, at holdfast.Revision, states []holdfas
 	if at == 0 {
 		return // revision 0 means that no state was recorded, so there is nothing to compare
 	}
-	for f.grows && len(states) > 0 && states[len(states)-1] == holdfast.Free {
+	for f.eventGrows && len(states) > 0 && states[len(states)-1] == holdfast.Free {
 		states = states[:len(states)-1]
 	}
 	bytes := make([]byte, len(states))

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// organized returns a history in which the organizer changes the event during the sale. Buyers swap and extend holds
-// and combine selections; the organizer blocks seats, pauses the sale, and adds a row at another price.
-func organized() *history.History {
+// organizerHistory returns a history in which the organizer changes the event during the sale. Buyers swap and extend
+// holds and combine selections; the organizer blocks seats, pauses the sale, and adds a row at another price.
+func organizerHistory() *history.History {
 	h := &history.History{Head: history.Head{
 		Layout:  history.Layout{{First: 0, Count: 4}, {First: 4, Count: 3, Section: 1, General: true}},
 		HoldTTL: time.Hour, PayWindow: time.Hour, Extension: time.Minute, SeatsPerBuyer: 4, ManyHolds: true, Price: 10,
@@ -81,7 +81,7 @@ func organized() *history.History {
 }
 
 func TestOrganizerHistoryPasses(t *testing.T) {
-	wantNoViolation(t, organized())
+	wantNoViolation(t, organizerHistory())
 }
 
 func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
@@ -146,7 +146,7 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := organized()
+			h := organizerHistory()
 			c.mutate(h.Operations, h)
 			wantViolation(t, h, c.check)
 		})

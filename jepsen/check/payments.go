@@ -13,28 +13,28 @@ import (
 //
 // If payments are not settled yet, the provider's payments are not compared.
 func Money(h *history.History) (found []Violation) {
-	wrong := func(format string, args ...any) {
+	violation := func(format string, args ...any) {
 		found = append(found, Violation{"money", fmt.Sprintf(format, args...)})
 	}
 	orders := map[holdfast.OrderID]*history.Order{}
 	for i := range h.Final.Orders {
 		orders[h.Final.Orders[i].ID] = &h.Final.Orders[i]
 	}
-	back := refundsByOrder(h.Refunds)
+	refunded := refundsByOrder(h.Refunds)
 	for i := range h.Visits {
 		v := &h.Visits[i]
 		order := orders[v.Hold.Order()]
 		switch {
 		case v.Sold && order == nil:
-			wrong("visitor %d was told that %s is sold, but there is no such order", v.Number, v.Hold)
-		case v.Sold && (order.Amount != v.Amount || !history.SameSeats(order.Seats, v.Seats) && !back.explains(order, v.Seats)):
-			wrong("visitor %d was told of seats %v for %d, but the order has %v for %d", v.Number, v.Seats, v.Amount, order.Seats, order.Amount)
+			violation("visitor %d was told that %s is sold, but there is no such order", v.Number, v.Hold)
+		case v.Sold && (order.Amount != v.Amount || !history.SameSeats(order.Seats, v.Seats) && !refunded.explains(order, v.Seats)):
+			violation("visitor %d was told of seats %v for %d, but the order has %v for %d", v.Number, v.Seats, v.Amount, order.Seats, order.Amount)
 		case order != nil && !v.Paid:
-			wrong("visitor %d never paid, but has %s", v.Number, order.ID)
+			violation("visitor %d never paid, but has %s", v.Number, order.ID)
 		}
 	}
 	for _, d := range h.Differences {
-		wrong("reconciliation found a difference: %s", d)
+		violation("reconciliation found a difference: %s", d)
 	}
 	if !h.Final.Settled {
 		if h.AwaitedSettlement {
@@ -43,28 +43,28 @@ func Money(h *history.History) (found []Violation) {
 		return found
 	}
 	for _, c := range stillPayable(h.Charges) {
-		wrong("all payments are settled, but %s for %s was not cancelled: it is in the state %s", c.Payment, c.Hold, c.Status)
+		violation("all payments are settled, but %s for %s was not cancelled: it is in the state %s", c.Payment, c.Hold, c.Status)
 	}
-	kept := map[holdfast.OrderID]int64{}
+	netByOrder := map[holdfast.OrderID]int64{}
 	for _, c := range h.Charges {
 		id := c.Hold.Order()
-		if kept[id] += c.Captured - c.Refunded; c.Captured > c.Refunded && orders[id] == nil {
-			wrong("%s took %d for %s, which was not sold", c.Payment, c.Captured-c.Refunded, c.Hold)
+		if netByOrder[id] += c.Captured - c.Refunded; c.Captured > c.Refunded && orders[id] == nil {
+			violation("%s took %d for %s, which was not sold", c.Payment, c.Captured-c.Refunded, c.Hold)
 		}
 	}
 	for id, o := range orders {
-		if kept[id] != o.Amount-o.Refunded {
-			wrong("%s costs %d, of which %d was refunded, but the provider keeps %d", id, o.Amount, o.Refunded, kept[id])
+		if netByOrder[id] != o.Amount-o.Refunded {
+			violation("%s costs %d, of which %d was refunded, but the provider keeps %d", id, o.Amount, o.Refunded, netByOrder[id])
 		}
 	}
 	for id, o := range orders {
-		if why := back.check(o); why != "" {
-			wrong("%s: %s", id, why)
+		if why := refunded.check(o); why != "" {
+			violation("%s: %s", id, why)
 		}
 	}
 	for s, state := range h.Final.Seats {
 		if state != holdfast.Free && state != holdfast.Sold {
-			wrong("all payments are settled, but seat %d is %s", s, state)
+			violation("all payments are settled, but seat %d is %s", s, state)
 		}
 	}
 	return found
@@ -74,35 +74,36 @@ func Money(h *history.History) (found []Violation) {
 // draw's public record, and no visitor is overtaken. It allows a frontend's view of the queue to lag by up to
 // feedDelayMax.
 func QueueFairness(h *history.History) (found []Violation) {
-	wrong := func(format string, args ...any) {
+	violation := func(format string, args ...any) {
 		found = append(found, Violation{"fairness", fmt.Sprintf(format, args...)})
 	}
-	owner, place := map[int64]int{}, map[int]int64{}
-	deferred := map[int]bool{}
+	owner, entryOf := map[int64]int{}, map[int]int64{}
+	exempt := map[int]bool{}
 	for _, p := range h.Polls {
 		if other, taken := owner[p.QueueNumber]; taken && other != p.Visit {
-			wrong("visitors %d and %d both have queue entry %d", other, p.Visit, p.QueueNumber)
+			violation("visitors %d and %d both have queue entry %d", other, p.Visit, p.QueueNumber)
 		}
-		if before, has := place[p.Visit]; has && before != p.QueueNumber {
-			wrong("visitor %d had queue entry %d and now has %d", p.Visit, before, p.QueueNumber)
+		if before, has := entryOf[p.Visit]; has && before != p.QueueNumber {
+			violation("visitor %d had queue entry %d and now has %d", p.Visit, before, p.QueueNumber)
 		}
-		owner[p.QueueNumber], place[p.Visit] = p.Visit, p.QueueNumber
-		if p.State != waiting && p.State != admitted {
+		owner[p.QueueNumber], entryOf[p.Visit] = p.Visit, p.QueueNumber
+		if p.State != stateWaiting && p.State != stateAdmitted {
 			// This visitor may have missed a turn and been moved, so exempt them from the position checks.
-			deferred[p.Visit] = true
+			exempt[p.Visit] = true
 		}
 	}
-	return append(append(found, checkDraw(h, deferred)...), checkOvertaking(h.Polls, deferred)...)
+	return append(append(found, checkDraw(h, exempt)...), checkOvertaking(h.Polls, exempt)...)
 }
 
 // States of a queue entry.
 const (
-	waiting  = "waiting"
-	admitted = "admitted"
+	stateWaiting  = "waiting"
+	stateAdmitted = "admitted"
 )
 
-// stillPayable returns the payments of attempts that were neither captured nor cancelled. An attempt counts as ended if
-// one of its payments is: a provider's error can leave a second one behind, which no buyer can pay (see package payment).
+// stillPayable returns the payments of attempts that were neither captured nor cancelled. After an error at the
+// provider, an attempt can have a second payment that no buyer can pay (see package payment). An attempt therefore
+// counts as ended as soon as one of its payments is captured or cancelled.
 func stillPayable(charges []history.Charge) (open []history.Charge) {
 	type attempt struct {
 		hold   holdfast.HoldID

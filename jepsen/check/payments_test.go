@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// shop returns a history with three visitors. Two were admitted one after the other, and one of them bought seats. The
-// third is still waiting.
-func shop() *history.History {
+// shopHistory returns a history with three visitors. Two were admitted one after the other, and one of them bought
+// seats. The third is still waiting.
+func shopHistory() *history.History {
 	poll := func(visit int, at time.Duration, place, position int64, state string) history.Poll {
 		return history.Poll{Visit: visit, Call: at, Return: at + ms, QueueNumber: place, Position: position, State: state}
 	}
@@ -41,8 +41,8 @@ func shop() *history.History {
 			{Number: 3, QueueNumber: 2},
 		},
 		Polls: []history.Poll{
-			poll(1, 0, 0, -1, waiting), poll(2, ms, 1, -1, waiting), poll(3, 2*ms, 2, -1, waiting),
-			poll(1, time.Second, 0, 1, admitted), poll(2, 2*time.Second, 1, 0, admitted), poll(3, time.Minute, 2, 2, waiting),
+			poll(1, 0, 0, -1, stateWaiting), poll(2, ms, 1, -1, stateWaiting), poll(3, 2*ms, 2, -1, stateWaiting),
+			poll(1, time.Second, 0, 1, stateAdmitted), poll(2, 2*time.Second, 1, 0, stateAdmitted), poll(3, time.Minute, 2, 2, stateWaiting),
 		},
 		Charges: []history.Charge{{Payment: "pi_1", Hold: id(1), Captured: 100}, {Payment: "pi_2", Hold: id(2), Status: "canceled"}},
 		Final: history.Final{Settled: true, Seats: []holdfast.SeatState{holdfast.Sold, holdfast.Sold, holdfast.Free},
@@ -51,13 +51,13 @@ func shop() *history.History {
 }
 
 func TestAnHonestShopPasses(t *testing.T) {
-	wantNoViolation(t, shop())
+	wantNoViolation(t, shopHistory())
 }
 
 // The checks must accept that a refunded seat goes back on sale, and that a refund request without an answer may or may
 // not have taken effect.
 func TestAShopThatRefundsPasses(t *testing.T) {
-	h := shop()
+	h := shopHistory()
 	h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK}, {Order: id(1).Order(), Seats: seats{1}, Answer: ""}}
 	h.Final.Orders[0].Seats, h.Final.Orders[0].Refunded, h.Charges[0].Refunded = seats{1}, 50, 50
 	h.Final.Seats[0] = holdfast.Free
@@ -116,7 +116,7 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 		{"somebody who was overtaken", "fairness", func(h *history.History) { h.Polls[5].Position, h.Polls[3].Position = 1, 3 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := shop()
+			h := shopHistory()
 			c.mutate(h)
 			wantViolation(t, h, c.check)
 		})

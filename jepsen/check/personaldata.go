@@ -52,7 +52,7 @@ func PersonalData(h *history.History) (found []Violation) {
 		}
 	}
 	for hold, ops := range registers {
-		found = append(found, findOrder(fmt.Sprintf("personal data of %s", hold), model.RegisterModel(), ops)...)
+		found = append(found, checkLinearizable(fmt.Sprintf("personal data of %s", hold), model.RegisterModel(), ops)...)
 	}
 	return found
 }
@@ -73,14 +73,14 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	if p.Return == 0 {
 		return ""
 	}
-	// Find out how far the key's erasure had got at the time of p: requested (wanted), confirmed by enough members
-	// (gone), or confirmed by p.Member itself (own).
-	wanted, gone, own := false, false, false
+	// Find out how far the key's erasure had got at the time of p. It counts as erased once all members have confirmed,
+	// or a majority has and no disk was lost.
+	requested, erased, erasedOnMember := false, false, false
 	for _, f := range ps.erasures[p.Hold] {
-		wanted = wanted || f.Call <= p.Return
+		requested = requested || f.Call <= p.Return
 		if f.Return != 0 && f.Return < p.Call {
-			gone = gone || len(f.Confirmed) == f.Members || 2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
-			own = own || slices.Contains(f.Confirmed, p.Member)
+			erased = erased || len(f.Confirmed) == f.Members || 2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
+			erasedOnMember = erasedOnMember || slices.Contains(f.Confirmed, p.Member)
 		}
 	}
 	put, acknowledged := false, false
@@ -89,16 +89,16 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 		acknowledged = acknowledged || one.Answer == history.AnswerOK && one.Return != 0 && one.Return < p.Call
 	}
 	switch {
-	case p.Kind != history.PutKey && p.Kind != history.GetKey && p.Kind != history.AskKey:
-	case p.Answer == history.AnswerErased && !wanted:
+	case p.Kind != history.PutKey && p.Kind != history.GetKey && p.Kind != history.GetKeyFromMember:
+	case p.Answer == history.AnswerErased && !requested:
 		return "no erasure was requested"
-	case (p.Kind == history.PutKey || p.Kind == history.GetKey) && p.Answer == history.AnswerOK && gone:
+	case (p.Kind == history.PutKey || p.Kind == history.GetKey) && p.Answer == history.AnswerOK && erased:
 		return "a majority had confirmed the erasure"
-	case p.Kind == history.AskKey && p.Answer == history.AnswerOK && own:
+	case p.Kind == history.GetKeyFromMember && p.Answer == history.AnswerOK && erasedOnMember:
 		return p.Member + " had confirmed the erasure"
 	case p.Kind != history.PutKey && p.Answer == history.AnswerOK && !put:
 		return "no such key was stored"
-	case p.Kind == history.GetKey && p.Answer == history.AnswerNotFound && acknowledged && !wanted && p.Return < ps.firstDataLoss:
+	case p.Kind == history.GetKey && p.Answer == history.AnswerNotFound && acknowledged && !requested && p.Return < ps.firstDataLoss:
 		return "a majority had stored it"
 	}
 	return ""

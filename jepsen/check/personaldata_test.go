@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// private returns a history in which an encryption key is stored, read, erased on two of three members, and finally
-// erased on all three.
-func private() *history.History {
+// personalDataHistory returns a history in which an encryption key is stored, read, erased on two of three members, and
+// finally erased on all three.
+func personalDataHistory() *history.History {
 	h := &history.History{}
 	add := func(what, value, told string) *history.PersonalDataOp {
 		at := time.Duration(len(h.PersonalData)+1) * 10 * ms
@@ -26,18 +26,18 @@ func private() *history.History {
 	add(history.WriteBlob, "b", "")
 	add(history.ReadBlob, "b", "")
 	erase("n1", "n2")
-	add(history.AskKey, "v", history.AnswerOK).Member = "n3" // n3 does not know of the erasure yet
+	add(history.GetKeyFromMember, "v", history.AnswerOK).Member = "n3" // n3 does not know of the erasure yet
 	add(history.GetKey, "", history.AnswerErased)
 	add(history.PutKey, "v", history.AnswerErased)
 	erase("n1", "n2", "n3")
-	add(history.AskKey, "", history.AnswerErased).Member = "n3"
+	add(history.GetKeyFromMember, "", history.AnswerErased).Member = "n3"
 	add(history.WriteBlob, "", "")
 	add(history.ReadBlob, "", "")
 	return h
 }
 
 func TestPersonalDataHistoryPasses(t *testing.T) {
-	wantNoViolation(t, private())
+	wantNoViolation(t, personalDataHistory())
 }
 
 func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
@@ -57,7 +57,7 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 		{"a person whom the shard has lost", "linearizable", func(p []history.PersonalDataOp) { p[4].Value = "" }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			h := private()
+			h := personalDataHistory()
 			c.mutate(h.PersonalData)
 			wantViolation(t, h, c.check)
 		})
@@ -67,7 +67,7 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 // A member that loses its disk may have been part of the majority that stored a key. The checker must therefore accept
 // "not found" after a disk loss.
 func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
-	h := private()
+	h := personalDataHistory()
 	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[1].Return}}
 	wantNoViolation(t, h)
@@ -76,11 +76,11 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 // One member has confirmed the erasure and then lost its disk. Another does not know of the erasure. These two are a
 // majority, so the key may be found again.
 func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
-	h := private()
+	h := personalDataHistory()
 	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[5].Return}}
 	wantNoViolation(t, h)
-	h = private()
+	h = personalDataHistory()
 	last := h.PersonalData[len(h.PersonalData)-1]
 	last.Kind, last.Value, last.Answer, last.Call, last.Return = history.GetKey, "v", history.AnswerOK, last.Return+ms, last.Return+2*ms
 	h.PersonalData, h.Faults = append(h.PersonalData, last), []history.Fault{{Destroys: true, From: last.Call - ms}}

@@ -16,20 +16,20 @@ import (
 // which the command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats, that chosen
 // seats are the best available, and that holds expire exactly at their deadlines.
 func Replay(h *history.History) (found []Violation) {
-	var run []*history.Operation
+	var ordered []*history.Operation
 	for i := range h.Operations {
 		switch o := &h.Operations[i]; {
 		case o.Committed.Index != 0 || o.Kind == history.Read && !o.Unknown():
-			run = append(run, o)
+			ordered = append(ordered, o)
 		case !o.Unknown():
-			found = append(found, Violation{"log", fmt.Sprintf("%s was answered %s at index %d but is not in the log", name(o), o.Outcome, o.LogPosition.Index)})
+			found = append(found, Violation{"log", fmt.Sprintf("%s was answered %s at index %d but is not in the log", describeOperation(o), o.Outcome, o.LogPosition.Index)})
 		}
 	}
-	slices.SortFunc(run, compareLogOrder)
+	slices.SortFunc(ordered, compareLogOrder)
 	fullReads, final := slices.Clone(h.FullReads), h.Final
 	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) })
 	event := model.NewReplayer(specOf(h))
-	for _, o := range run {
+	for _, o := range ordered {
 		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
 			found = append(found, replayFullRead(event, &fullReads[0])...)
 		}
@@ -44,7 +44,7 @@ func Replay(h *history.History) (found []Violation) {
 	}
 	event.SetClock(final.Clock)
 	if want := event.States(); !slices.Equal(want, final.Seats) {
-		found = append(found, Violation{"replay", "final state: " + difference(final.Seats, want)})
+		found = append(found, Violation{"replay", "final state: " + describeDifference(final.Seats, want)})
 	}
 	return found
 }
@@ -60,8 +60,8 @@ func compareLogOrder(a, b *history.Operation) int {
 	return cmp.Or(cmp.Compare(indexOf(a), indexOf(b)), cmp.Compare(slot(a), slot(b)))
 }
 
-// difference describes the first difference between two lists of states.
-func difference(got, want []holdfast.SeatState) string {
+// describeDifference says how many seat states differ, and describes the first of them.
+func describeDifference(got, want []holdfast.SeatState) string {
 	n := 0
 	first := -1
 	for i := range want {
@@ -81,7 +81,7 @@ func difference(got, want []holdfast.SeatState) string {
 func replayFullRead(event *model.Replayer, s *history.FullRead) []Violation {
 	event.SetClock(s.LogPosition.Clock)
 	if want := event.States(); !slices.Equal(want, s.States) {
-		return []Violation{{"replay", fmt.Sprintf("read of client %d at index %d (stale: %v): %s", s.Client, s.LogPosition.Index, s.Stale, difference(s.States, want))}}
+		return []Violation{{"replay", fmt.Sprintf("read of client %d at index %d (stale: %v): %s", s.Client, s.LogPosition.Index, s.Stale, describeDifference(s.States, want))}}
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func replayCommand(event *model.Replayer, o *history.Operation) (found []Violati
 	event.SetClock(o.Committed.Clock)
 	want := event.Apply(commandOf(event, o))
 	differs := func(what string, got, want any) {
-		found = append(found, Violation{"replay", fmt.Sprintf("%s at index %d was answered %s %v, the model says %v", name(o), o.Committed.Index, what, got, want)})
+		found = append(found, Violation{"replay", fmt.Sprintf("%s at index %d was answered %s %v, the model says %v", describeOperation(o), o.Committed.Index, what, got, want)})
 	}
 	if o.Unknown() {
 		return nil
@@ -116,7 +116,7 @@ func replayCommand(event *model.Replayer, o *history.Operation) (found []Violati
 		return found
 	}
 	if o.LogPosition != o.Committed {
-		found = append(found, Violation{"log", fmt.Sprintf("%s was answered with position %+v, but the log has it at %+v", name(o), o.LogPosition, o.Committed)})
+		found = append(found, Violation{"log", fmt.Sprintf("%s was answered with position %+v, but the log has it at %+v", describeOperation(o), o.LogPosition, o.Committed)})
 	}
 	if !history.SameSeats(o.Unavailable, want.Unavailable) {
 		differs("taken", o.Unavailable, want.Unavailable)
@@ -141,8 +141,8 @@ func replayRead(event *model.Replayer, o *history.Operation) (found []Violation)
 	return found
 }
 
-// name describes an operation for use in violation messages.
-func name(o *history.Operation) string {
+// describeOperation describes an operation for use in violation messages.
+func describeOperation(o *history.Operation) string {
 	if o.Hold == (holdfast.HoldID{}) {
 		return fmt.Sprintf("a %s of client %d", o.Kind, o.Client)
 	}

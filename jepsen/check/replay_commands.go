@@ -10,10 +10,11 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// This file rebuilds from a history what Replay gives to the reference model: the event and the commands.
+// This file rebuilds the event and the commands from a history, so that Replay can run them through the reference
+// model.
 
-// specOf returns the event's spec at the start of the run. It leaves out names and labels, which decide no answer.
-// A workload that sets further rules, such as NoOrphans, must record them in history.Head and add them here.
+// specOf returns the event's spec at the start of the run. It leaves out names and labels, which affect no answer. A
+// workload that sets further rules, such as NoOrphans, must record them in history.Head and add them here.
 func specOf(h *history.History) command.EventSpec {
 	spec := command.EventSpec{Currency: "eur", Rules: command.Rules{
 		HoldTTLMs: milliseconds(h.HoldTTL), PayWindowMs: milliseconds(h.PayWindow),
@@ -52,7 +53,7 @@ func withUnits(spec command.EventSpec, added history.Layout, price int64) comman
 func milliseconds(d time.Duration) uint32 { return uint32(d.Milliseconds()) }
 
 // commandOf returns the command that an operation sent. Histories do not record the amounts in commands, or the ids of
-// payments: clients always offer the hold's price, and never use a payment for two holds.
+// payments. Both can be derived, because clients always offer the hold's price, and never use a payment for two holds.
 func commandOf(event *model.Replayer, o *history.Operation) command.Command {
 	h := command.Header{ID: o.Command}
 	switch o.Kind {

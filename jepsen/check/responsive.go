@@ -20,16 +20,16 @@ const recoveryTime = 10 * time.Second
 // other faults or soon after them do not count, since such faults may delay everybody.
 func Responsive(h *history.History) (found []Violation) {
 	limit := holdTimeMax
-	for _, one := range h.WebHolds {
-		during := func(f history.Fault) bool { return one.Return >= f.From && one.Call <= f.Healed }
-		if one.Error == "" && !slices.ContainsFunc(h.Faults, during) {
-			limit = max(limit, 2*(one.Return-one.Call))
+	for _, request := range h.WebHolds {
+		during := func(f history.Fault) bool { return request.Return >= f.From && request.Call <= f.Healed }
+		if request.Error == "" && !slices.ContainsFunc(h.Faults, during) {
+			limit = max(limit, 2*(request.Return-request.Call))
 		}
 	}
-	for _, one := range h.WebHolds {
-		took := one.Return - one.Call
-		if names := attackDuring(h.Faults, &one, limit); names != nil && (one.Error != "" || took > limit) {
-			found = append(found, Violation{"responsive", fmt.Sprintf("during %v a visitor who asked for a seat at %v waited %v: %s", names, one.Call, took, one.Error)})
+	for _, request := range h.WebHolds {
+		took := request.Return - request.Call
+		if names := attackDuring(h.Faults, &request, limit); names != nil && (request.Error != "" || took > limit) {
+			found = append(found, Violation{"responsive", fmt.Sprintf("during %v a visitor who asked for a seat at %v waited %v: %s", names, request.Call, took, request.Error)})
 		}
 	}
 	return found
@@ -38,13 +38,13 @@ func Responsive(h *history.History) (found []Violation) {
 // attackDuring looks for an attack by hostile clients that lasted from the start of the given request until its time
 // limit, and returns the attack's fault names. It returns nil if there was no such attack, or if another fault may have
 // delayed the request.
-func attackDuring(faults []history.Fault, one *history.WebHold, limit time.Duration) (names []string) {
+func attackDuring(faults []history.Fault, request *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
-		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFault) })
+		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFaultPrefix) })
 		switch {
-		case other && one.Return >= f.From && one.Call <= f.Healed+recoveryTime:
+		case other && request.Return >= f.From && request.Call <= f.Healed+recoveryTime:
 			return nil
-		case !other && one.Call >= f.From && one.Call+limit <= f.Healed:
+		case !other && request.Call >= f.From && request.Call+limit <= f.Healed:
 			names = append(names, f.Names...)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 func TestResponsive(t *testing.T) {
 	const s = time.Second
-	attack := history.Fault{Names: []string{history.HostileFault + "bodies"}, From: 10 * s, Healed: 20 * s}
-	both := history.Fault{Names: []string{history.HostileFault + "bodies", "frontend-kill"}, From: 10 * s, Healed: 20 * s}
+	attack := history.Fault{Names: []string{history.HostileFaultPrefix + "bodies"}, From: 10 * s, Healed: 20 * s}
+	both := history.Fault{Names: []string{history.HostileFaultPrefix + "bodies", "frontend-kill"}, From: 10 * s, Healed: 20 * s}
 	for what, c := range map[string]struct {
 		fault history.Fault
 		hold  history.WebHold

@@ -20,36 +20,36 @@ import (
 func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	parts := []searchPart{}
 	if h.HoldTTL > expiringTTLMax {
-		parts = counters(h)
+		parts = counterParts(h)
 	}
-	if p, ok := sale(h); ok {
+	if p, ok := salePart(h); ok {
 		parts = append(parts, p)
 	}
 	parts = append(parts, searchParts(h)...)
-	var least searchPart
-	for _, one := range parts {
-		if porcupine.CheckOperationsTimeout(one.model, one.operations, searchMax) != porcupine.Illegal {
+	var smallest searchPart
+	for _, part := range parts {
+		if porcupine.CheckOperationsTimeout(part.model, part.operations, searchTimeout) != porcupine.Illegal {
 			continue
 		}
-		one.operations = prefix(one.model, one.operations)
-		if least.operations == nil || len(one.operations) < len(least.operations) {
-			least = one
+		part.operations = shortestFailingPrefix(part.model, part.operations)
+		if smallest.operations == nil || len(part.operations) < len(smallest.operations) {
+			smallest = part
 		}
 	}
-	if least.operations == nil {
+	if smallest.operations == nil {
 		return nil, false
 	}
-	_, info := porcupine.CheckOperationsVerbose(least.model, least.operations, searchMax)
+	_, info := porcupine.CheckOperationsVerbose(smallest.model, smallest.operations, searchTimeout)
 	var html bytes.Buffer
-	if err := porcupine.Visualize(least.model, info, &html); err != nil {
+	if err := porcupine.Visualize(smallest.model, info, &html); err != nil {
 		return nil, false
 	}
 	return html.Bytes(), true
 }
 
-// prefix returns the shortest prefix of ops that is not linearizable. Operations that are still running at the end of
-// that prefix get an unknown outcome.
-func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation {
+// shortestFailingPrefix returns the shortest prefix of ops that is not linearizable. Operations that are still running
+// at the end of that prefix get an unknown outcome.
+func shortestFailingPrefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation {
 	byReturn := slices.Clone(ops)
 	slices.SortFunc(byReturn, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
 	until := func(n int) (some []porcupine.Operation) {
@@ -60,16 +60,16 @@ func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation 
 			}
 			if o.Return > end {
 				o.Return = math.MaxInt64
-				o.Output = unknown(o.Output)
+				o.Output = unknownOutput(o.Output)
 			}
 			some = append(some, o)
 		}
 		return some
 	}
-	// If a prefix of the history is not linearizable, no longer prefix is either. So binary search finds the shortest
-	// failing one.
+	// Once a prefix of the history fails the check, all longer prefixes fail too. So binary search finds the shortest
+	// one.
 	n := sort.Search(len(byReturn), func(i int) bool {
-		return porcupine.CheckOperationsTimeout(m, until(i+1), searchMax) == porcupine.Illegal
+		return porcupine.CheckOperationsTimeout(m, until(i+1), searchTimeout) == porcupine.Illegal
 	})
 	if n == len(byReturn) {
 		return ops
@@ -77,8 +77,8 @@ func prefix(m porcupine.Model, ops []porcupine.Operation) []porcupine.Operation 
 	return until(n + 1)
 }
 
-// unknown returns the value that means "no answer", of the same type as output.
-func unknown(output any) any {
+// unknownOutput returns the value that means "no answer", of the same type as output.
+func unknownOutput(output any) any {
 	switch output.(type) {
 	case model.CounterOutput:
 		return model.CounterOutput{Unknown: true}

@@ -18,29 +18,29 @@ import (
 const Shard = holdfast.ShardID(1)
 
 const (
-	askEvery   = 10 * time.Millisecond
-	askTimeout = time.Second
+	pollInterval  = 10 * time.Millisecond
+	statusTimeout = time.Second
 )
 
 func (c *Cluster) status(i int) (*api.StatusResponse, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
 	return c.client.Status(ctx, c.Address(i))
 }
 
 // Await waits until every member runs, is ready and has caught up with the leader.
 func (c *Cluster) Await(timeout time.Duration) error {
-	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
-		why := c.unready()
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
+		why := c.checkHealthy()
 		if why == nil {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			words := ""
+			logs := ""
 			for i := range c.Members() {
-				words += fmt.Sprintf("\n%s: %s", Name(i), c.LogTail(i))
+				logs += fmt.Sprintf("\n%s: %s", Name(i), c.LogTail(i))
 			}
-			return fmt.Errorf("waited %v: %w%s", timeout, why, words)
+			return fmt.Errorf("waited %v: %w%s", timeout, why, logs)
 		}
 	}
 }
@@ -56,12 +56,12 @@ func (c *Cluster) Recover(timeout time.Duration) error {
 	}
 }
 
-// lagMax is how many entries behind the leader a healthy member may be. If a member lags further, the next fault of
-// another member would leave only one that is up to date.
+// lagMax is how many entries behind the leader a healthy member may be. The harness waits for members that lag further.
+// Otherwise the next fault could leave only one member that is up to date.
 const lagMax = 200
 
-// unready returns an error describing why the cluster is unhealthy, or nil if it is healthy.
-func (c *Cluster) unready() error {
+// checkHealthy returns an error describing why the cluster is unhealthy, or nil if it is healthy.
+func (c *Cluster) checkHealthy() error {
 	committed, voters, applied := uint64(0), 0, make([]uint64, c.Members())
 	for i := range c.Members() {
 		if !c.Running(i) {
@@ -126,13 +126,13 @@ func (c *Cluster) AllVoters() bool {
 // Leader returns the member that leads the shard, or -1 if there is none. If a majority is running, it waits for an
 // election.
 func (c *Cluster) Leader() int {
-	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(askEvery) {
-		able := 0
+	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		responsive := 0
 		for i := range c.Members() {
-			if !c.answers(i) {
+			if !c.responsive(i) {
 				continue
 			}
-			able++
+			responsive++
 			s, err := c.status(i)
 			for _, shard := range s.GetShards() {
 				if err == nil && shard.GetShard() == uint32(Shard) && shard.GetRole() == "leader" {
@@ -140,7 +140,7 @@ func (c *Cluster) Leader() int {
 				}
 			}
 		}
-		if able <= c.Members()/2 {
+		if responsive <= c.Members()/2 {
 			break
 		}
 	}
@@ -172,16 +172,16 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
 				return nil, fmt.Errorf("%s: %w", Name(i), err)
 			}
-			time.Sleep(askEvery)
+			time.Sleep(pollInterval)
 		}
 	}
 	return sums, nil
 }
 
-// Verify runs holdfast archive verify on a member's archive, with low priority, and returns its output as an error if
-// it fails.
-func (c *Cluster) Verify(i int) error {
-	command := []string{c.cfg.Binary, "archive", "verify", c.Folder(i)}
+// VerifyArchive runs holdfast archive verify on a member's archive, with low priority, and returns the command's output
+// as an error if it fails.
+func (c *Cluster) VerifyArchive(i int) error {
+	command := []string{c.cfg.Binary, "archive", "verify", c.DataDir(i)}
 	if nice, err := exec.LookPath("nice"); err == nil {
 		command = append([]string{nice, "-n", "19"}, command...)
 	}

@@ -28,9 +28,10 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/testhooks"
 )
 
+// Config describes a test cluster. Dir, Members, Binary and Logger are required.
 type Config struct {
 	Dir     string // folder for all files; not cleaned up
-	Members int    // number of members
+	Members int
 	// Namespaces gives each member its own network namespace, and its own file system. CheckNamespaces reports
 	// whether this machine allows that.
 	Namespaces bool
@@ -45,22 +46,22 @@ type Config struct {
 
 // Cluster is a running cluster. It is safe for concurrent use.
 type Cluster struct {
-	cfg       Config
-	ca        *authority.Authority
-	own       *identity.Identity // the certificate of the harness, which connects as an operator
-	client    *client.Client
-	recipient string // public key for backups; empty until one is generated
-	network   *network
-	disks     *disks
-	members   []*member // all members, followed by one spare machine for membership changes
+	cfg             Config
+	ca              *authority.Authority
+	harnessIdentity *identity.Identity // the harness connects as an operator
+	client          *client.Client
+	backupRecipient string // public key with which backups are encrypted; empty until one is generated
+	network         *network
+	disks           *disks
+	members         []*member // all members, followed by one spare machine for membership changes
 
-	ops     sync.Mutex // held while a process is started or stopped; locked before mu
-	mu      sync.Mutex
-	exits   []Exit
-	mayExit map[int]bool // members that may exit by themselves
-	shop    *Shop        // frontends and payment provider; nil until OpenShop
-	waiting sync.WaitGroup
-	closing chan struct{} // closed by Close
+	startStop    sync.Mutex // held while a process is started or stopped; locked before mu
+	mu           sync.Mutex
+	exits        []Exit
+	mayExit      map[int]bool // members whose exit is not reported; see AllowExit
+	shop         *Shop        // frontends and payment provider; nil until OpenShop
+	exitWatchers sync.WaitGroup
+	closed       chan struct{} // closed by Close
 }
 
 // Exit describes a process that exited by itself.
@@ -72,11 +73,11 @@ type Exit struct {
 
 // member is one node of the test cluster. It outlives its process, which may be killed and restarted.
 type member struct {
-	number  int
-	raft    string   // address for peers
-	listen  string   // address for clients
-	process *process // the fields from here on are guarded by Cluster.mu
-	paused  bool
+	number        int
+	raftAddress   string   // address for peers
+	clientAddress string   // address for clients
+	process       *process // the fields from here on are guarded by Cluster.mu
+	paused        bool
 }
 
 // Start starts all members and waits until they are ready.
@@ -84,7 +85,7 @@ func Start(cfg Config) (_ *Cluster, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, mayExit: map[int]bool{}, closing: make(chan struct{})}
+	c := &Cluster{cfg: cfg, mayExit: map[int]bool{}, closed: make(chan struct{})}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
@@ -104,14 +105,14 @@ func Start(cfg Config) (_ *Cluster, err error) {
 			return c, err
 		}
 	}
-	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.own.ClientCredentials())); err != nil {
+	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.harnessIdentity.ClientCredentials())); err != nil {
 		return c, err
 	}
 	return c, c.Await(30 * time.Second)
 }
 
-// Sources returns the module's root folder.
-func Sources() (string, error) {
+// ModuleRoot returns the module's root folder.
+func ModuleRoot() (string, error) {
 	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/holdfast-db/holdfast").Output()
 	if err != nil {
 		return "", fmt.Errorf("find the module: %w", err)
@@ -121,7 +122,7 @@ func Sources() (string, error) {
 
 // Build compiles the holdfast binary to the given path, with the test hooks and any additional build tags.
 func Build(to string, tags ...string) error {
-	root, err := Sources()
+	root, err := ModuleRoot()
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (c *Cluster) createAuthority() (err error) {
 	}
 	dir, err := c.issue(identity.Operator, "harness")
 	if err == nil {
-		c.own, err = identity.Load(dir, c.cfg.Logger)
+		c.harnessIdentity, err = identity.Load(dir, c.cfg.Logger)
 	}
 	return err
 }
@@ -159,16 +160,18 @@ func (c *Cluster) issue(role identity.Role, name string) (dir string, err error)
 	return dir, err
 }
 
-// operator returns the environment setting that makes the holdfast CLI authenticate with the harness's operator
+// operatorEnv returns the environment setting that makes the holdfast CLI authenticate with the harness's operator
 // certificate.
-func (c *Cluster) operator() string {
+func (c *Cluster) operatorEnv() string {
 	return identityEnv + filepath.Join(c.cfg.Dir, "ca", "operator-harness")
 }
 
 const identityEnv = "HOLDFAST_IDENTITY="
 
 // Credentials returns the gRPC credentials with which the harness connects to members.
-func (c *Cluster) Credentials() credentials.TransportCredentials { return c.own.ClientCredentials() }
+func (c *Cluster) Credentials() credentials.TransportCredentials {
+	return c.harnessIdentity.ClientCredentials()
+}
 
 // createNetwork creates the network and tells every member how to reach the others.
 func (c *Cluster) createNetwork() (err error) {
@@ -188,7 +191,7 @@ func (c *Cluster) createNetwork() (err error) {
 
 // Close ends all processes and removes network namespaces and mounts.
 func (c *Cluster) Close() (err error) {
-	close(c.closing)
+	close(c.closed)
 	if c.client != nil {
 		err = c.client.Close()
 	}
@@ -198,19 +201,20 @@ func (c *Cluster) Close() (err error) {
 	for i := range c.members {
 		c.Kill(i)
 	}
-	c.waiting.Wait()
+	c.exitWatchers.Wait()
 	if c.network != nil {
 		err = errors.Join(err, c.network.Close())
 	}
 	if c.disks != nil {
 		err = errors.Join(err, c.disks.Close())
 	}
-	if c.own != nil {
-		c.own.Close()
+	if c.harnessIdentity != nil {
+		c.harnessIdentity.Close()
 	}
 	return err
 }
 
+// Name returns the name of member i: "n1" for member 0, and so on.
 func Name(i int) string { return "n" + strconv.Itoa(i+1) }
 
 // Members is the number of members, without the spare machine.
@@ -233,8 +237,8 @@ func (c *Cluster) Endpoints() (all []string) {
 	return all
 }
 
-// Folder is a member's data directory.
-func (c *Cluster) Folder(i int) string { return filepath.Join(c.disks.folder(i), "data") }
+// DataDir is a member's data directory.
+func (c *Cluster) DataDir(i int) string { return filepath.Join(c.disks.folder(i), "data") }
 
 func (c *Cluster) Dir() string { return c.cfg.Dir }
 
@@ -243,22 +247,22 @@ func (c *Cluster) logFile(i int) string     { return filepath.Join(c.cfg.Dir, Na
 
 // Start starts a member with its data directory, unless it is already running.
 func (c *Cluster) Start(i int) error {
-	c.ops.Lock()
-	defer c.ops.Unlock()
+	c.startStop.Lock()
+	defer c.startStop.Unlock()
 	if c.Running(i) {
 		return nil
 	}
 	m := c.members[i]
 	var peers []string
 	for _, other := range c.members[:c.Members()] {
-		peers = append(peers, other.raft)
+		peers = append(peers, other.raftAddress)
 	}
 	expect := len(peers)
 	if i == c.spare() {
 		expect = 0 // join the existing cluster instead of bootstrapping
 	}
-	args := append(c.network.enter(i), c.cfg.Binary, "node", "run", "--name", Name(i), "--data-dir", c.Folder(i), "--listen-raft", m.raft,
-		"--listen-client", m.listen, "--peers", strings.Join(peers, ","), "--bootstrap-expect", strconv.Itoa(expect), "--log-level", "warn")
+	args := append(c.network.commandPrefix(i), c.cfg.Binary, "node", "run", "--name", Name(i), "--data-dir", c.DataDir(i), "--listen-raft", m.raftAddress,
+		"--listen-client", m.clientAddress, "--peers", strings.Join(peers, ","), "--bootstrap-expect", strconv.Itoa(expect), "--log-level", "warn")
 	if c.cfg.LogStore != "" {
 		args = append(args, "--log-store", c.cfg.LogStore)
 	}
@@ -269,14 +273,14 @@ func (c *Cluster) Start(i int) error {
 	if err != nil {
 		return err
 	}
-	p, err := startProcess(c.logFile(i), []string{testhooks.Folder + "=" + c.hooksFolder(i), identityEnv + certificate}, args...)
+	p, err := startProcess(c.logFile(i), []string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i), identityEnv + certificate}, args...)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
 	m.process, m.paused = p, false
 	c.mu.Unlock()
-	c.waiting.Go(func() { c.awaitExit(m, p) })
+	c.exitWatchers.Go(func() { c.awaitExit(m, p) })
 	return nil
 }
 
@@ -286,11 +290,11 @@ func (c *Cluster) awaitExit(m *member, p *process) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
-	case <-c.closing:
+	case <-c.closed:
 		return
 	default:
 	}
-	if !p.expected && !c.mayExit[m.number] {
+	if !p.exitExpected && !c.mayExit[m.number] {
 		c.exits = append(c.exits, Exit{Name: Name(m.number), Error: fmt.Sprint(p.err), Log: c.LogTail(m.number)})
 	}
 }
@@ -320,9 +324,9 @@ func (c *Cluster) ForbidExits() {
 // restartExited restarts the members that were allowed to exit, as an operator would.
 func (c *Cluster) restartExited() (err error) {
 	c.mu.Lock()
-	excused := maps.Clone(c.mayExit)
+	allowed := maps.Clone(c.mayExit)
 	c.mu.Unlock()
-	for i := range excused {
+	for i := range allowed {
 		err = errors.Join(err, c.Start(i))
 	}
 	return err
@@ -330,8 +334,8 @@ func (c *Cluster) restartExited() (err error) {
 
 // Kill kills a member's process.
 func (c *Cluster) Kill(i int) {
-	c.ops.Lock()
-	defer c.ops.Unlock()
+	c.startStop.Lock()
+	defer c.startStop.Unlock()
 	if p := c.expectExit(i); p != nil {
 		p.kill()
 	}
@@ -339,8 +343,8 @@ func (c *Cluster) Kill(i int) {
 
 // Stop asks a member to stop, and kills it after the timeout. It reports false if it had to be killed.
 func (c *Cluster) Stop(i int, timeout time.Duration) bool {
-	c.ops.Lock()
-	defer c.ops.Unlock()
+	c.startStop.Lock()
+	defer c.startStop.Unlock()
 	p := c.expectExit(i)
 	return p == nil || p.stop(timeout)
 }
@@ -352,7 +356,7 @@ func (c *Cluster) expectExit(i int) *process {
 	defer c.mu.Unlock()
 	p := c.members[i].process
 	if p != nil {
-		p.expected = true
+		p.exitExpected = true
 	}
 	return p
 }
@@ -378,8 +382,8 @@ func (c *Cluster) Running(i int) bool {
 	return p != nil && p.running()
 }
 
-// answers reports whether a member is running and not paused.
-func (c *Cluster) answers(i int) bool {
+// responsive reports whether a member is running and not paused.
+func (c *Cluster) responsive(i int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := c.members[i]
@@ -392,14 +396,14 @@ func (c *Cluster) Pid(i int) int {
 	return c.members[i].process.pid()
 }
 
-// Link applies the network faults in l to the traffic from one member to another. Either side may be the constant
+// SetLink applies the network faults in l to the traffic from one member to another. Either side may be the constant
 // Clients instead of a member.
-func (c *Cluster) Link(from, to int, l Link) error { return c.network.set(from, to, l) }
+func (c *Cluster) SetLink(from, to int, l Link) error { return c.network.set(from, to, l) }
 
-// Clients stands for all clients and frontends in calls of Link and Reset.
+// Clients stands for all clients and frontends in calls of SetLink and Reset.
 const Clients = -1
 
-// HealLinks removes all network faults that Link has set.
+// HealLinks removes all network faults that SetLink has set.
 func (c *Cluster) HealLinks() error { return c.network.heal() }
 
 // Reset breaks all connections from one member to another, or from Clients to a member.
@@ -410,7 +414,7 @@ func (c *Cluster) Skew(i int, s testhooks.Skew) error { return testhooks.SetSkew
 
 // Wipe deletes the data directory of a stopped member.
 func (c *Cluster) Wipe(i int) error {
-	err := os.RemoveAll(c.Folder(i))
+	err := os.RemoveAll(c.DataDir(i))
 	if err == nil && len(c.disks.crashfs) > 0 {
 		err = c.disks.crashfs[i].Sync()
 	}

@@ -13,15 +13,15 @@ import (
 // CrashFS configures file systems whose power can be cut. See package crashfs.
 type CrashFS struct {
 	Server []string // command that runs the crashfs server (see crashfs.Config); nil uses normal disks
-	// LoseSyncs makes the file systems confirm syncs of Raft logs without doing them, so that a power failure loses the
-	// last 300 ms.
+	// LoseSyncs makes the file systems confirm syncs of Raft logs without doing them. A power failure then loses the
+	// last 300 ms of writes. This tests that the checks notice lost data.
 	LoseSyncs bool
 }
 
 const (
-	// powerWriteBack is how long unsynced changes stay in memory before they reach the disk anyway. It mimics ext4 on
+	// defaultWriteBack is how long unsynced changes stay in memory before they reach the disk anyway. It mimics ext4 on
 	// Linux.
-	powerWriteBack     = 5 * time.Second
+	defaultWriteBack   = 5 * time.Second
 	loseSyncsWriteBack = 300 * time.Millisecond
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
@@ -29,7 +29,7 @@ const (
 // mountCrashFS mounts a file system for every member. If crashfs is not available, CheckPowerCuts reports the reason.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
-		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: powerWriteBack}
+		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: defaultWriteBack}
 		if cfg.CrashFS.LoseSyncs {
 			c.LoseSyncs, c.WriteBack = loseSyncsFiles, loseSyncsWriteBack
 		}
@@ -64,8 +64,8 @@ const powerCutTimeout = 200 * time.Millisecond
 // members[0] makes from now on. The seed decides which unsynced changes survive. When CutPower returns, the members are
 // stopped and their disks are usable again.
 func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
-	c.ops.Lock()
-	defer c.ops.Unlock()
+	c.startStop.Lock()
+	defer c.startStop.Unlock()
 	err := c.disks.crashfs[members[0]].FreezeAt(nth, powerCutTimeout)
 	for _, i := range members[1:] {
 		err = errors.Join(err, c.disks.crashfs[i].Freeze())

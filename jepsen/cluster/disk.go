@@ -20,7 +20,7 @@ import (
 // device or crashfs mount.
 type disks struct {
 	dir          string
-	own          bool // each member has a loop device
+	separate     bool // each member has a loop device
 	mounted      []string
 	crashfs      []*crashfs.Disk // one per member; empty if crashfs is not used
 	crashfsError error           // why crashfs is not available
@@ -44,7 +44,7 @@ func newDisks(cfg Config) (*disks, error) {
 		}
 		return d, nil
 	}
-	d.own = true
+	d.separate = true
 	for i := range cfg.machines() {
 		if err := d.mount(i); err != nil {
 			return d, err
@@ -62,10 +62,10 @@ func (d *disks) mount(i int) error {
 	if err := errors.Join(f.Truncate(diskBytes), f.Close(), os.MkdirAll(d.folder(i), 0o755)); err != nil {
 		return err
 	}
-	if err := system("mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=1,lazy_journal_init=1", image); err != nil {
+	if err := runCommand("mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=1,lazy_journal_init=1", image); err != nil {
 		return err
 	}
-	if err := system("mount", "-o", "loop", image, d.folder(i)); err != nil {
+	if err := runCommand("mount", "-o", "loop", image, d.folder(i)); err != nil {
 		return err
 	}
 	d.mounted = append(d.mounted, d.folder(i))
@@ -77,7 +77,7 @@ func (d *disks) folder(i int) string { return filepath.Join(d.dir, Name(i)) }
 // Close unmounts all file systems. The images with the members' data remain.
 func (d *disks) Close() (err error) {
 	for _, folder := range d.mounted {
-		err = errors.Join(err, system("umount", folder))
+		err = errors.Join(err, runCommand("umount", folder))
 	}
 	d.mounted = nil
 	for _, disk := range d.crashfs {
@@ -87,29 +87,29 @@ func (d *disks) Close() (err error) {
 	return err
 }
 
-// OwnDisks reports whether every member has a file system of its own, so that it can be filled without affecting
-// others.
-func (c *Cluster) OwnDisks() bool { return c.disks.own }
+// HasSeparateDisks reports whether every member has a file system of its own, so that it can be filled without
+// affecting others.
+func (c *Cluster) HasSeparateDisks() bool { return c.disks.separate }
 
-func (c *Cluster) filler(i int) string { return filepath.Join(c.disks.folder(i), "filler") }
+func (c *Cluster) fillerFile(i int) string { return filepath.Join(c.disks.folder(i), "filler") }
 
-// Fill fills a member's file system until only the given number of bytes is free.
-func (c *Cluster) Fill(i int, leave uint64) error {
+// FillDisk fills a member's file system until only the given number of bytes is free.
+func (c *Cluster) FillDisk(i int, freeBytes uint64) error {
 	var st syscall.Statfs_t
 	if err := syscall.Statfs(c.disks.folder(i), &st); err != nil {
 		return err
 	}
-	free := st.Bavail * uint64(st.Bsize)
-	if free <= leave {
+	available := st.Bavail * uint64(st.Bsize)
+	if available <= freeBytes {
 		return nil
 	}
-	f, err := os.Create(c.filler(i))
+	f, err := os.Create(c.fillerFile(i))
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	// The file system needs some of the free space for itself, so retry with 1 MiB less until the allocation fits.
-	for want := int64(free - leave); want > 0; want -= 1 << 20 {
+	for want := int64(available - freeBytes); want > 0; want -= 1 << 20 {
 		if err = syscall.Fallocate(int(f.Fd()), 0, 0, want); !errors.Is(err, syscall.ENOSPC) {
 			return err
 		}
@@ -117,9 +117,9 @@ func (c *Cluster) Fill(i int, leave uint64) error {
 	return err
 }
 
-// Unfill frees the space that Fill has taken.
-func (c *Cluster) Unfill(i int) error {
-	err := os.Remove(c.filler(i))
+// UnfillDisk frees the space that FillDisk has taken.
+func (c *Cluster) UnfillDisk(i int) error {
+	err := os.Remove(c.fillerFile(i))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -127,9 +127,9 @@ func (c *Cluster) Unfill(i int) error {
 }
 
 // Files returns a member's files whose path matches a regular expression.
-func (c *Cluster) Files(i int, with string) (paths []string, err error) {
-	err = filepath.WalkDir(c.Folder(i), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() && regexp.MustCompile(with).MatchString(path) {
+func (c *Cluster) Files(i int, pattern string) (paths []string, err error) {
+	err = filepath.WalkDir(c.DataDir(i), func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() && regexp.MustCompile(pattern).MatchString(path) {
 			paths = append(paths, path)
 		}
 		return err

@@ -54,9 +54,9 @@ type archivedEntry struct {
 func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
 	entries = map[uint64]archivedEntry{}
 	for i := range l.cluster.Members() {
-		own, reached := []archive.Gap(nil), l.readUntil
-		path := filepath.Join(l.cluster.Folder(i), fmt.Sprintf("shard-%d", Shard), "archive")
-		own, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
+		gaps, reached := []archive.Gap(nil), l.readUntil
+		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", Shard), "archive")
+		gaps, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
 			reached = max(reached, e.Index)
 			if _, had := entries[e.Index]; !had && e.Index > l.readUntil && e.Index <= until {
 				entries[e.Index] = archivedEntry{e.Term, append([]byte(nil), e.Entry...)}
@@ -65,12 +65,12 @@ func (l *LogReader) collect(until uint64) (entries map[uint64]archivedEntry, mis
 		})
 		if err != nil { // the archive is damaged; treat the remainder as missing
 			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", Name(i), "error", err)
-			own = append(own, archive.Gap{After: reached, From: math.MaxUint64})
+			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
 		}
 		if last = max(last, reached); i == 0 {
-			missing = own
+			missing = gaps
 		} else {
-			missing = intersect(missing, own)
+			missing = intersect(missing, gaps)
 		}
 		if len(missing) == 0 && last >= until {
 			return entries, nil, last, nil

@@ -20,11 +20,11 @@ import (
 )
 
 // namespaces manages one network namespace per member, all connected by a bridge. The bridge has one IP address per
-// member, for that member's proxies. Other members see only this address, so all traffic between members passes through
-// the proxies.
+// member, for that member's proxies. Other members can reach a member only at that address, so all traffic between
+// members passes through the proxies.
 type namespaces struct {
-	run         string // name of the bridge, and prefix of the namespaces' names
-	net         string // first three octets of all IP addresses, such as "10.128.7"
+	bridge      string // name of the bridge, and prefix of the namespaces' names
+	subnet      string // first three octets of all IP addresses, such as "10.128.7"
 	memberCount int
 	links       map[[2]int]Link // packet filters, by sender and receiver
 }
@@ -40,16 +40,16 @@ func CheckNamespaces() error {
 		}
 	}
 	name := fmt.Sprintf("hfj%d-probe", os.Getpid())
-	if err := system("ip", "netns", "add", name); err != nil {
+	if err := runCommand("ip", "netns", "add", name); err != nil {
 		return err
 	}
 	// Ignore a failed cleanup: removeStale deletes leftover namespaces in the next run.
-	defer func() { _ = system("ip", "netns", "del", name) }()
-	return system("ip", "netns", "exec", name, "nft", "add", "table", "inet", "probe")
+	defer func() { _ = runCommand("ip", "netns", "del", name) }()
+	return runCommand("ip", "netns", "exec", name, "nft", "add", "table", "inet", "probe")
 }
 
-// system runs a command; the error contains its output.
-func system(args ...string) error {
+// runCommand runs a command; the error contains its output.
+func runCommand(args ...string) error {
 	out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
@@ -63,10 +63,10 @@ func removeStale() {
 	for _, path := range left {
 		name := filepath.Base(path)
 		process, _, _ := strings.Cut(strings.TrimPrefix(name, "hfj"), "-")
-		if _, alive := os.Stat("/proc/" + process); alive != nil {
-			_ = system("ip", "netns", "del", name)
+		if _, err := os.Stat("/proc/" + process); err != nil {
+			_ = runCommand("ip", "netns", "del", name)
 			// Also delete the run's bridge. Its name is the namespace's name without the last part.
-			_ = system("ip", "link", "del", name[:max(0, strings.LastIndexByte(name, '-'))])
+			_ = runCommand("ip", "link", "del", name[:max(0, strings.LastIndexByte(name, '-'))])
 		}
 	}
 }
@@ -75,10 +75,10 @@ func removeStale() {
 // and addresses, so that two can exist at once.
 var clusters atomic.Int32
 
-func newNamespaces(places int) (_ *namespaces, err error) {
+func newNamespaces(memberCount int) (_ *namespaces, err error) {
 	removeStale()
-	pid, turn := os.Getpid(), int(clusters.Add(1)%2)
-	s := &namespaces{run: fmt.Sprintf("hfj%d-%c", pid, 'a'+turn), net: fmt.Sprintf("10.%d.%d", 128+64*turn+pid>>8%64, pid%256), memberCount: places, links: map[[2]int]Link{}}
+	pid, parity := os.Getpid(), int(clusters.Add(1)%2)
+	s := &namespaces{bridge: fmt.Sprintf("hfj%d-%c", pid, 'a'+parity), subnet: fmt.Sprintf("10.%d.%d", 128+64*parity+pid>>8%64, pid%256), memberCount: memberCount, links: map[[2]int]Link{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -86,17 +86,17 @@ func newNamespaces(places int) (_ *namespaces, err error) {
 	}()
 	do := func(args ...string) {
 		if err == nil {
-			err = system(args...)
+			err = runCommand(args...)
 		}
 	}
-	do("ip", "link", "add", s.run, "type", "bridge")
-	do("ip", "link", "set", s.run, "up")
-	for i := range places {
-		name, outer := s.name(i), fmt.Sprintf("%sv%d", s.run, i)
-		do("ip", "addr", "add", s.proxyAddress(i)+"/24", "dev", s.run)
+	do("ip", "link", "add", s.bridge, "type", "bridge")
+	do("ip", "link", "set", s.bridge, "up")
+	for i := range memberCount {
+		name, outer := s.name(i), fmt.Sprintf("%sv%d", s.bridge, i)
+		do("ip", "addr", "add", s.proxyAddress(i)+"/24", "dev", s.bridge)
 		do("ip", "netns", "add", name)
 		do("ip", "link", "add", outer, "type", "veth", "peer", "name", "eth0", "netns", name)
-		do("ip", "link", "set", outer, "master", s.run, "up")
+		do("ip", "link", "set", outer, "master", s.bridge, "up")
 		do("ip", "-n", name, "link", "set", "lo", "up")
 		do("ip", "-n", name, "addr", "add", s.memberAddress(i)+"/24", "dev", "eth0")
 		do("ip", "-n", name, "link", "set", "eth0", "up")
@@ -106,13 +106,13 @@ func newNamespaces(places int) (_ *namespaces, err error) {
 	return s, err
 }
 
-func (s *namespaces) name(i int) string          { return fmt.Sprintf("%s-%s", s.run, Name(i)) }
-func (s *namespaces) memberAddress(i int) string { return fmt.Sprintf("%s.%d", s.net, i+1) }
-func (s *namespaces) proxyAddress(i int) string  { return fmt.Sprintf("%s.%d", s.net, i+101) }
+func (s *namespaces) name(i int) string          { return fmt.Sprintf("%s-%s", s.bridge, Name(i)) }
+func (s *namespaces) memberAddress(i int) string { return fmt.Sprintf("%s.%d", s.subnet, i+1) }
+func (s *namespaces) proxyAddress(i int) string  { return fmt.Sprintf("%s.%d", s.subnet, i+101) }
 
-func (s *namespaces) enter(i int) []string { return []string{"ip", "netns", "exec", s.name(i)} }
+func (s *namespaces) commandPrefix(i int) []string { return []string{"ip", "netns", "exec", s.name(i)} }
 
-func (s *namespaces) nft(i int, rule string) []string { return append(s.enter(i), "nft", rule) }
+func (s *namespaces) nft(i int, rule string) []string { return append(s.commandPrefix(i), "nft", rule) }
 
 // drop updates the firewall rules that drop packets from one member to another, according to l.Cut and l.LossPercent.
 func (s *namespaces) drop(from, to int, l Link) error {
@@ -130,13 +130,13 @@ func (s *namespaces) drop(from, to int, l Link) error {
 			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s numgen random mod 100 < %d drop", s.proxyAddress(other), link.LossPercent))
 		}
 	}
-	return system(s.nft(from, strings.Join(rules, "; "))...)
+	return runCommand(s.nft(from, strings.Join(rules, "; "))...)
 }
 
 func (s *namespaces) heal() (err error) {
 	s.links = map[[2]int]Link{}
 	for i := range s.memberCount {
-		err = errors.Join(err, system(s.nft(i, "flush chain inet holdfast out")...))
+		err = errors.Join(err, runCommand(s.nft(i, "flush chain inet holdfast out")...))
 	}
 	return err
 }
@@ -174,12 +174,12 @@ func (s *namespaces) dialFrom(ctx context.Context, i int, address string) (net.C
 // Close deletes the namespaces and the bridge, if they still exist.
 func (s *namespaces) Close() (err error) {
 	for i := range s.memberCount {
-		if _, missing := os.Stat("/var/run/netns/" + s.name(i)); missing == nil {
-			err = errors.Join(err, system("ip", "netns", "del", s.name(i)))
+		if _, statErr := os.Stat("/var/run/netns/" + s.name(i)); statErr == nil {
+			err = errors.Join(err, runCommand("ip", "netns", "del", s.name(i)))
 		}
 	}
-	if _, missing := os.Stat("/sys/class/net/" + s.run); missing == nil {
-		err = errors.Join(err, system("ip", "link", "del", s.run))
+	if _, statErr := os.Stat("/sys/class/net/" + s.bridge); statErr == nil {
+		err = errors.Join(err, runCommand("ip", "link", "del", s.bridge))
 	}
 	return err
 }

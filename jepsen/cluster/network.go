@@ -15,16 +15,16 @@ import (
 // network has a proxy for each ordered pair of members, and one for the clients of each member. On loopback the proxies
 // simulate all faults. With namespaces they simulate delay, bandwidth and resets, and the kernel drops packets.
 type network struct {
-	memberCount int
-	directions  map[[2]int]*direction
-	peers       map[[2]int]*proxy // proxies between members, keyed by {sender, receiver}
-	clients     []*proxy          // each member's proxy for client connections
-	raft        []string          // the address at which each member's peers reach it
-	spaces      *namespaces       // nil if the members run on loopback, without namespaces
-	mu          sync.Mutex        // held while packet filters change
+	memberCount   int
+	directions    map[[2]int]*direction
+	peers         map[[2]int]*proxy // proxies between members, keyed by {sender, receiver}
+	clients       []*proxy          // each member's proxy for client connections
+	raftAddresses []string          // the address at which each member's peers reach it
+	namespaces    *namespaces       // nil if the members run on loopback, without namespaces
+	mu            sync.Mutex        // held while packet filters change
 }
 
-func newNetwork(spaces bool, members []*member) (_ *network, err error) {
+func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 	n := &network{memberCount: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
 	defer func() {
 		if err != nil {
@@ -36,8 +36,8 @@ func newNetwork(spaces bool, members []*member) (_ *network, err error) {
 			n.directions[[2]int{from, to}] = newDirection()
 		}
 	}
-	if spaces {
-		if n.spaces, err = newNamespaces(n.memberCount); err != nil {
+	if useNamespaces {
+		if n.namespaces, err = newNamespaces(n.memberCount); err != nil {
 			return n, err
 		}
 	}
@@ -45,12 +45,12 @@ func newNetwork(spaces bool, members []*member) (_ *network, err error) {
 		return n, err
 	}
 	for to, m := range members {
-		n.raft = append(n.raft, m.raft)
+		n.raftAddresses = append(n.raftAddresses, m.raftAddress)
 		l, err := listenLocal()
 		if err != nil {
 			return n, err
 		}
-		n.clients = append(n.clients, newProxy(l, n.dialClients(to, m.listen), n.directions[[2]int{Clients, to}], n.directions[[2]int{to, Clients}]))
+		n.clients = append(n.clients, newProxy(l, n.dialClients(to, m.clientAddress), n.directions[[2]int{Clients, to}], n.directions[[2]int{to, Clients}]))
 		for from := range members {
 			if from == to {
 				continue
@@ -58,7 +58,7 @@ func newNetwork(spaces bool, members []*member) (_ *network, err error) {
 			if l, err = n.listenFor(to); err != nil {
 				return n, err
 			}
-			n.peers[[2]int{from, to}] = newProxy(l, n.dialAs(from, m.raft), n.directions[[2]int{from, to}], n.directions[[2]int{to, from}])
+			n.peers[[2]int{from, to}] = newProxy(l, n.dialAs(from, m.raftAddress), n.directions[[2]int{from, to}], n.directions[[2]int{to, from}])
 		}
 	}
 	return n, nil
@@ -66,9 +66,9 @@ func newNetwork(spaces bool, members []*member) (_ *network, err error) {
 
 // assignAddresses chooses the members' addresses.
 func (n *network) assignAddresses(members []*member) error {
-	if n.spaces != nil {
+	if n.namespaces != nil {
 		for i, m := range members {
-			m.raft, m.listen = n.spaces.memberAddress(i)+":7300", fmt.Sprintf("127.0.0.1:%d", 7400+i)
+			m.raftAddress, m.clientAddress = n.namespaces.memberAddress(i)+":7300", fmt.Sprintf("127.0.0.1:%d", 7400+i)
 		}
 		return nil
 	}
@@ -80,7 +80,7 @@ func (n *network) assignAddresses(members []*member) error {
 		}
 	}()
 	for _, m := range members {
-		for _, address := range []*string{&m.raft, &m.listen} {
+		for _, address := range []*string{&m.raftAddress, &m.clientAddress} {
 			l, err := listenLocal()
 			if err != nil {
 				return err
@@ -93,18 +93,18 @@ func (n *network) assignAddresses(members []*member) error {
 
 // listenFor opens a listener for a proxy through which other members reach the given member.
 func (n *network) listenFor(member int) (net.Listener, error) {
-	if n.spaces == nil {
+	if n.namespaces == nil {
 		return listenLocal()
 	}
-	return net.Listen("tcp", n.spaces.proxyAddress(member)+":0")
+	return net.Listen("tcp", n.namespaces.proxyAddress(member)+":0")
 }
 
 // dialAs returns a function that dials address on behalf of member. With namespaces it uses that member's proxy address
 // as the source.
 func (n *network) dialAs(member int, address string) func(context.Context) (net.Conn, error) {
 	var d net.Dialer
-	if n.spaces != nil {
-		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(n.spaces.proxyAddress(member))}
+	if n.namespaces != nil {
+		d.LocalAddr = &net.TCPAddr{IP: net.ParseIP(n.namespaces.proxyAddress(member))}
 	}
 	return func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", address) }
 }
@@ -112,8 +112,8 @@ func (n *network) dialAs(member int, address string) func(context.Context) (net.
 // dialClients returns a function that connects to a member's client port. That port is open only on loopback, so if the
 // member has its own network namespace, the function dials from inside it.
 func (n *network) dialClients(member int, address string) func(context.Context) (net.Conn, error) {
-	if n.spaces != nil {
-		return n.spaces.dialInside(member, address)
+	if n.namespaces != nil {
+		return n.namespaces.dialInside(member, address)
 	}
 	return func(ctx context.Context) (net.Conn, error) {
 		var d net.Dialer
@@ -127,24 +127,24 @@ func (n *network) routes(member int) testhooks.Routes {
 	r := testhooks.Routes{Peers: map[string]string{}, Clients: n.clients[member].address()}
 	for pair, p := range n.peers {
 		if pair[0] == member {
-			r.Peers[n.raft[pair[1]]] = p.address()
+			r.Peers[n.raftAddresses[pair[1]]] = p.address()
 		}
 	}
 	return r
 }
 
-// enter returns the command prefix that runs a program in a member's namespace.
-func (n *network) enter(member int) []string {
-	if n.spaces == nil {
+// commandPrefix returns the command prefix that runs a program in a member's namespace.
+func (n *network) commandPrefix(member int) []string {
+	if n.namespaces == nil {
 		return nil
 	}
-	return n.spaces.enter(member)
+	return n.namespaces.commandPrefix(member)
 }
 
 func (n *network) set(from, to int, l Link) error {
-	if n.spaces != nil && from != Clients && to != Clients {
+	if n.namespaces != nil && from != Clients && to != Clients {
 		n.mu.Lock()
-		err := n.spaces.drop(from, to, l)
+		err := n.namespaces.drop(from, to, l)
 		n.mu.Unlock()
 		if err != nil {
 			return err
@@ -156,13 +156,13 @@ func (n *network) set(from, to int, l Link) error {
 }
 
 func (n *network) heal() (err error) {
-	if n.spaces != nil {
+	if n.namespaces != nil {
 		n.mu.Lock()
-		err = n.spaces.heal()
+		err = n.namespaces.heal()
 		n.mu.Unlock()
 	}
-	for _, w := range n.directions {
-		w.set(Link{})
+	for _, d := range n.directions {
+		d.set(Link{})
 	}
 	return err
 }
@@ -182,8 +182,8 @@ func (n *network) Close() (err error) {
 	for _, p := range n.clients {
 		err = errors.Join(err, p.Close())
 	}
-	if n.spaces != nil {
-		err = errors.Join(err, n.spaces.Close())
+	if n.namespaces != nil {
+		err = errors.Join(err, n.namespaces.Close())
 	}
 	return err
 }

@@ -17,22 +17,22 @@ import (
 	"github.com/holdfast-db/holdfast/identity"
 )
 
-// This file runs operator tasks through the CLI: membership changes, backups and restores. For these, a cluster has a
-// spare machine that is not initially a member.
+// This file runs operator tasks through the CLI: membership changes, backups and restores. For these tasks, a cluster
+// has a spare machine that is not initially a member.
 
 // spare is the number of the spare machine.
 func (c *Cluster) spare() int { return c.Members() }
 
-// operateTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
-const operateTimeout = time.Minute
+// cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
+const cliTimeout = time.Minute
 
-// Operate runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
-func (c *Cluster) Operate(args ...string) ([]byte, error) {
-	return c.operate([]string{c.operator(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}, append([]string{c.cfg.Binary}, args...))
+// RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
+func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
+	return c.runCLI([]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}, append([]string{c.cfg.Binary}, args...))
 }
 
-func (c *Cluster) operate(env, command []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), operateTimeout)
+func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), cliTimeout)
 	defer cancel()
 	var printed strings.Builder
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
@@ -46,7 +46,7 @@ func (c *Cluster) operate(env, command []string) ([]byte, error) {
 
 // changeMembers runs a subcommand of "holdfast cluster members".
 func (c *Cluster) changeMembers(args ...string) error {
-	_, err := c.Operate(append([]string{"cluster", "members"}, args...)...)
+	_, err := c.RunCLI(append([]string{"cluster", "members"}, args...)...)
 	return err
 }
 
@@ -62,13 +62,13 @@ func (c *Cluster) RemoveSpare() error {
 	return errors.Join(err, c.Wipe(c.spare()))
 }
 
-// ReplaceBySpare replaces a dead member with the spare machine.
-func (c *Cluster) ReplaceBySpare(i int) error {
+// ReplaceMemberWithSpare replaces a dead member with the spare machine.
+func (c *Cluster) ReplaceMemberWithSpare(i int) error {
 	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", Name(i), Name(c.spare())))
 }
 
-// ReplaceSpare replaces the spare machine with member i, which starts with an empty disk.
-func (c *Cluster) ReplaceSpare(i int) error {
+// ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
+func (c *Cluster) ReplaceSpareWithMember(i int) error {
 	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", Name(c.spare()), Name(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
@@ -81,7 +81,7 @@ func (c *Cluster) PromoteWiped() error {
 		err = errors.Join(err, c.changeMembers("replace", Name(i)))
 	}
 	if len(learners) > 0 && err == nil {
-		err = c.Await(operateTimeout)
+		err = c.Await(cliTimeout)
 	}
 	return err
 }
@@ -97,8 +97,8 @@ func (c *Cluster) HasBackup() bool {
 
 // Backup makes a backup of the running cluster.
 func (c *Cluster) Backup() error {
-	if c.recipient == "" {
-		out, err := c.Operate("backup", "key", c.backupKey(), "-o", "json")
+	if c.backupRecipient == "" {
+		out, err := c.RunCLI("backup", "key", c.backupKey(), "-o", "json")
 		if err != nil {
 			return err
 		}
@@ -108,9 +108,9 @@ func (c *Cluster) Backup() error {
 		if err := json.Unmarshal(out, &key); err != nil {
 			return err
 		}
-		c.recipient = key.Recipient
+		c.backupRecipient = key.Recipient
 	}
-	_, err := c.Operate("backup", "create", c.backups(), "--recipient", c.recipient, "--keep", "2")
+	_, err := c.RunCLI("backup", "create", c.backups(), "--recipient", c.backupRecipient, "--keep", "2")
 	return err
 }
 
@@ -121,13 +121,13 @@ func (c *Cluster) Restore() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := append(c.network.enter(i), c.cfg.Binary, "backup", "restore", c.backups(), "--key", c.backupKey(),
-		"--name", Name(i), "--data-dir", c.Folder(i), "--listen-raft", c.members[i].raft)
-	if _, err := c.operate([]string{identityEnv + certificate}, command); err != nil {
+	command := append(c.network.commandPrefix(i), c.cfg.Binary, "backup", "restore", c.backups(), "--key", c.backupKey(),
+		"--name", Name(i), "--data-dir", c.DataDir(i), "--listen-raft", c.members[i].raftAddress)
+	if _, err := c.runCLI([]string{identityEnv + certificate}, command); err != nil {
 		return nil, err
 	}
 	if err := c.Start(i); err != nil {
 		return nil, err
 	}
-	return client.New([]string{c.Address(i)}, client.WithCredentials(c.own.ClientCredentials()), client.WithTimeout(operateTimeout))
+	return client.New([]string{c.Address(i)}, client.WithCredentials(c.harnessIdentity.ClientCredentials()), client.WithTimeout(cliTimeout))
 }

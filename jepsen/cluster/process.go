@@ -10,10 +10,10 @@ import (
 )
 
 type process struct {
-	cmd      *exec.Cmd
-	ended    chan struct{} // closed when the process has ended
-	err      error         // result of cmd.Wait; valid once the ended channel is closed
-	expected bool          // set when the harness stops the process on purpose, so that the exit is not reported
+	cmd          *exec.Cmd
+	ended        chan struct{} // closed when the process has ended
+	err          error         // result of cmd.Wait; valid once the ended channel is closed
+	exitExpected bool          // set when the harness stops the process on purpose, so that the exit is not reported
 }
 
 // startProcess starts a program and appends its output to a file. The program is killed when this process ends.
@@ -62,7 +62,7 @@ func (p *process) kill() {
 }
 
 // stop asks the process to end, and kills it after the timeout. It reports false if it had to kill the process.
-func (p *process) stop(timeout time.Duration) (asked bool) {
+func (p *process) stop(timeout time.Duration) (graceful bool) {
 	_ = p.signal(syscall.SIGTERM)
 	_ = p.signal(syscall.SIGCONT)
 	select {

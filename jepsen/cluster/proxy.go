@@ -38,24 +38,24 @@ type direction struct {
 
 func newDirection() *direction { return &direction{changed: make(chan struct{})} }
 
-func (w *direction) set(l Link) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.link = l
-	close(w.changed)
-	w.changed = make(chan struct{})
+func (d *direction) set(l Link) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.link = l
+	close(d.changed)
+	d.changed = make(chan struct{})
 }
 
-func (w *direction) now() (Link, <-chan struct{}) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.link, w.changed
+func (d *direction) current() (Link, <-chan struct{}) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.link, d.changed
 }
 
-// pass blocks while traffic in this direction is cut off. It returns false if ctx is cancelled first.
-func (w *direction) pass(ctx context.Context) bool {
+// awaitUncut blocks while traffic in this direction is cut off. It returns false if ctx is cancelled first.
+func (d *direction) awaitUncut(ctx context.Context) bool {
 	for {
-		l, changed := w.now()
+		l, changed := d.current()
 		if !l.Cut {
 			return ctx.Err() == nil
 		}
@@ -75,21 +75,21 @@ type proxy struct {
 	fromTarget *direction
 	running    sync.WaitGroup
 	ctx        context.Context // cancelled by Close
-	end        context.CancelFunc
+	cancel     context.CancelFunc
 	mu         sync.Mutex
-	pairs      map[*pair]struct{}
+	pairs      map[*connPair]struct{}
 }
 
-// pair is a forwarded connection.
-type pair struct {
-	near, far net.Conn
-	end       context.CancelFunc
+// connPair is a forwarded connection: the one that the proxy accepted, and the one that it dialled to the target.
+type connPair struct {
+	accepted, dialled net.Conn
+	cancel            context.CancelFunc
 }
 
 // newProxy starts a proxy. It must be closed.
-func newProxy(listener net.Listener, dial func(context.Context) (net.Conn, error), there, back *direction) *proxy {
-	p := &proxy{listener: listener, dial: dial, toTarget: there, fromTarget: back, pairs: map[*pair]struct{}{}}
-	p.ctx, p.end = context.WithCancel(context.Background())
+func newProxy(listener net.Listener, dial func(context.Context) (net.Conn, error), toTarget, fromTarget *direction) *proxy {
+	p := &proxy{listener: listener, dial: dial, toTarget: toTarget, fromTarget: fromTarget, pairs: map[*connPair]struct{}{}}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.running.Go(p.accept)
 	return p
 }
@@ -98,7 +98,7 @@ func (p *proxy) address() string { return p.listener.Addr().String() }
 
 // Close closes every connection and waits until all goroutines have ended.
 func (p *proxy) Close() error {
-	p.end()
+	p.cancel()
 	err := p.listener.Close()
 	p.running.Wait()
 	return err
@@ -106,29 +106,29 @@ func (p *proxy) Close() error {
 
 func (p *proxy) accept() {
 	for {
-		near, err := p.listener.Accept()
+		accepted, err := p.listener.Accept()
 		if err != nil {
 			return // the listener is closed
 		}
-		p.running.Go(func() { p.serve(near) })
+		p.running.Go(func() { p.serve(accepted) })
 	}
 }
 
 // serve forwards one connection. While a direction is cut, a new connection gets no answer.
-func (p *proxy) serve(near net.Conn) {
-	defer near.Close()
+func (p *proxy) serve(accepted net.Conn) {
+	defer accepted.Close()
 	ctx, end := context.WithCancel(p.ctx)
 	defer end()
-	if !p.toTarget.pass(ctx) || !p.fromTarget.pass(ctx) {
+	if !p.toTarget.awaitUncut(ctx) || !p.fromTarget.awaitUncut(ctx) {
 		return
 	}
-	far, err := p.dial(ctx)
+	dialled, err := p.dial(ctx)
 	if err != nil {
-		reset(near)
+		reset(accepted)
 		return
 	}
-	defer far.Close()
-	one := &pair{near, far, end}
+	defer dialled.Close()
+	one := &connPair{accepted, dialled, end}
 	p.mu.Lock()
 	p.pairs[one] = struct{}{}
 	p.mu.Unlock()
@@ -137,14 +137,14 @@ func (p *proxy) serve(near net.Conn) {
 		defer p.mu.Unlock()
 		delete(p.pairs, one)
 	}()
-	context.AfterFunc(ctx, func() { near.Close(); far.Close() })
+	context.AfterFunc(ctx, func() { accepted.Close(); dialled.Close() })
 	var both sync.WaitGroup
-	both.Go(func() { p.forward(ctx, near, far, p.toTarget); end() })
-	both.Go(func() { p.forward(ctx, far, near, p.fromTarget); end() })
+	both.Go(func() { p.forward(ctx, accepted, dialled, p.toTarget); end() })
+	both.Go(func() { p.forward(ctx, dialled, accepted, p.fromTarget); end() })
 	both.Wait()
 }
 
-// chunk is data with the time at which it is delivered.
+// chunk is the data of one read, with the time at which the proxy must deliver it.
 type chunk struct {
 	bytes []byte
 	due   time.Time
@@ -152,37 +152,37 @@ type chunk struct {
 
 // forward copies data in one direction until one side closes. Each chunk gets a delivery time when it is read. If the
 // link is cut at that time, the chunk waits until the link is healed.
-func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, w *direction) {
-	pieces := make(chan chunk, chunkQueue)
+func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, d *direction) {
+	chunks := make(chan chunk, chunkQueue)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for one := range pieces {
+		for one := range chunks {
 			time.Sleep(time.Until(one.due))
-			if !w.pass(ctx) {
+			if !d.awaitUncut(ctx) {
 				break
 			}
 			if _, err := to.Write(one.bytes); err != nil {
 				break
 			}
 		}
-		for range pieces { // drain the channel, so that the read loop below never blocks on it
+		for range chunks { // drain the channel, so that the read loop below never blocks on it
 		}
 	}()
-	defer func() { close(pieces); <-done }()
+	defer func() { close(chunks); <-done }()
 	free := time.Now() // when the link can accept more data
 	for {
 		buffer := make([]byte, chunkBytes)
 		n, err := from.Read(buffer)
 		if n > 0 {
-			link, _ := w.now()
+			link, _ := d.current()
 			one := chunk{buffer[:n], time.Now().Add(link.delay())}
 			if link.BytesPerSec > 0 {
 				free = later(free, time.Now()).Add(time.Duration(n) * time.Second / time.Duration(link.BytesPerSec))
 				one.due = later(one.due, free)
 			}
 			select {
-			case pieces <- one:
+			case chunks <- one:
 			case <-ctx.Done():
 				return
 			}
@@ -210,9 +210,9 @@ func (p *proxy) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for one := range p.pairs {
-		reset(one.near)
-		reset(one.far)
-		one.end()
+		reset(one.accepted)
+		reset(one.dialled)
+		one.cancel()
 	}
 }
 

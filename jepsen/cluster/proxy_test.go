@@ -63,12 +63,12 @@ func TestLinkIsCutAndHealed(t *testing.T) {
 	if _, ok := roundTrip(t, conn, 5*time.Second); !ok {
 		t.Fatal("no data on a good link")
 	}
-	for _, w := range []*direction{there, back} {
-		w.set(Link{Cut: true})
+	for _, d := range []*direction{there, back} {
+		d.set(Link{Cut: true})
 		if _, ok := roundTrip(t, conn, 50*time.Millisecond); ok {
 			t.Error("data on a link that is cut")
 		}
-		w.set(Link{})
+		d.set(Link{})
 		conn.SetReadDeadline(time.Now().Add(5 * time.Second))
 		// The byte that was sent while the link was cut must arrive now.
 		if _, err := conn.Read(make([]byte, 1)); err != nil {

@@ -31,9 +31,9 @@ type Shop struct {
 	cluster   *Cluster
 	dir       string
 	keys      struct{ secret, publishable, webhook string }
-	files     []string // command-line flags that name the files with secrets
+	fileFlags []string // command-line flags that name the files with secrets
 	addresses []string // addresses of the frontends
-	provider  string
+	provider  string   // base URL of the payment provider
 
 	mu              sync.Mutex
 	frontends       [shopFrontends]*process
@@ -68,7 +68,7 @@ func (c *Cluster) OpenShop() (*Shop, error) {
 		if err := os.WriteFile(path, []byte(f.text), 0o600); err != nil {
 			return nil, err
 		}
-		s.files = append(s.files, f.flag, path)
+		s.fileFlags = append(s.fileFlags, f.flag, path)
 	}
 	for range shopFrontends + 1 {
 		l, err := listenLocal()
@@ -139,7 +139,7 @@ func (s *Shop) StartFrontend(i int) (err error) {
 	}
 	s.frontends[i], err = startProcess(filepath.Join(s.cluster.cfg.Dir, name+".log"), []string{identityEnv + certificate}, append([]string{s.cluster.cfg.Binary, "frontend", "run",
 		"--name", name, "--listen", strings.TrimPrefix(s.addresses[i], "http://"), "--endpoints", s.endpoints(), "--payments", "sandbox", "--sandbox", s.provider,
-		"--publishable-key", s.keys.publishable, "--trusted-proxies", "127.0.0.1/32", "--log-level", "warn"}, s.files...)...)
+		"--publishable-key", s.keys.publishable, "--trusted-proxies", "127.0.0.1/32", "--log-level", "warn"}, s.fileFlags...)...)
 	return err
 }
 
@@ -176,7 +176,7 @@ func (s *Shop) close() {
 // Await waits until all frontends and the provider are ready. A frontend that has exited by itself is recorded and
 // restarted, as a supervisor would do.
 func (s *Shop) Await(timeout time.Duration) error {
-	for deadline := time.Now().Add(timeout); ; time.Sleep(askEvery) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
 		err := s.get(s.provider+"/sandbox/methods", nil)
 		for i, address := range s.addresses {
 			s.recordExit(i)
@@ -209,14 +209,14 @@ func (s *Shop) recordExit(i int) {
 }
 
 // SetProviderFaults replaces the provider's faults. Without arguments the provider works normally again. If the
-// provider does not run, this does nothing, and it restarts without faults.
+// provider is not running, the call does nothing: the provider always starts without faults.
 func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
 	body, err := json.Marshal(map[string]any{"faults": append([]sandbox.Fault{}, faults...)})
 	if err != nil {
 		return err
 	}
 	// Retry for a while, because the provider may still be starting.
-	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(askEvery) {
+	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(pollInterval) {
 		err := s.call(http.MethodPut, s.provider+"/sandbox/faults", bytes.NewReader(body), nil)
 		if err == nil || time.Now().After(deadline) {
 			return err
@@ -235,12 +235,12 @@ func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
 	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().Unix()
 	code := hmac.New(sha256.New, []byte(s.keys.webhook))
 	fmt.Fprintf(code, "%d.%s", at, body)
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, s.addresses[frontend]+"/webhooks/stripe", strings.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.addresses[frontend]+"/webhooks/stripe", strings.NewReader(body))
 	if err != nil {
 		return
 	}
-	q.Header.Set("Stripe-Signature", fmt.Sprintf("t=%d,v1=%x", at, code.Sum(nil)))
-	if r, err := http.DefaultClient.Do(q); err == nil {
+	req.Header.Set("Stripe-Signature", fmt.Sprintf("t=%d,v1=%x", at, code.Sum(nil)))
+	if r, err := http.DefaultClient.Do(req); err == nil {
 		r.Body.Close()
 	}
 }
@@ -254,11 +254,11 @@ func (s *Shop) Payments() ([]sandbox.Entry, error) {
 	return books.Payments, err
 }
 
-// Act simulates an action of a buyer or bank on a payment; docs/reference/sandbox.md lists the actions. It ignores 4xx
-// responses, because an earlier call whose response was lost may already have made the change.
+// Act simulates an action of a buyer or bank on a payment, such as "dispute"; docs/reference/sandbox.md lists the
+// actions. It ignores 4xx responses, because an earlier call whose response was lost may already have made the change.
 func (s *Shop) Act(payment, act string) error {
 	err := s.call(http.MethodPost, s.provider+"/sandbox/payments/"+payment+"/"+act, strings.NewReader("{}"), nil)
-	if no, ok := errors.AsType[*refusal](err); ok && no.status < http.StatusInternalServerError {
+	if refused, ok := errors.AsType[*refusal](err); ok && refused.status < http.StatusInternalServerError {
 		return nil
 	}
 	return err
@@ -277,12 +277,12 @@ func (s *Shop) get(url string, into any) error { return s.call(http.MethodGet, u
 func (s *Shop) call(method, url string, body io.Reader, into any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	q, err := http.NewRequestWithContext(ctx, method, url, body)
+	req, err := http.NewRequestWithContext(ctx, method, url, body)
 	if err != nil {
 		return err
 	}
-	q.SetBasicAuth(s.keys.secret, "")
-	r, err := http.DefaultClient.Do(q)
+	req.SetBasicAuth(s.keys.secret, "")
+	r, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return err
 	}
@@ -305,7 +305,7 @@ func (s *Shop) call(method, url string, body io.Reader, into any) error {
 func (s *Shop) Reconcile(ctx context.Context, event string) (differences []string, err error) {
 	cmd := exec.CommandContext(ctx, s.cluster.cfg.Binary, "payments", "reconcile", event, "--payments", "sandbox", "--sandbox", s.provider,
 		"--endpoints", s.endpoints(), "--timeout", "30s", "-o", "json")
-	cmd.Env = append(os.Environ(), "HOLDFAST_STRIPE_KEY="+s.keys.secret, "HOLDFAST_STRIPE_WEBHOOK_SECRET="+s.keys.webhook, s.cluster.operator())
+	cmd.Env = append(os.Environ(), "HOLDFAST_STRIPE_KEY="+s.keys.secret, "HOLDFAST_STRIPE_WEBHOOK_SECRET="+s.keys.webhook, s.cluster.operatorEnv())
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, failed := cmd.Output()

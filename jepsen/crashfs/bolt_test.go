@@ -177,7 +177,7 @@ func powerCut(t *testing.T, d *Disk, plan string, nth int, seed uint64) (confirm
 	frozen := make(chan error, 1)
 	go func() { frozen <- d.FreezeAt(nth, 10*time.Second) }()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env, cmd.Stderr = append(os.Environ(), role+"="+plan), os.Stderr
+	cmd.Env, cmd.Stderr = append(os.Environ(), helperEnvVar+"="+plan), os.Stderr
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())

@@ -16,7 +16,7 @@ func (s *Store) Freeze() {
 	defer s.mu.Unlock()
 	if s.power == powered {
 		s.power = frozen
-		s.changed.Broadcast()
+		s.powerChanged.Broadcast()
 	}
 }
 
@@ -27,10 +27,10 @@ func (s *Store) FreezeAt(nth int, timeout time.Duration) {
 	defer timer.Stop()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.nth = nth; s.power == powered; {
-		s.changed.Wait()
+	for s.freezeCountdown = nth; s.power == powered; {
+		s.powerChanged.Wait()
 	}
-	s.nth = 0
+	s.freezeCountdown = 0
 }
 
 // Resume restores the simulated power, so that operations succeed again.
@@ -38,16 +38,16 @@ func (s *Store) Resume() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.power = powered
-	s.changed.Broadcast()
+	s.powerChanged.Broadcast()
 }
 
-// Deny makes blocked operations fail, and all new ones until Resume. Unlike Cut, it discards no data. It is used to
-// kill a process without simulating a power failure.
-func (s *Store) Deny() {
+// FailOperations makes all blocked operations fail. New ones fail too, until Resume is called. Unlike Cut, it discards
+// no data. It is used to kill a process without simulating a power failure.
+func (s *Store) FailOperations() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.power = poweredOff
-	s.changed.Broadcast()
+	s.powerChanged.Broadcast()
 }
 
 // Cut simulates a power failure: it uses seed to choose which unsynced changes survive, and discards the rest. Blocked
@@ -56,21 +56,21 @@ func (s *Store) Cut(seed uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.power = poweredOff
-	s.changed.Broadcast()
+	s.powerChanged.Broadcast()
 	s.counts.Cuts++
 	r := rand.New(rand.NewPCG(seed, 0x10557))
-	sector := int64(512)
+	sectorBytes := int64(512)
 	if r.IntN(2) == 0 {
-		sector = 4096
+		sectorBytes = 4096
 	}
 	var failed error
-	for _, in := range s.sorted() {
-		if err := s.settleFile(in, sector, r); err != nil {
+	for _, inode := range s.sorted() {
+		if err := s.crashFile(inode, sectorBytes, r); err != nil {
 			failed = syscall.EIO
 		}
 	}
-	s.settleNames(r)
-	s.renew()
+	s.crashNames(r)
+	s.renewInodes()
 	return failed
 }
 
@@ -78,90 +78,90 @@ func (s *Store) Cut(seed uint64) error {
 const (
 	nothingKept = iota
 	allKept
-	firstKept // a prefix of the changes survives, the last one only partly
-	someKept  // each sector survives as it was at a random point in time
-	waysToKeep
+	prefixKept // a prefix of the changes survives, the last one only partly
+	randomKept // each sector survives as it was at a random point in time
+	outcomeCount
 )
 
-// settleFile randomly decides which unsynced changes of a file survive the power failure.
-func (s *Store) settleFile(in *Inode, sector int64, r *rand.Rand) error {
-	n := len(in.changes)
+// crashFile randomly decides which unsynced changes of a file survive the power failure.
+func (s *Store) crashFile(inode *Inode, sectorBytes int64, r *rand.Rand) error {
+	n := len(inode.changes)
 	if n == 0 {
 		return nil
 	}
-	way, first := r.IntN(waysToKeep), r.IntN(n)
-	if in.syncLost {
-		way = nothingKept
+	outcome, first := r.IntN(outcomeCount), r.IntN(n)
+	if inode.syncLost {
+		outcome = nothingKept
 	}
-	// moment randomly picks how many of the changes survive. It is called once for the size of the file and once for
-	// each sector.
-	moment := func() int {
-		switch way {
+	// drawSurvivors randomly picks how many of the changes survive. It is called once for the size of the file and once
+	// for each sector.
+	drawSurvivors := func() int {
+		switch outcome {
 		case nothingKept:
 			return 0
 		case allKept:
 			return n
-		case firstKept:
+		case prefixKept:
 			return first + r.IntN(2)
 		default:
 			return r.IntN(n + 1)
 		}
 	}
-	sectors, size, end := map[int64]int{}, moment(), int64(math.MaxInt64)
-	for i, c := range in.changes {
+	sectors, truncationsUntil, end := map[int64]int{}, drawSurvivors(), int64(math.MaxInt64)
+	for i, c := range inode.changes {
 		if c.data == nil {
-			if i >= size {
-				end = min(end, c.at)
-			} else if err := in.apply(c); err != nil {
+			if i >= truncationsUntil {
+				end = min(end, c.offset)
+			} else if err := inode.apply(c); err != nil {
 				return err
 			}
 			continue
 		}
-		for at := c.at; at < c.at+int64(len(c.data)); {
-			number := at / sector
-			next := min((number+1)*sector, c.at+int64(len(c.data)))
+		for at := c.offset; at < c.offset+int64(len(c.data)); {
+			number := at / sectorBytes
+			next := min((number+1)*sectorBytes, c.offset+int64(len(c.data)))
 			until, drawn := sectors[number]
 			if !drawn {
-				until = moment()
+				until = drawSurvivors()
 				sectors[number] = until
 			}
 			s.counts.Writes++
 			if i >= until || at >= end {
 				s.counts.WritesLost++
-			} else if err := in.apply(change{at: at, data: c.data[at-c.at : min(next, end)-c.at]}); err != nil {
+			} else if err := inode.apply(change{offset: at, data: c.data[at-c.offset : min(next, end)-c.offset]}); err != nil {
 				return err
 			}
 			at = next
 		}
 	}
-	s.dropChanges(in, n)
+	s.dropChanges(inode, n)
 	return nil
 }
 
-// settleNames randomly decides which unsynced directory operations survive the power failure. In each folder, the
+// crashNames randomly decides which unsynced directory operations survive the power failure. In each folder, the
 // operations up to a random point survive. A move between two folders survives in both or in neither.
-func (s *Store) settleNames(r *rand.Rand) {
-	total, kept, left := map[*Inode]int{}, map[*Inode]int{}, map[*Inode]int{}
-	for _, c := range s.names {
+func (s *Store) crashNames(r *rand.Rand) {
+	total, kept, survivors := map[*Inode]int{}, map[*Inode]int{}, map[*Inode]int{}
+	for _, c := range s.nameChanges {
 		for _, dir := range c.dirs() {
 			total[dir]++
 		}
 	}
-	for _, c := range s.names {
+	for _, c := range s.nameChanges {
 		dirs := c.dirs()
 		for _, dir := range dirs {
-			if _, drawn := left[dir]; !drawn {
-				left[dir] = r.IntN(total[dir] + 1)
+			if _, drawn := survivors[dir]; !drawn {
+				survivors[dir] = r.IntN(total[dir] + 1)
 			}
 			if dir.syncLost {
-				left[dir] = 0
+				survivors[dir] = 0
 			}
 		}
 		s.counts.Names++
-		if slices.ContainsFunc(dirs, func(dir *Inode) bool { return kept[dir] >= left[dir] }) {
+		if slices.ContainsFunc(dirs, func(dir *Inode) bool { return kept[dir] >= survivors[dir] }) {
 			s.counts.NamesLost++
 			for _, dir := range dirs {
-				left[dir] = kept[dir]
+				survivors[dir] = kept[dir]
 			}
 			continue
 		}
@@ -170,44 +170,44 @@ func (s *Store) settleNames(r *rand.Rand) {
 		}
 		c.apply()
 	}
-	s.names = nil
+	s.nameChanges = nil
 }
 
 // dirs returns the distinct folders that a change affects.
 func (c nameChange) dirs() (dirs []*Inode) {
-	for _, set := range c.sets {
-		if !slices.Contains(dirs, set.dir) {
-			dirs = append(dirs, set.dir)
+	for _, b := range c.bindings {
+		if !slices.Contains(dirs, b.dir) {
+			dirs = append(dirs, b.dir)
 		}
 	}
 	return dirs
 }
 
-// renew replaces every inode with a new one that holds the surviving content, so that the kernel cannot use data that
-// it cached before the power failure.
-func (s *Store) renew() {
+// renewInodes replaces every inode with a new one that holds the surviving content, so that the kernel cannot use data
+// that it cached before the power failure.
+func (s *Store) renewInodes() {
 	old := s.sorted()
 	s.inodes = map[uint64]*Inode{rootNumber: s.root}
-	s.renewFolder(s.root, s.root.disk)
-	for _, in := range old {
-		if in != s.root && !in.removed {
-			s.drop(in)
+	s.renewFolder(s.root, s.root.durableEntries)
+	for _, inode := range old {
+		if inode != s.root && !inode.removed {
+			s.drop(inode)
 		}
 	}
 }
 
 func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
-	dir.now, dir.disk, dir.syncLost = map[string]*Inode{}, map[string]*Inode{}, false
+	dir.entries, dir.durableEntries, dir.syncLost = map[string]*Inode{}, map[string]*Inode{}, false
 	for _, name := range slices.Sorted(maps.Keys(disk)) {
 		was := disk[name]
 		was.removed = true
-		in := &Inode{number: s.next, folder: was.folder, mode: was.mode, created: was.created, parent: dir, name: name,
+		inode := &Inode{number: s.nextNumber, isFolder: was.isFolder, mode: was.mode, created: was.created, parent: dir, name: name,
 			file: was.file, size: was.sizeOnDisk, sizeOnDisk: was.sizeOnDisk}
-		s.next++
-		s.inodes[in.number] = in
-		dir.now[name], dir.disk[name] = in, in
-		if was.folder {
-			s.renewFolder(in, was.disk)
+		s.nextNumber++
+		s.inodes[inode.number] = inode
+		dir.entries[name], dir.durableEntries[name] = inode, inode
+		if was.isFolder {
+			s.renewFolder(inode, was.durableEntries)
 		}
 	}
 }

@@ -47,8 +47,8 @@ func CheckSupported() error {
 // Disk is a mounted crashfs file system, served by a child process. When this process ends for any reason, the child
 // unmounts the file system and ends.
 type Disk struct {
-	at  string
-	cmd *exec.Cmd
+	mountPoint string
+	cmd        *exec.Cmd
 
 	mu  sync.Mutex
 	in  io.WriteCloser
@@ -59,12 +59,12 @@ func Start(cfg Config) (_ *Disk, err error) {
 	if err := CheckSupported(); err != nil {
 		return nil, err
 	}
-	sweep()
+	unmountStale()
 	cfg.Mount = cmp.Or(cfg.Mount, filepath.Join(cfg.Dir, "mount"))
 	if err := errors.Join(os.MkdirAll(cfg.Dir, 0o755), os.MkdirAll(cfg.Mount, 0o755)); err != nil {
 		return nil, err
 	}
-	d := &Disk{at: cfg.Mount, cmd: exec.Command(cfg.Command[0], cfg.Command[1:]...)}
+	d := &Disk{mountPoint: cfg.Mount, cmd: exec.Command(cfg.Command[0], cfg.Command[1:]...)}
 	d.cmd.Env, d.cmd.Stderr = append(os.Environ(), cfg.Env...), os.Stderr
 	// Give the child its own process group, so that terminal signals such as Ctrl-C do not reach it.
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -80,13 +80,13 @@ func Start(cfg Config) (_ *Disk, err error) {
 		return nil, err
 	}
 	if err := d.do(request{Serve: &cfg}); err != nil {
-		return nil, errors.Join(err, d.end())
+		return nil, errors.Join(err, d.awaitExit())
 	}
 	return d, nil
 }
 
 // Path is the mount point.
-func (d *Disk) Path() string { return d.at }
+func (d *Disk) Path() string { return d.mountPoint }
 
 // ask sends a request to the child process and waits for its answer.
 func (d *Disk) ask(r request) (Counts, error) {
@@ -97,14 +97,14 @@ func (d *Disk) ask(r request) (Counts, error) {
 	}
 	line, err := d.out.ReadBytes('\n')
 	if err != nil {
-		return Counts{}, fmt.Errorf("the process that serves %s ended: %w", d.at, err)
+		return Counts{}, fmt.Errorf("the process that serves %s ended: %w", d.mountPoint, err)
 	}
 	var a answer
 	if err := json.Unmarshal(line, &a); err != nil {
 		return Counts{}, fmt.Errorf("%s: %w", line, err)
 	}
 	switch {
-	case a.NotHere:
+	case a.Unsupported:
 		return a.Counts, fmt.Errorf("%w: %s", ErrUnsupported, a.Error)
 	case a.Error != "":
 		return a.Counts, errors.New(a.Error)
@@ -112,49 +112,50 @@ func (d *Disk) ask(r request) (Counts, error) {
 	return a.Counts, nil
 }
 
-// do is like ask, without the counters.
+// do is like ask, but discards the counters in the answer.
 func (d *Disk) do(r request) error {
 	_, err := d.ask(r)
 	return err
 }
 
-// Freeze calls Store.Freeze in the child process. FreezeAt, Deny, Cut and Resume are forwarded in the same way.
-func (d *Disk) Freeze() error { return d.do(request{Do: "freeze"}) }
+// Freeze calls Store.Freeze in the child process. FreezeAt, FailOperations, Cut and Resume are forwarded in the same
+// way.
+func (d *Disk) Freeze() error { return d.do(request{Action: "freeze"}) }
 
 func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {
-	return d.do(request{Do: "freeze", Nth: nth, Timeout: timeout})
+	return d.do(request{Action: "freeze", Nth: nth, Timeout: timeout})
 }
 
-func (d *Disk) Deny() error { return d.do(request{Do: "deny"}) }
+func (d *Disk) FailOperations() error { return d.do(request{Action: "deny"}) }
 
 // Cut calls Store.Cut and returns the current counters.
-func (d *Disk) Cut(seed uint64) (Counts, error) { return d.ask(request{Do: "cut", Seed: seed}) }
+func (d *Disk) Cut(seed uint64) (Counts, error) { return d.ask(request{Action: "cut", Seed: seed}) }
 
-func (d *Disk) Resume() error { return d.do(request{Do: "resume"}) }
+func (d *Disk) Resume() error { return d.do(request{Action: "resume"}) }
 
 // Sync makes all data durable.
-func (d *Disk) Sync() error { return d.do(request{Do: "sync"}) }
+func (d *Disk) Sync() error { return d.do(request{Action: "sync"}) }
 
 // Close unmounts the file system. Its content remains in the subfolder "tree" of Config.Dir.
 func (d *Disk) Close() error {
-	return errors.Join(d.do(request{Do: "close"}), d.end())
+	return errors.Join(d.do(request{Action: "close"}), d.awaitExit())
 }
 
 // exitTimeout is how long the child process gets to exit before it is killed.
 const exitTimeout = 10 * time.Second
 
-// end waits for the child process and unmounts the file system if necessary.
-func (d *Disk) end() error {
+// awaitExit waits for the child process to exit, and unmounts the file system if necessary.
+func (d *Disk) awaitExit() error {
 	d.in.Close()
 	timer := time.AfterFunc(exitTimeout, func() { _ = d.cmd.Process.Kill() })
 	defer timer.Stop()
 	err := d.cmd.Wait()
-	sweep()
+	unmountStale()
 	return err
 }
 
-// sweep unmounts file systems left behind by processes that have exited.
-func sweep() {
+// unmountStale unmounts file systems left behind by processes that have exited.
+func unmountStale() {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
 		return
@@ -165,7 +166,7 @@ func sweep() {
 		if len(fields) < 3 || fields[2] != "fuse."+fileSystem {
 			continue
 		}
-		if _, alive := os.Stat("/proc/" + strings.TrimPrefix(fields[0], "hfj")); alive != nil {
+		if _, err := os.Stat("/proc/" + strings.TrimPrefix(fields[0], "hfj")); err != nil {
 			_ = syscall.Unmount(unescape.Replace(fields[1]), syscall.MNT_DETACH)
 		}
 	}

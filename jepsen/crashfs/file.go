@@ -12,9 +12,9 @@ import (
 
 // change is an unsynced change of a file.
 type change struct {
-	when time.Time
-	at   int64  // offset of the data; for a truncation, the new size
-	data []byte // the bytes written; nil if the change is a truncation
+	when   time.Time
+	offset int64  // offset of the data; for a truncation, the new size
+	data   []byte // the bytes written; nil if the change is a truncation
 }
 
 func sizeOf(changes []change) (bytes int64) {
@@ -25,71 +25,71 @@ func sizeOf(changes []change) (bytes int64) {
 }
 
 // Read reads from a file at an offset, and returns the number of bytes.
-func (s *Store) Read(in *Inode, p []byte, off int64) (int, error) {
-	if err := s.enter(in); err != nil {
+func (s *Store) Read(inode *Inode, p []byte, off int64) (int, error) {
+	if err := s.lock(inode); err != nil {
 		return 0, err
 	}
 	defer s.mu.Unlock()
-	if in.folder {
+	if inode.isFolder {
 		return 0, syscall.EISDIR
 	}
-	p = p[:min(int64(len(p)), max(0, in.size-off))]
-	n, err := in.file.ReadAt(p, off)
+	p = p[:min(int64(len(p)), max(0, inode.size-off))]
+	n, err := inode.file.ReadAt(p, off)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return 0, syscall.EIO
 	}
 	clear(p[n:])
-	for _, c := range in.changes {
+	for _, c := range inode.changes {
 		if c.data == nil {
-			clear(p[min(int64(len(p)), max(0, c.at-off)):])
-		} else if from := max(c.at, off); from < min(c.at+int64(len(c.data)), off+int64(len(p))) {
-			copy(p[from-off:], c.data[from-c.at:])
+			clear(p[min(int64(len(p)), max(0, c.offset-off)):])
+		} else if from := max(c.offset, off); from < min(c.offset+int64(len(c.data)), off+int64(len(p))) {
+			copy(p[from-off:], c.data[from-c.offset:])
 		}
 	}
 	return len(p), nil
 }
 
 // Write writes a copy of data to a file at an offset.
-func (s *Store) Write(in *Inode, data []byte, off int64) (int, error) {
-	if err := s.enterChange(in); err != nil {
+func (s *Store) Write(inode *Inode, data []byte, off int64) (int, error) {
+	if err := s.lockForChange(inode); err != nil {
 		return 0, err
 	}
 	defer s.mu.Unlock()
 	switch {
-	case in.folder:
+	case inode.isFolder:
 		return 0, syscall.EISDIR
 	case off > math.MaxInt64-int64(len(data)):
 		return 0, syscall.EFBIG
 	case len(data) == 0:
 		return 0, nil
 	}
-	in.size = max(in.size, off+int64(len(data)))
-	return len(data), s.note(in, change{when: time.Now(), at: off, data: slices.Clone(data)})
+	inode.size = max(inode.size, off+int64(len(data)))
+	return len(data), s.recordChange(inode, change{when: time.Now(), offset: off, data: slices.Clone(data)})
 }
 
 // Truncate sets the size of a file.
-func (s *Store) Truncate(in *Inode, size int64) error {
-	if err := s.enterChange(in); err != nil {
+func (s *Store) Truncate(inode *Inode, size int64) error {
+	if err := s.lockForChange(inode); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
-	if in.folder || size < 0 {
+	if inode.isFolder || size < 0 {
 		return syscall.EINVAL
 	}
-	if in.size == size {
+	if inode.size == size {
 		return nil
 	}
-	in.size = size
-	return s.note(in, change{when: time.Now(), at: size})
+	inode.size = size
+	return s.recordChange(inode, change{when: time.Now(), offset: size})
 }
 
-// note records an unsynced change. If there is too much unsynced data, it flushes the file that has the most.
-func (s *Store) note(in *Inode, c change) error {
-	in.changes = append(in.changes, c)
-	s.unsynced += changeBytes + int64(len(c.data))
-	for s.unsynced > s.options.UnsyncedMax {
+// recordChange records an unsynced change. If there is too much unsynced data, it flushes the file that has the most.
+func (s *Store) recordChange(inode *Inode, c change) error {
+	inode.changes = append(inode.changes, c)
+	s.unsyncedBytes += changeBytes + int64(len(c.data))
+	for s.unsyncedBytes > s.options.UnsyncedMax {
 		largest := slices.MaxFunc(s.sorted(), func(a, b *Inode) int { return cmp.Compare(sizeOf(a.changes), sizeOf(b.changes)) })
-		s.counts.WrittenOut += len(largest.changes)
+		s.counts.WrittenBack += len(largest.changes)
 		if err := s.persist(largest, len(largest.changes)); err != nil {
 			return err
 		}
@@ -98,27 +98,27 @@ func (s *Store) note(in *Inode, c change) error {
 }
 
 // Sync makes a file's data or a folder's entries durable.
-func (s *Store) Sync(in *Inode) error {
-	if err := s.enterChange(in); err != nil {
+func (s *Store) Sync(inode *Inode) error {
+	if err := s.lockForChange(inode); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
 	s.counts.Syncs++
-	if s.losesSyncs(in) {
-		s.counts.Forgotten++
-		in.syncLost = true
+	if s.losesSyncs(inode) {
+		s.counts.SyncsLost++
+		inode.syncLost = true
 		return nil
 	}
-	if in.folder {
-		s.writeNames(in)
+	if inode.isFolder {
+		s.persistNames(inode)
 		return nil
 	}
-	return s.persist(in, len(in.changes))
+	return s.persist(inode, len(inode.changes))
 }
 
 // SyncAll makes everything durable, even the paths that match Options.LoseSyncs.
 func (s *Store) SyncAll() error {
-	if err := s.enter(); err != nil {
+	if err := s.lock(); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
@@ -130,7 +130,7 @@ func (s *Store) WriteBack() error {
 	if s.options.WriteBack == 0 {
 		return nil
 	}
-	if err := s.enter(); err != nil {
+	if err := s.lock(); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
@@ -138,51 +138,51 @@ func (s *Store) WriteBack() error {
 }
 
 func (s *Store) writeBack(until time.Time) error {
-	for _, in := range s.sorted() {
+	for _, inode := range s.sorted() {
 		n := 0
-		for n < len(in.changes) && !in.changes[n].when.After(until) {
+		for n < len(inode.changes) && !inode.changes[n].when.After(until) {
 			n++
 		}
-		s.counts.WrittenOut += n
-		if err := s.persist(in, n); err != nil {
+		s.counts.WrittenBack += n
+		if err := s.persist(inode, n); err != nil {
 			return err
 		}
 	}
 	n := 0
-	for n < len(s.names) && !s.names[n].when.After(until) {
+	for n < len(s.nameChanges) && !s.nameChanges[n].when.After(until) {
 		n++
 	}
-	s.counts.WrittenOut += n
-	s.writeFirstNames(n)
+	s.counts.WrittenBack += n
+	s.persistFirstNames(n)
 	return nil
 }
 
 // persist makes the first n changes of a file durable.
-func (s *Store) persist(in *Inode, n int) error {
-	for i, c := range in.changes[:n] {
-		if err := in.apply(c); err != nil {
-			s.dropChanges(in, i)
+func (s *Store) persist(inode *Inode, n int) error {
+	for i, c := range inode.changes[:n] {
+		if err := inode.apply(c); err != nil {
+			s.dropChanges(inode, i)
 			return syscall.EIO
 		}
 	}
-	s.dropChanges(in, n)
+	s.dropChanges(inode, n)
 	return nil
 }
 
-func (s *Store) dropChanges(in *Inode, n int) {
-	s.unsynced -= sizeOf(in.changes[:n])
-	if in.changes = slices.Delete(in.changes, 0, n); len(in.changes) == 0 {
-		in.changes, in.syncLost = nil, false
+func (s *Store) dropChanges(inode *Inode, n int) {
+	s.unsyncedBytes -= sizeOf(inode.changes[:n])
+	if inode.changes = slices.Delete(inode.changes, 0, n); len(inode.changes) == 0 {
+		inode.changes, inode.syncLost = nil, false
 	}
 }
 
 // apply writes a change to the durable file.
-func (in *Inode) apply(c change) error {
+func (inode *Inode) apply(c change) error {
 	if c.data == nil {
-		in.sizeOnDisk = c.at
-		return in.file.Truncate(c.at)
+		inode.sizeOnDisk = c.offset
+		return inode.file.Truncate(c.offset)
 	}
-	in.sizeOnDisk = max(in.sizeOnDisk, c.at+int64(len(c.data)))
-	_, err := in.file.WriteAt(c.data, c.at)
+	inode.sizeOnDisk = max(inode.sizeOnDisk, c.offset+int64(len(c.data)))
+	_, err := inode.file.WriteAt(c.data, c.offset)
 	return err
 }

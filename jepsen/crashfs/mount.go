@@ -26,7 +26,7 @@ const (
 // Caching file contents is safe, since a power failure replaces every inode.
 func mount(s *Store, at string) (*fuse.Server, error) {
 	attributes, names := attributeTTL, time.Duration(0)
-	return fs.Mount(at, &node{store: s, in: s.Root()}, &fs.Options{
+	return fs.Mount(at, &node{store: s, inode: s.Root()}, &fs.Options{
 		EntryTimeout: &names, NegativeTimeout: &names, AttrTimeout: &attributes, NullPermissions: true,
 		RootStableAttr: &fs.StableAttr{Ino: rootNumber},
 		MountOptions: fuse.MountOptions{
@@ -40,7 +40,7 @@ func mount(s *Store, at string) (*fuse.Server, error) {
 type node struct {
 	fs.Inode
 	store *Store
-	in    *Inode
+	inode *Inode
 }
 
 type handle struct{}
@@ -77,25 +77,25 @@ func fill(out *fuse.Attr, st Stat) {
 }
 
 // child returns the FUSE library's inode for an Inode. The same inode number always yields the same result.
-func (n *node) child(ctx context.Context, in *Inode, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	st, err := n.store.Stat(in)
+func (n *node) child(ctx context.Context, inode *Inode, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
+	st, err := n.store.Stat(inode)
 	if err != nil {
 		return nil, fs.ToErrno(err)
 	}
 	fill(&out.Attr, st)
-	return n.NewInode(ctx, &node{store: n.store, in: in}, fs.StableAttr{Mode: typeOf(st), Ino: st.Number}), 0
+	return n.NewInode(ctx, &node{store: n.store, inode: inode}, fs.StableAttr{Mode: typeOf(st), Ino: st.Number}), 0
 }
 
 func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	in, err := n.store.Lookup(n.in, name)
+	inode, err := n.store.Lookup(n.inode, name)
 	if err != nil {
 		return nil, fs.ToErrno(err)
 	}
-	return n.child(ctx, in, out)
+	return n.child(ctx, inode, out)
 }
 
 func (n *node) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
-	all, err := n.store.List(n.in)
+	all, err := n.store.List(n.inode)
 	if err != nil {
 		return nil, fs.ToErrno(err)
 	}
@@ -107,19 +107,19 @@ func (n *node) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
 }
 
 func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
-	st, err := n.store.Stat(n.in)
+	st, err := n.store.Stat(n.inode)
 	fill(&out.Attr, st)
 	return fs.ToErrno(err)
 }
 
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
-		if err := n.store.Truncate(n.in, int64(size)); err != nil {
+		if err := n.store.Truncate(n.inode, int64(size)); err != nil {
 			return fs.ToErrno(err)
 		}
 	}
 	if mode, ok := in.GetMode(); ok {
-		if err := n.store.SetMode(n.in, mode); err != nil {
+		if err := n.store.SetMode(n.inode, mode); err != nil {
 			return fs.ToErrno(err)
 		}
 	}
@@ -127,31 +127,31 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 }
 
 func (n *node) Create(ctx context.Context, name string, _, mode uint32, out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
-	in, err := n.store.Create(n.in, name, mode)
+	inode, err := n.store.Create(n.inode, name, mode)
 	if err == nil {
-		err = n.store.Open(in)
+		err = n.store.Open(inode)
 	}
 	if err != nil {
 		return nil, nil, 0, fs.ToErrno(err)
 	}
-	child, failed := n.child(ctx, in, out)
+	child, failed := n.child(ctx, inode, out)
 	return child, &handle{}, 0, failed
 }
 
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
-	in, err := n.store.Mkdir(n.in, name, mode)
+	inode, err := n.store.Mkdir(n.inode, name, mode)
 	if err != nil {
 		return nil, fs.ToErrno(err)
 	}
-	return n.child(ctx, in, out)
+	return n.child(ctx, inode, out)
 }
 
 func (n *node) Unlink(_ context.Context, name string) syscall.Errno {
-	return fs.ToErrno(n.store.Unlink(n.in, name))
+	return fs.ToErrno(n.store.Unlink(n.inode, name))
 }
 
 func (n *node) Rmdir(_ context.Context, name string) syscall.Errno {
-	return fs.ToErrno(n.store.Rmdir(n.in, name))
+	return fs.ToErrno(n.store.Rmdir(n.inode, name))
 }
 
 func (n *node) Rename(_ context.Context, name string, to fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
@@ -160,30 +160,30 @@ func (n *node) Rename(_ context.Context, name string, to fs.InodeEmbedder, newNa
 	if !ours || flags&^noReplace != 0 {
 		return syscall.EINVAL
 	}
-	return fs.ToErrno(n.store.Rename(n.in, name, other.in, newName, flags == noReplace))
+	return fs.ToErrno(n.store.Rename(n.inode, name, other.inode, newName, flags == noReplace))
 }
 
 func (n *node) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	return &handle{}, fuse.FOPEN_KEEP_CACHE, fs.ToErrno(n.store.Open(n.in))
+	return &handle{}, fuse.FOPEN_KEEP_CACHE, fs.ToErrno(n.store.Open(n.inode))
 }
 
 func (n *node) Release(context.Context, fs.FileHandle) syscall.Errno {
-	n.store.Release(n.in)
+	n.store.Release(n.inode)
 	return 0
 }
 
 func (n *node) Read(_ context.Context, _ fs.FileHandle, dest []byte, off int64) (fuse.ReadResult, syscall.Errno) {
-	got, err := n.store.Read(n.in, dest, off)
+	got, err := n.store.Read(n.inode, dest, off)
 	return fuse.ReadResultData(dest[:got]), fs.ToErrno(err)
 }
 
 func (n *node) Write(_ context.Context, _ fs.FileHandle, data []byte, off int64) (uint32, syscall.Errno) {
-	put, err := n.store.Write(n.in, data, off)
+	put, err := n.store.Write(n.inode, data, off)
 	return uint32(put), fs.ToErrno(err)
 }
 
 func (n *node) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
-	return fs.ToErrno(n.store.Sync(n.in))
+	return fs.ToErrno(n.store.Sync(n.inode))
 }
 
 // Statfs reports the free space of the real disk.

@@ -15,19 +15,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// role is the name of an environment variable that turns the test binary into a helper process. If its value is
+// helperEnvVar is the name of an environment variable that turns the test binary into a helper process. If its value is
 // "serve", the process serves a disk. Any other non-empty value is passed to writeWithBolt.
-const role = "HOLDFAST_TEST_LOSSY"
+const helperEnvVar = "HOLDFAST_TEST_LOSSY"
 
 func TestMain(m *testing.M) {
 	var err error
-	switch os.Getenv(role) {
+	switch os.Getenv(helperEnvVar) {
 	case "":
 		os.Exit(m.Run())
 	case "serve":
 		err = Serve(os.Stdin, os.Stdout)
 	default:
-		err = writeWithBolt(os.Getenv(role))
+		err = writeWithBolt(os.Getenv(helperEnvVar))
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 // startDisk mounts a disk, or skips the test if that is not possible.
 func startDisk(t testing.TB, loseSyncs string) *Disk {
 	t.Helper()
-	d, err := Start(Config{Dir: t.TempDir(), Command: []string{os.Args[0]}, Env: []string{role + "=serve"}, LoseSyncs: loseSyncs})
+	d, err := Start(Config{Dir: t.TempDir(), Command: []string{os.Args[0]}, Env: []string{helperEnvVar + "=serve"}, LoseSyncs: loseSyncs})
 	if errors.Is(err, ErrUnsupported) {
 		t.Skipf("not tested here: %v", err)
 	}
@@ -176,7 +176,7 @@ func TestAfterACutTheKernelSeesWhatIsLeft(t *testing.T) {
 		_, err = f.ReadAt(make([]byte, 1), 4096)
 		t.Logf("a file that was open before the cut: %v", err)
 	}
-	if counts.Cuts != 1 || counts.Forgotten != 1 || counts.Writes != 1 || counts.WritesLost != 1 || counts.Names != 2 {
+	if counts.Cuts != 1 || counts.SyncsLost != 1 || counts.Writes != 1 || counts.WritesLost != 1 || counts.Names != 2 {
 		t.Errorf("%+v", counts)
 	}
 }
@@ -223,7 +223,7 @@ func TestNoMountIsLeftBehind(t *testing.T) {
 		t.Fatal("it is not mounted")
 	}
 	must(t, d.cmd.Process.Kill())
-	if err := d.end(); err == nil {
+	if err := d.awaitExit(); err == nil {
 		t.Error("the process was killed and ended well")
 	}
 	if mounted(d.Path()) {
@@ -235,7 +235,7 @@ func TestNoMountIsLeftBehind(t *testing.T) {
 	// Freeze the disk first: unmounting must work even when a sync would block forever.
 	must(t, d.Freeze())
 	must(t, d.in.Close())
-	must(t, d.end())
+	must(t, d.awaitExit())
 	if mounted(d.Path()) {
 		t.Error("forsaken: its mount is still there")
 	}

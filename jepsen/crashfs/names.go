@@ -8,19 +8,19 @@ import (
 
 // nameChange is an unsynced creation, removal or renaming. All its parts survive a power failure, or none.
 type nameChange struct {
-	when time.Time
-	sets []nameSet
+	when     time.Time
+	bindings []nameBinding
 }
 
-// nameSet says which inode a name refers to after a change. If in is nil, the name is removed.
-type nameSet struct {
-	dir  *Inode
-	name string
-	in   *Inode
+// nameBinding says which inode a name refers to after a change. If inode is nil, the name is removed.
+type nameBinding struct {
+	dir   *Inode
+	name  string
+	inode *Inode
 }
 
 func (c nameChange) touches(dirs map[*Inode]bool) bool {
-	return slices.ContainsFunc(c.sets, func(set nameSet) bool { return dirs[set.dir] })
+	return slices.ContainsFunc(c.bindings, func(b nameBinding) bool { return dirs[b.dir] })
 }
 
 func (s *Store) Create(dir *Inode, name string, mode uint32) (*Inode, error) {
@@ -32,23 +32,23 @@ func (s *Store) Mkdir(dir *Inode, name string, mode uint32) (*Inode, error) {
 }
 
 func (s *Store) create(dir *Inode, name string, mode uint32, folder bool) (*Inode, error) {
-	if err := s.enterChange(dir); err != nil {
+	if err := s.lockForChange(dir); err != nil {
 		return nil, err
 	}
 	defer s.mu.Unlock()
 	switch {
-	case dir.now[name] != nil:
+	case dir.entries[name] != nil:
 		return nil, syscall.EEXIST
 	case len(name) > nameBytesMax:
 		return nil, syscall.ENAMETOOLONG
 	case dir.parent == nil && dir != s.root:
 		return nil, syscall.ENOENT // dir itself has been removed
 	}
-	in, err := s.add(folder, mode)
+	inode, err := s.newInode(folder, mode)
 	if err == nil {
-		s.rename(nameSet{dir, name, in})
+		s.changeNames(nameBinding{dir, name, inode})
 	}
-	return in, err
+	return inode, err
 }
 
 func (s *Store) Unlink(dir *Inode, name string) error { return s.remove(dir, name, false) }
@@ -56,128 +56,128 @@ func (s *Store) Unlink(dir *Inode, name string) error { return s.remove(dir, nam
 func (s *Store) Rmdir(dir *Inode, name string) error { return s.remove(dir, name, true) }
 
 func (s *Store) remove(dir *Inode, name string, folder bool) error {
-	if err := s.enterChange(dir); err != nil {
+	if err := s.lockForChange(dir); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
-	in := dir.now[name]
-	if err := replaceable(in, folder); err != nil {
+	inode := dir.entries[name]
+	if err := replaceable(inode, folder); err != nil {
 		return err
 	}
-	s.rename(nameSet{dir, name, nil})
-	s.collect()
+	s.changeNames(nameBinding{dir, name, nil})
+	s.collectGarbage()
 	return nil
 }
 
 // replaceable returns an error if an inode cannot be removed. folder says whether the caller expects a folder.
-func replaceable(in *Inode, folder bool) error {
+func replaceable(inode *Inode, folder bool) error {
 	switch {
-	case in == nil:
+	case inode == nil:
 		return syscall.ENOENT
-	case folder && !in.folder:
+	case folder && !inode.isFolder:
 		return syscall.ENOTDIR
-	case !folder && in.folder:
+	case !folder && inode.isFolder:
 		return syscall.EISDIR
-	case len(in.now) > 0:
+	case len(inode.entries) > 0:
 		return syscall.ENOTEMPTY
 	}
 	return nil
 }
 
-// Rename renames a file, and replaces an existing one unless keep is set. Folders can only be renamed within their
+// Rename renames a file, and replaces an existing one unless noReplace is set. Folders can only be renamed within their
 // parent.
-func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, keep bool) error {
-	if err := s.enterChange(from, to); err != nil {
+func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, noReplace bool) error {
+	if err := s.lockForChange(from, to); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
-	in, old := from.now[name], to.now[newName]
+	inode, old := from.entries[name], to.entries[newName]
 	switch {
-	case in == nil:
+	case inode == nil:
 		return syscall.ENOENT
 	case len(newName) > nameBytesMax:
 		return syscall.ENAMETOOLONG
-	case in == old:
+	case inode == old:
 		return nil
-	case old != nil && keep:
+	case old != nil && noReplace:
 		return syscall.EEXIST
-	case in.folder && from != to:
+	case inode.isFolder && from != to:
 		return syscall.EXDEV
 	case to.parent == nil && to != s.root:
 		return syscall.ENOENT
 	}
 	if old != nil {
-		if err := replaceable(old, in.folder); err != nil {
+		if err := replaceable(old, inode.isFolder); err != nil {
 			return err
 		}
 	}
-	s.rename(nameSet{from, name, nil}, nameSet{to, newName, in})
-	s.collect()
+	s.changeNames(nameBinding{from, name, nil}, nameBinding{to, newName, inode})
+	s.collectGarbage()
 	return nil
 }
 
-// rename applies the name changes to the visible state immediately, and records them as one unsynced change.
-func (s *Store) rename(sets ...nameSet) {
-	for _, set := range sets {
-		if old := set.dir.now[set.name]; old != nil {
+// changeNames applies the name changes to the visible state immediately, and records them as one unsynced change.
+func (s *Store) changeNames(bindings ...nameBinding) {
+	for _, b := range bindings {
+		if old := b.dir.entries[b.name]; old != nil {
 			old.parent, old.name = nil, ""
-			delete(set.dir.now, set.name)
+			delete(b.dir.entries, b.name)
 		}
 	}
-	for _, set := range sets {
-		if set.in != nil {
-			set.dir.now[set.name] = set.in
-			set.in.parent, set.in.name = set.dir, set.name
+	for _, b := range bindings {
+		if b.inode != nil {
+			b.dir.entries[b.name] = b.inode
+			b.inode.parent, b.inode.name = b.dir, b.name
 		}
 	}
-	s.names = append(s.names, nameChange{time.Now(), sets})
-	if len(s.names) > unsyncedNamesMax {
-		s.counts.WrittenOut += len(s.names)
-		s.writeFirstNames(len(s.names))
+	s.nameChanges = append(s.nameChanges, nameChange{time.Now(), bindings})
+	if len(s.nameChanges) > unsyncedNamesMax {
+		s.counts.WrittenBack += len(s.nameChanges)
+		s.persistFirstNames(len(s.nameChanges))
 	}
 }
 
-// writeNames makes the directory operations in dir durable. If a file was moved between dir and another folder, the
+// persistNames makes the directory operations in dir durable. If a file was moved between dir and another folder, the
 // earlier operations in that folder become durable too.
-func (s *Store) writeNames(dir *Inode) {
-	dirs, due := map[*Inode]bool{dir: true}, make([]bool, len(s.names))
-	for i, c := range slices.Backward(s.names) {
+func (s *Store) persistNames(dir *Inode) {
+	dirs, due := map[*Inode]bool{dir: true}, make([]bool, len(s.nameChanges))
+	for i, c := range slices.Backward(s.nameChanges) {
 		if due[i] = c.touches(dirs); due[i] {
-			for _, set := range c.sets {
-				dirs[set.dir] = true
+			for _, b := range c.bindings {
+				dirs[b.dir] = true
 			}
 		}
 	}
 	var left []nameChange
-	for i, c := range s.names {
+	for i, c := range s.nameChanges {
 		if due[i] {
 			c.apply()
 		} else {
 			left = append(left, c)
 		}
 	}
-	s.names = left
-	s.collect()
+	s.nameChanges = left
+	s.collectGarbage()
 }
 
-// writeFirstNames makes the first n directory operations durable.
-func (s *Store) writeFirstNames(n int) {
+// persistFirstNames makes the first n directory operations durable.
+func (s *Store) persistFirstNames(n int) {
 	if n == 0 {
 		return
 	}
-	for _, c := range s.names[:n] {
+	for _, c := range s.nameChanges[:n] {
 		c.apply()
 	}
-	s.names = slices.Delete(s.names, 0, n)
-	s.collect()
+	s.nameChanges = slices.Delete(s.nameChanges, 0, n)
+	s.collectGarbage()
 }
 
 func (c nameChange) apply() {
-	for _, set := range c.sets {
-		if set.in == nil {
-			delete(set.dir.disk, set.name)
+	for _, b := range c.bindings {
+		if b.inode == nil {
+			delete(b.dir.durableEntries, b.name)
 		} else {
-			set.dir.disk[set.name] = set.in
+			b.dir.durableEntries[b.name] = b.inode
 		}
 	}
 }

@@ -41,16 +41,16 @@ const (
 type Store struct {
 	options Options
 
-	mu       sync.Mutex
-	power    power
-	nth      int       // changes left until the store freezes; 0 if no freeze is scheduled
-	changed  sync.Cond // signalled when the power field changes
-	next     uint64    // next inode number
-	root     *Inode
-	inodes   map[uint64]*Inode
-	names    []nameChange // unsynced directory operations, oldest first
-	unsynced int64        // bytes of unsynced changes in all files
-	counts   Counts
+	mu              sync.Mutex
+	power           power
+	freezeCountdown int       // changes left until the store freezes; 0 if no freeze is scheduled
+	powerChanged    sync.Cond // signalled when the power field changes
+	nextNumber      uint64
+	root            *Inode
+	inodes          map[uint64]*Inode
+	nameChanges     []nameChange // unsynced directory operations, oldest first
+	unsyncedBytes   int64        // bytes of unsynced changes in all files
+	counts          Counts
 }
 
 // power is the simulated power state, which determines whether operations run, block or fail.
@@ -62,11 +62,12 @@ const (
 	poweredOff       // operations fail: there was a power failure, and the processes that use the store are ending
 )
 
+// Counts are the statistics of a Store.
 type Counts struct {
-	Syncs      int `json:"syncs"`
-	Forgotten  int `json:"forgotten"` // syncs that were acknowledged but skipped
-	WrittenOut int `json:"written_out"`
-	Cuts       int `json:"cuts"`
+	Syncs       int `json:"syncs"`
+	SyncsLost   int `json:"forgotten"`   // syncs that were acknowledged but skipped
+	WrittenBack int `json:"written_out"` // changes that became durable without a sync
+	Cuts        int `json:"cuts"`        // power failures
 	// The fields below count the changes that were unsynced when the power failed.
 	Writes     int `json:"writes"`      // sectors with unsynced writes
 	WritesLost int `json:"writes_lost"` // sectors that lost at least one write
@@ -76,17 +77,17 @@ type Counts struct {
 
 // Inode is a file or a folder. It is valid until it is unreachable or the power fails.
 type Inode struct {
-	number  uint64
-	folder  bool
-	mode    uint32 // permissions
-	created time.Time
-	removed bool
+	number   uint64
+	isFolder bool
+	mode     uint32 // permissions
+	created  time.Time
+	removed  bool // the inode is no longer valid
 
 	parent *Inode // nil for the root and for unlinked inodes
 	name   string
 	opens  int
 
-	now, disk map[string]*Inode // folders only: the current entries and the durable ones
+	entries, durableEntries map[string]*Inode // folders only: the current entries and the durable ones
 
 	file       *os.File // files only: the durable data
 	size       int64
@@ -116,9 +117,9 @@ func New(o Options) (*Store, error) {
 	if err := os.MkdirAll(filepath.Join(o.Dir, "inodes"), 0o700); err != nil {
 		return nil, err
 	}
-	s := &Store{options: o, next: rootNumber + 1, inodes: map[uint64]*Inode{}}
-	s.changed.L = &s.mu
-	s.root = &Inode{number: rootNumber, folder: true, mode: 0o755, created: time.Now(), now: map[string]*Inode{}, disk: map[string]*Inode{}}
+	s := &Store{options: o, nextNumber: rootNumber + 1, inodes: map[uint64]*Inode{}}
+	s.powerChanged.L = &s.mu
+	s.root = &Inode{number: rootNumber, isFolder: true, mode: 0o755, created: time.Now(), entries: map[string]*Inode{}, durableEntries: map[string]*Inode{}}
 	s.inodes[rootNumber] = s.root
 	return s, nil
 }
@@ -126,38 +127,38 @@ func New(o Options) (*Store, error) {
 // Root is the root folder. It stays valid after a power failure.
 func (s *Store) Root() *Inode { return s.root }
 
-// enter locks the store and checks that the inodes are valid. On error, the store is left unlocked.
-func (s *Store) enter(inodes ...*Inode) error {
+// lock locks the store and checks that the inodes are valid. On error, the store is left unlocked.
+func (s *Store) lock(inodes ...*Inode) error {
 	s.mu.Lock()
-	return s.admit(inodes...)
+	return s.checkUsable(inodes...)
 }
 
-// enterChange is like enter, but also counts down to the freeze that FreezeAt scheduled. Operations that modify or sync
-// data use it.
-func (s *Store) enterChange(inodes ...*Inode) error {
+// lockForChange is like lock, but also counts down to the freeze that FreezeAt scheduled. Operations that modify or
+// sync data use it.
+func (s *Store) lockForChange(inodes ...*Inode) error {
 	s.mu.Lock()
-	if s.nth > 0 && s.power == powered {
-		if s.nth--; s.nth == 0 {
+	if s.freezeCountdown > 0 && s.power == powered {
+		if s.freezeCountdown--; s.freezeCountdown == 0 {
 			s.power = frozen
-			s.changed.Broadcast()
+			s.powerChanged.Broadcast()
 		}
 	}
-	return s.admit(inodes...)
+	return s.checkUsable(inodes...)
 }
 
-// admit checks whether an operation on the inodes may proceed, and blocks while the store is frozen. It returns an
-// error if the simulated power has failed or an inode is no longer valid. The caller must hold s.mu; admit unlocks it
-// on error.
-func (s *Store) admit(inodes ...*Inode) error {
+// checkUsable checks whether an operation on the inodes may proceed, and blocks while the store is frozen. It returns
+// an error if the simulated power has failed or an inode is no longer valid. The caller must hold s.mu; checkUsable
+// unlocks it on error.
+func (s *Store) checkUsable(inodes ...*Inode) error {
 	if s.power != powered {
 		for s.power == frozen {
-			s.changed.Wait()
+			s.powerChanged.Wait()
 		}
 		s.mu.Unlock()
 		return syscall.EIO // the power failed before the operation was done
 	}
-	for _, in := range inodes {
-		if in.removed {
+	for _, inode := range inodes {
+		if inode.removed {
 			s.mu.Unlock()
 			return syscall.ESTALE
 		}
@@ -166,152 +167,152 @@ func (s *Store) admit(inodes ...*Inode) error {
 }
 
 func (s *Store) Lookup(dir *Inode, name string) (*Inode, error) {
-	if err := s.enter(dir); err != nil {
+	if err := s.lock(dir); err != nil {
 		return nil, err
 	}
 	defer s.mu.Unlock()
-	if in := dir.now[name]; in != nil {
-		return in, nil
+	if inode := dir.entries[name]; inode != nil {
+		return inode, nil
 	}
 	return nil, syscall.ENOENT
 }
 
 // List returns the entries of a folder, sorted by name.
 func (s *Store) List(dir *Inode) (all []Entry, err error) {
-	if err := s.enter(dir); err != nil {
+	if err := s.lock(dir); err != nil {
 		return nil, err
 	}
 	defer s.mu.Unlock()
-	for name, in := range dir.now {
-		all = append(all, Entry{name, in.stat()})
+	for name, inode := range dir.entries {
+		all = append(all, Entry{name, inode.stat()})
 	}
 	slices.SortFunc(all, func(a, b Entry) int { return cmp.Compare(a.Name, b.Name) })
 	return all, nil
 }
 
-func (s *Store) Stat(in *Inode) (Stat, error) {
-	if err := s.enter(in); err != nil {
+func (s *Store) Stat(inode *Inode) (Stat, error) {
+	if err := s.lock(inode); err != nil {
 		return Stat{}, err
 	}
 	defer s.mu.Unlock()
-	return in.stat(), nil
+	return inode.stat(), nil
 }
 
-func (in *Inode) stat() Stat {
-	return Stat{Number: in.number, Folder: in.folder, Mode: in.mode, Size: in.size, Created: in.created}
+func (inode *Inode) stat() Stat {
+	return Stat{Number: inode.number, Folder: inode.isFolder, Mode: inode.mode, Size: inode.size, Created: inode.created}
 }
 
 // SetMode sets an inode's permissions. The change is durable without a sync.
-func (s *Store) SetMode(in *Inode, mode uint32) error {
-	if err := s.enter(in); err != nil {
+func (s *Store) SetMode(inode *Inode, mode uint32) error {
+	if err := s.lock(inode); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
-	in.mode = mode & 0o7777
+	inode.mode = mode & 0o7777
 	return nil
 }
 
 // Open keeps an inode valid until Release has been called once for each Open.
-func (s *Store) Open(in *Inode) error {
-	if err := s.enter(in); err != nil {
+func (s *Store) Open(inode *Inode) error {
+	if err := s.lock(inode); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()
-	in.opens++
+	inode.opens++
 	return nil
 }
 
 // Release undoes one Open. It also works while the simulated power is off.
-func (s *Store) Release(in *Inode) {
+func (s *Store) Release(inode *Inode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if in.opens--; in.opens == 0 && in.parent == nil && !in.removed {
-		s.collect()
+	if inode.opens--; inode.opens == 0 && inode.parent == nil && !inode.removed {
+		s.collectGarbage()
 	}
 }
 
 // path returns an inode's path for matching against Options.LoseSyncs, or "" if it is unlinked.
-func (s *Store) path(in *Inode) string {
+func (s *Store) path(inode *Inode) string {
 	end := ""
-	if in.folder {
+	if inode.isFolder {
 		end = "/"
 	}
 	parts := ""
-	for ; in != s.root; in = in.parent {
-		if in == nil {
+	for ; inode != s.root; inode = inode.parent {
+		if inode == nil {
 			return ""
 		}
-		parts = path.Join(in.name, parts)
+		parts = path.Join(inode.name, parts)
 	}
 	return parts + end
 }
 
-func (s *Store) losesSyncs(in *Inode) bool {
-	return s.options.LoseSyncs != nil && s.options.LoseSyncs.MatchString(s.path(in))
+func (s *Store) losesSyncs(inode *Inode) bool {
+	return s.options.LoseSyncs != nil && s.options.LoseSyncs.MatchString(s.path(inode))
 }
 
-// add creates an inode without a name.
-func (s *Store) add(folder bool, mode uint32) (*Inode, error) {
+// newInode creates an inode without a name.
+func (s *Store) newInode(folder bool, mode uint32) (*Inode, error) {
 	if len(s.inodes) >= inodesMax {
 		return nil, syscall.ENOSPC
 	}
-	in := &Inode{number: s.next, folder: folder, mode: mode & 0o7777, created: time.Now()}
+	inode := &Inode{number: s.nextNumber, isFolder: folder, mode: mode & 0o7777, created: time.Now()}
 	if folder {
-		in.now, in.disk = map[string]*Inode{}, map[string]*Inode{}
+		inode.entries, inode.durableEntries = map[string]*Inode{}, map[string]*Inode{}
 	} else {
-		f, err := os.OpenFile(filepath.Join(s.options.Dir, "inodes", fmt.Sprint(in.number)), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
+		f, err := os.OpenFile(filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 		if err != nil {
 			return nil, syscall.EIO
 		}
-		in.file = f
+		inode.file = f
 	}
-	s.next++
-	s.inodes[in.number] = in
-	return in, nil
+	s.nextNumber++
+	s.inodes[inode.number] = inode
+	return inode, nil
 }
 
-// collect removes inodes that are not open and have no name, and that a power failure could not bring back.
-func (s *Store) collect() {
+// collectGarbage removes inodes that are not open and have no name, and that a power failure could not bring back.
+func (s *Store) collectGarbage() {
 	reached := map[*Inode]bool{}
-	var reach func(in *Inode)
-	reach = func(in *Inode) {
-		if in == nil || reached[in] {
+	var reach func(inode *Inode)
+	reach = func(inode *Inode) {
+		if inode == nil || reached[inode] {
 			return
 		}
-		reached[in] = true
-		for _, at := range []map[string]*Inode{in.now, in.disk} {
+		reached[inode] = true
+		for _, at := range []map[string]*Inode{inode.entries, inode.durableEntries} {
 			for _, child := range at {
 				reach(child)
 			}
 		}
 	}
 	reach(s.root)
-	for _, c := range s.names {
-		for _, set := range c.sets {
-			reach(set.in)
+	for _, c := range s.nameChanges {
+		for _, b := range c.bindings {
+			reach(b.inode)
 		}
 	}
-	for _, in := range s.inodes {
-		if in.opens > 0 {
-			reach(in)
+	for _, inode := range s.inodes {
+		if inode.opens > 0 {
+			reach(inode)
 		}
 	}
-	for _, in := range s.inodes {
-		if !reached[in] {
-			s.drop(in)
+	for _, inode := range s.inodes {
+		if !reached[inode] {
+			s.drop(inode)
 		}
 	}
 }
 
-func (s *Store) drop(in *Inode) {
-	in.removed = true
-	delete(s.inodes, in.number)
-	if in.file != nil {
-		in.file.Close()
-		os.Remove(in.file.Name()) // best effort: a leftover backing file is harmless
+func (s *Store) drop(inode *Inode) {
+	inode.removed = true
+	delete(s.inodes, inode.number)
+	if inode.file != nil {
+		inode.file.Close()
+		os.Remove(inode.file.Name()) // best effort: a leftover backing file is harmless
 	}
-	s.unsynced -= sizeOf(in.changes)
-	in.changes = nil
+	s.unsyncedBytes -= sizeOf(inode.changes)
+	inode.changes = nil
 }
 
 // sorted returns all inodes in order of their numbers, so that the effect of a seed does not depend on map order.
@@ -330,13 +331,13 @@ func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.power = poweredOff
-	s.changed.Broadcast()
+	s.powerChanged.Broadcast()
 	err := s.writeBack(time.Now())
 	if err == nil {
 		err = s.export(s.root, filepath.Join(s.options.Dir, "tree"))
 	}
-	for _, in := range s.sorted() {
-		s.drop(in)
+	for _, inode := range s.sorted() {
+		s.drop(inode)
 	}
 	return err
 }
@@ -345,12 +346,12 @@ func (s *Store) export(dir *Inode, to string) error {
 	if err := os.Mkdir(to, 0o700); err != nil {
 		return err
 	}
-	for name, in := range dir.disk {
+	for name, inode := range dir.durableEntries {
 		path, err := filepath.Join(to, name), error(nil)
-		if in.folder {
-			err = s.export(in, path)
+		if inode.isFolder {
+			err = s.export(inode, path)
 		} else {
-			err = os.Link(in.file.Name(), path)
+			err = os.Link(inode.file.Name(), path)
 		}
 		if err != nil {
 			return err

@@ -40,26 +40,26 @@ func mkdir(t testing.TB, s *Store, name string) *Inode {
 
 func create(t testing.TB, s *Store, dir *Inode, name string) *Inode {
 	t.Helper()
-	in, err := s.Create(dir, name, 0o600)
+	inode, err := s.Create(dir, name, 0o600)
 	must(t, err)
-	return in
+	return inode
 }
 
-func writeAt(t testing.TB, s *Store, in *Inode, data []byte, off int64) {
+func writeAt(t testing.TB, s *Store, inode *Inode, data []byte, off int64) {
 	t.Helper()
-	_, err := s.Write(in, data, off)
+	_, err := s.Write(inode, data, off)
 	must(t, err)
 }
 
 // write writes to the beginning of a file in the root folder, and creates it if necessary.
 func write(t testing.TB, s *Store, name, data string) *Inode {
 	t.Helper()
-	in, err := s.Lookup(s.Root(), name)
+	inode, err := s.Lookup(s.Root(), name)
 	if err != nil {
-		in = create(t, s, s.Root(), name)
+		inode = create(t, s, s.Root(), name)
 	}
-	writeAt(t, s, in, []byte(data), 0)
-	return in
+	writeAt(t, s, inode, []byte(data), 0)
+	return inode
 }
 
 func cut(t testing.TB, s *Store, seed uint64) {
@@ -78,15 +78,15 @@ func image(t testing.TB, s *Store) map[string]string {
 		entries, err := s.List(dir)
 		must(t, err)
 		for _, e := range entries {
-			in, err := s.Lookup(dir, e.Name)
+			inode, err := s.Lookup(dir, e.Name)
 			must(t, err)
 			if e.Folder {
 				all[path+e.Name+"/"] = ""
-				walk(in, path+e.Name+"/")
+				walk(inode, path+e.Name+"/")
 				continue
 			}
 			data := make([]byte, e.Size)
-			n, err := s.Read(in, data, 0)
+			n, err := s.Read(inode, data, 0)
 			must(t, err)
 			all[path+e.Name] = string(data[:n])
 		}
@@ -132,17 +132,17 @@ func TestSyncedDataSurvivesPowerCut(t *testing.T) {
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
 		dir := mkdir(t, s, "d")
 		must(t, s.Sync(s.Root()))
-		in := create(t, s, dir, "f")
-		writeAt(t, s, in, []byte("one"), 0)
-		must(t, errors.Join(s.Sync(in), s.Sync(dir)))
+		inode := create(t, s, dir, "f")
+		writeAt(t, s, inode, []byte("one"), 0)
+		must(t, errors.Join(s.Sync(inode), s.Sync(dir)))
 	}), "d/= d/f=one")
 }
 
 func TestUnsyncedDataMayBeLost(t *testing.T) {
 	synced := func(s *Store) *Inode {
-		in := write(t, s, "f", "one")
-		must(t, errors.Join(s.Sync(in), s.Sync(s.Root())))
-		return in
+		inode := write(t, s, "f", "one")
+		must(t, errors.Join(s.Sync(inode), s.Sync(s.Root())))
+		return inode
 	}
 	for _, c := range []struct {
 		name string
@@ -158,15 +158,15 @@ func TestUnsyncedDataMayBeLost(t *testing.T) {
 		}, []string{"", "d/= d/f="}},
 		{"a write over what was there", func(s *Store) { synced(s); write(t, s, "f", "two") }, []string{"f=one", "f=two"}},
 		{"two writes to one sector, the later first", func(s *Store) {
-			in := synced(s)
-			writeAt(t, s, in, []byte("2"), 0)
-			writeAt(t, s, in, []byte("3"), 2)
+			inode := synced(s)
+			writeAt(t, s, inode, []byte("2"), 0)
+			writeAt(t, s, inode, []byte("3"), 2)
 		}, []string{"f=one", "f=2ne", "f=2n3"}},
 		{"a truncation", func(s *Store) { must(t, s.Truncate(synced(s), 1)) }, []string{"f=one", "f=o"}},
 		{"a truncation, and with it what came behind it", func(s *Store) {
-			in := synced(s)
-			must(t, s.Truncate(in, 0))
-			writeAt(t, s, in, []byte("12345"), 0)
+			inode := synced(s)
+			must(t, s.Truncate(inode, 0))
+			writeAt(t, s, inode, []byte("12345"), 0)
 		}, []string{"f=one", "f=", "f=12345"}},
 		{"a removal", func(s *Store) { synced(s); must(t, s.Unlink(s.Root(), "f")) }, []string{"f=one", ""}},
 		{"a rename", func(s *Store) { synced(s); must(t, s.Rename(s.Root(), "f", s.Root(), "g", false)) }, []string{"f=one", "g=one"}},
@@ -191,8 +191,8 @@ func TestARenameBetweenFoldersHappensInBothOrInNone(t *testing.T) {
 	folders := func(s *Store) (a, b *Inode) {
 		a = mkdir(t, s, "a")
 		b = mkdir(t, s, "b")
-		in := create(t, s, a, "f")
-		must(t, errors.Join(s.Sync(in), s.Sync(a), s.Sync(s.Root())))
+		inode := create(t, s, a, "f")
+		must(t, errors.Join(s.Sync(inode), s.Sync(a), s.Sync(s.Root())))
 		return a, b
 	}
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
@@ -213,8 +213,8 @@ func TestALargeWriteIsTornAtSectorsAndNowhereElse(t *testing.T) {
 	torn, whole, sizes := 0, 0, map[int]bool{}
 	for seed := range uint64(100) {
 		s := newStore(t, Options{})
-		in := write(t, s, "f", strings.Repeat("a", size))
-		must(t, errors.Join(s.Sync(in), s.Sync(s.Root())))
+		inode := write(t, s, "f", strings.Repeat("a", size))
+		must(t, errors.Join(s.Sync(inode), s.Sync(s.Root())))
 		write(t, s, "f", strings.Repeat("b", size))
 		cut(t, s, seed)
 		data := image(t, s)["f"]
@@ -244,7 +244,7 @@ func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 	for seed := range uint64(100) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s := newStore(t, Options{UnsyncedMax: 1 << 30})
-		in := write(t, s, "f", "")
+		inode := write(t, s, "f", "")
 		must(t, s.Sync(s.Root()))
 		model := []byte{}
 		allowed := [][]byte{} // the possible values of each byte
@@ -261,18 +261,18 @@ func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 		for step := range byte(30) {
 			switch r.IntN(6) {
 			case 0:
-				must(t, s.Sync(in))
+				must(t, s.Sync(inode))
 				allowed = allowed[:0]
 				for _, b := range model {
 					allowed = append(allowed, []byte{b})
 				}
 			case 1:
 				size := r.IntN(5000)
-				must(t, s.Truncate(in, int64(size)))
+				must(t, s.Truncate(inode, int64(size)))
 				model = append(slices.Clone(model[:min(size, len(model))]), make([]byte, max(0, size-len(model)))...)
 			default:
 				off, data := r.IntN(5000), bytes.Repeat([]byte{step + 1}, 1+r.IntN(3000))
-				writeAt(t, s, in, data, int64(off))
+				writeAt(t, s, inode, data, int64(off))
 				model = append(model, make([]byte, max(0, off+len(data)-len(model)))...)
 				copy(model[off:], data)
 			}
@@ -298,9 +298,9 @@ func TestASeedDecidesEverything(t *testing.T) {
 	run := func(seed uint64) string {
 		s := newStore(t, Options{})
 		for i := range 20 {
-			in := write(t, s, fmt.Sprint("f", i), strings.Repeat("a", 3000))
+			inode := write(t, s, fmt.Sprint("f", i), strings.Repeat("a", 3000))
 			if i%2 == 0 {
-				must(t, s.Sync(in))
+				must(t, s.Sync(inode))
 			}
 		}
 		cut(t, s, seed)
@@ -342,12 +342,12 @@ func TestOldChangesAreWrittenBackWithoutSync(t *testing.T) {
 func TestUnsyncedDataIsBounded(t *testing.T) {
 	const limit = 1 << 20
 	s := newStore(t, Options{UnsyncedMax: limit})
-	in := write(t, s, "f", "")
+	inode := write(t, s, "f", "")
 	data := make([]byte, 10_000)
 	for i := range 500 {
-		writeAt(t, s, in, data, int64(i*len(data)))
-		if s.unsynced > limit || s.unsynced != sizeOf(in.changes) {
-			t.Fatalf("%d bytes wait, of which the file says %d", s.unsynced, sizeOf(in.changes))
+		writeAt(t, s, inode, data, int64(i*len(data)))
+		if s.unsyncedBytes > limit || s.unsyncedBytes != sizeOf(inode.changes) {
+			t.Fatalf("%d bytes wait, of which the file says %d", s.unsyncedBytes, sizeOf(inode.changes))
 		}
 	}
 	var err error
@@ -377,19 +377,19 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t, Options{LoseSyncs: regexp.MustCompile("never")})
-		in := write(t, s, "f", "one")
+		inode := write(t, s, "f", "one")
 		must(t, s.Sync(s.Root()))
 		s.Freeze()
 		told := error(nil)
 		ended := make(chan struct{})
-		go func() { told = s.Sync(in); close(ended) }()
+		go func() { told = s.Sync(inode); close(ended) }()
 		synctest.Wait()
 		select {
 		case <-ended:
 			t.Fatal("it did not wait")
 		default:
 		}
-		in.syncLost = true // makes Cut discard the unsynced data regardless of the seed
+		inode.syncLost = true // makes Cut discard the unsynced data regardless of the seed
 		must(t, s.Cut(1))
 		<-ended
 		if told != syscall.EIO {
@@ -402,7 +402,7 @@ func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 		if got := image(t, s); len(got) != 1 || got["f"] != "" {
 			t.Errorf("left is %q", got)
 		}
-		if _, err := s.Write(in, []byte("x"), 0); err != syscall.ESTALE {
+		if _, err := s.Write(inode, []byte("x"), 0); err != syscall.ESTALE {
 			t.Errorf("a file that was open before the cut: %v", err)
 		}
 	})
@@ -410,15 +410,15 @@ func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 
 func TestUnreachableInodesAreFreed(t *testing.T) {
 	s := newStore(t, Options{})
-	in := write(t, s, "f", "one")
-	must(t, errors.Join(s.Sync(in), s.Sync(s.Root()), s.Open(in)))
+	inode := write(t, s, "f", "one")
+	must(t, errors.Join(s.Sync(inode), s.Sync(s.Root()), s.Open(inode)))
 	must(t, s.Unlink(s.Root(), "f"))
 	must(t, s.Sync(s.Root()))
 	data := make([]byte, 3)
-	if n, err := s.Read(in, data, 0); n != 3 || err != nil {
+	if n, err := s.Read(inode, data, 0); n != 3 || err != nil {
 		t.Errorf("a file that is open, after it was removed: %d, %v", n, err)
 	}
-	s.Release(in)
+	s.Release(inode)
 	if len(s.inodes) != 1 {
 		t.Errorf("%d inodes are left, of which one is the top folder", len(s.inodes))
 	}

@@ -10,7 +10,7 @@ const (
 	AnswerBeforeCommit           // a leader answers before the entry is committed
 	WallClock                    // the hold clock is advanced by wall-clock time
 	LeaderCountsEarlierTime      // a new leader also advances the hold clock by the time since its previous leadership
-	StepCountsInLaterTerm        // an entry that is committed in a later term still advances the hold clock
+	StepCountsInLaterTerm        // an entry committed in a later term than its own still advances the hold clock
 	StaleSnapshot                // a member is restored from an older snapshot
 	VoidSkipped                  // the cancellation of a payment is acknowledged but not carried out
 	RefundRepeated               // every retry of a refund is a new refund at the provider

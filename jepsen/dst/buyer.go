@@ -12,8 +12,8 @@ import (
 
 // buyer simulates one visit to the shop: both the person and the frontend code that serves them.
 type buyer struct {
-	w        *simulation
-	f        *coroutine
+	sim      *simulation
+	co       *coroutine
 	frontend *clusterClient
 	step     Step
 	random   *rand.Rand
@@ -23,50 +23,51 @@ type buyer struct {
 }
 
 // startVisit starts a coroutine that acts as the buyer described by s.
-func (w *simulation) startVisit(number int, s Step) {
-	b := &buyer{w: w, step: s, random: newRandom(s.Seed, 3), frontend: w.frontends[number%len(w.frontends)]}
+func (sim *simulation) startVisit(number int, s Step) {
+	b := &buyer{sim: sim, step: s, random: newRandom(s.Seed, 3), frontend: sim.frontends[number%len(sim.frontends)]}
 	b.id = holdfast.BuyerID{byte(number%5 + 1)} // reuse ids, so that some buyers visit repeatedly
-	w.activeVisits++
-	f := w.spawn(newRandom(s.Seed, 5), func(f *coroutine) {
-		b.f = f
+	sim.activeVisits++
+	co := sim.spawn(newRandom(s.Seed, 5), func(co *coroutine) {
+		b.co = co
 		b.run()
 	})
-	f.ended = func() { w.activeVisits-- }
-	b.frontend.visits = append(b.frontend.visits, f)
+	co.onEnd = func() { sim.activeVisits-- }
+	b.frontend.visits = append(b.frontend.visits, co)
 }
 
-// submitAttemptsMax bounds how often a frontend repeats a command with an unknown outcome, under the same id.
-const submitAttemptsMax = 4
+// triesMax bounds how often a frontend repeats a command with an unknown outcome, under the same id.
+const triesMax = 4
 
-// submit sends a command and repeats it while its outcome is unknown.
+// submit sends a command and repeats it after a failure. It reports whether the outcome was OK.
 func (b *buyer) submit(cmd command.Command) (command.Result, bool) {
-	// unknown is the id of the last attempt with an unknown outcome. Only an answer for that id can resolve it.
-	r, unknown := request{}, holdfast.CommandID{}
-	for range submitAttemptsMax {
-		result, failure := b.frontend.submit(b.f, &r, cmd)
+	// unknownID is the id of the last try whose outcome is unknown. The next try must use the same id to learn that
+	// outcome.
+	r, unknownID := request{}, holdfast.CommandID{}
+	for range triesMax {
+		result, failure := b.frontend.submit(b.co, &r, cmd)
 		if failure == nil {
 			return result, result.Outcome == holdfast.OK
 		}
 		if failure.Kind == holdfast.Unknown {
-			unknown = failure.Command
+			unknownID = failure.Command
 		}
-		if cmd.Head().ID = unknown; b.w.injected == RetryWithNewID {
+		if cmd.Head().ID = unknownID; b.sim.bug == RetryWithNewID {
 			cmd.Head().ID = holdfast.CommandID{}
 		}
-		b.f.sleep(seconds(b.random, 0, 1))
+		b.co.sleep(seconds(b.random, 0, 1))
 	}
 	return command.Result{}, false
 }
 
 func (b *buyer) run() {
-	w, s := b.w, b.step
+	sim, s := b.sim, b.step
 	result, ok := b.submit(&command.Hold{Buyer: b.id, Selections: b.drawSelections()})
 	if !ok {
 		return
 	}
 	b.hold = result.Hold
-	w.trace("hold", "buyer", uint64(s.Size), uint64(result.Deadline))
-	b.f.sleep(seconds(b.random, 0, 2))
+	sim.trace("hold", "buyer", uint64(s.Size), uint64(result.Deadline))
+	b.co.sleep(seconds(b.random, 0, 2))
 	b.sendInvalid()
 	switch s.Scenario {
 	case AbandonsHold:
@@ -80,7 +81,7 @@ func (b *buyer) run() {
 		attempts = 2
 	}
 	for n := range attempts {
-		if !b.attempt(n+1, attempts) {
+		if !b.attemptPayment(n+1, attempts) {
 			return
 		}
 	}
@@ -89,7 +90,7 @@ func (b *buyer) run() {
 
 // drawSelections picks a random request: general admission, best available or named seats.
 func (b *buyer) drawSelections() []command.SeatSelection {
-	n := min(b.step.Size, b.w.plan.Seats)
+	n := min(b.step.Size, b.sim.plan.Seats)
 	switch b.random.IntN(3) {
 	case 0:
 		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: uint8(n)}}
@@ -97,7 +98,7 @@ func (b *buyer) drawSelections() []command.SeatSelection {
 		return []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: uint8(n)}}
 	}
 	want := command.SeatSelection{Kind: command.SelectSeats}
-	for from := b.random.IntN(b.w.plan.Seats - n + 1); n > 0; n-- {
+	for from := b.random.IntN(b.sim.plan.Seats - n + 1); n > 0; n-- {
 		want.Seats = append(want.Seats, holdfast.SeatIndex(from+n-1))
 	}
 	slices.Sort(want.Seats)
@@ -112,23 +113,23 @@ func (b *buyer) sendInvalid() {
 	case 0:
 		b.submit(&command.Release{Buyer: other, Hold: b.hold})
 	case 1:
-		quote, _ := b.w.shard.machine.Quote(eventID, b.hold, holdfast.PromoCode{})
+		quote, _ := b.sim.shard.machine.Quote(eventID, b.hold, holdfast.PromoCode{})
 		b.submit(&command.BeginPayment{Buyer: other, Hold: b.hold, Attempt: 1, Amount: quote.Total, Capture: holdfast.CaptureManual})
 	case 2:
 		b.submit(&command.Hold{Header: command.Header{ID: holdfast.CommandID(b.hold)}, Buyer: other, Selections: b.drawSelections()})
 	}
 }
 
-// attempt makes one attempt to pay for the hold: it tells the shard, creates the payment at the provider, and has the
-// buyer confirm it. It reports whether the visit continues.
-func (b *buyer) attempt(number, last holdfast.Attempt) bool {
-	w, s := b.w, b.step
+// attemptPayment makes one attempt to pay for the hold: it tells the shard, creates the payment at the provider, and
+// has the buyer confirm it. It reports whether the visit continues.
+func (b *buyer) attemptPayment(number, last holdfast.Attempt) bool {
+	sim, s := b.sim, b.step
 	capture := holdfast.CaptureManual
 	if s.ImmediateCapture {
 		capture = holdfast.CaptureAutomatic
 	}
-	quote, _ := w.shard.machine.Quote(eventID, b.hold, holdfast.PromoCode{})
-	since := w.wall()
+	quote, _ := sim.shard.machine.Quote(eventID, b.hold, holdfast.PromoCode{})
+	since := sim.wallClock()
 	if _, ok := b.submit(&command.BeginPayment{Buyer: b.id, Hold: b.hold, Attempt: number, Amount: quote.Total, Capture: capture}); !ok || s.Scenario == LeavesBeforePayment {
 		return false
 	}
@@ -137,15 +138,15 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 		b.submit(&command.Sell{Hold: b.hold, SaleKind: command.SoldByPayment, Attempt: number, Payment: "pi_less", Mode: holdfast.ModeTest, Account: accountID,
 			Amount: holdfast.Money{AmountMinor: quote.Total.AmountMinor - 1, Currency: currency}})
 	}
-	provider := &providerClient{f: b.f, b: w.provider}
+	provider := &providerClient{co: b.co, provider: sim.provider}
 	var p payment.Payment
-	for range submitAttemptsMax {
+	for range triesMax {
 		var err error
-		p, err = provider.Create(w.ctx, payment.Intent{Key: keyOf(b.hold, number), Amount: quote.Total, Capture: capture, Since: since})
+		p, err = provider.Create(sim.ctx, payment.Intent{Key: keyOf(b.hold, number), Amount: quote.Total, Capture: capture, Since: since})
 		if !payment.KindOf(err).Retryable() {
 			break
 		}
-		b.f.sleep(time.Second)
+		b.co.sleep(time.Second)
 	}
 	if p.Ref == "" || s.Scenario == LeavesAfterPaymentCreated {
 		return false
@@ -153,30 +154,30 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 	b.refs = append(b.refs, p.Ref)
 	b.submit(&command.AttachPayment{Hold: b.hold, Attempt: number, Payment: string(p.Ref)})
 	if s.Scenario == CancelledByProvider {
-		if i := w.provider.byRef[p.Ref]; i.Status == payment.StatusOpen {
-			w.provider.cancel(i)
+		if stored := sim.provider.byRef[p.Ref]; stored.Status == payment.StatusOpen {
+			sim.provider.cancel(stored)
 		}
 		return false
 	}
-	b.f.sleep(seconds(b.random, 0, 3))
+	b.co.sleep(seconds(b.random, 0, 3))
 	switch s.Scenario {
 	case NeverPays:
 		return false
 	case PaysBothAttempts:
 		if number == last {
 			for _, ref := range b.refs {
-				w.provider.confirm(ref, false, false, 0)
+				sim.provider.confirm(ref, false, false, 0)
 			}
 		}
 		return true
 	case PaysLate:
-		b.f.sleep(w.plan.PayWindow + seconds(b.random, -3, 20))
+		b.co.sleep(sim.plan.PayWindow + seconds(b.random, -3, 20))
 	}
 	think := time.Duration(0)
 	if s.Scenario == SlowAuthorisation {
 		think = seconds(b.random, 1, 40)
 	}
-	w.provider.confirm(p.Ref, s.Scenario == DeclinedFirst && number < last, s.Scenario == CaptureFails && number == 1, think)
+	sim.provider.confirm(p.Ref, s.Scenario == DeclinedFirst && number < last, s.Scenario == CaptureFails && number == 1, think)
 	b.returnToShop(p.Ref)
 	return true
 }
@@ -184,35 +185,35 @@ func (b *buyer) attempt(number, last holdfast.Attempt) bool {
 // returnToShop simulates the buyer coming back from the provider's payment page, which makes the frontend check the
 // payment's status, possibly more than once.
 func (b *buyer) returnToShop(ref payment.Ref) {
-	w := b.w
+	sim := b.sim
 	if b.random.IntN(3) == 0 {
 		return // the buyer has closed the page
 	}
 	for range 3 {
-		k := w.workers[b.random.IntN(len(w.workers))]
-		if k.dead {
+		wk := sim.workers[b.random.IntN(len(sim.workers))]
+		if wk.dead {
 			return
 		}
-		b.f.deadline = w.now + webhookTimeout
-		executor := k.executor(b.f)
-		executor.Cluster = &settleClient{f: b.f, c: b.frontend}
-		v, err := executor.CheckStatus(w.ctx, ref, clusterIdentity)
-		b.f.deadline = 0
+		b.co.deadline = sim.now + webhookTimeout
+		executor := wk.executor(b.co)
+		executor.Cluster = &settlementClient{co: b.co, client: b.frontend}
+		v, err := executor.CheckStatus(sim.ctx, ref, clusterIdentity)
+		b.co.deadline = 0
 		if err == nil && !v.Pending {
 			return
 		}
-		b.f.sleep(seconds(b.random, 0, 2))
+		b.co.sleep(seconds(b.random, 0, 2))
 	}
 }
 
 // afterSale requests a refund or opens a dispute.
 func (b *buyer) afterSale() {
-	w, s := b.w, b.step
+	sim, s := b.sim, b.step
 	switch s.Scenario {
 	case RequestsRefund:
 		for range 6 {
-			b.f.sleep(seconds(b.random, 1, 6))
-			if o, ok := w.shard.machine.Order(b.hold.Order()); ok && o.State <= holdfast.OrderPaid {
+			b.co.sleep(seconds(b.random, 1, 6))
+			if o, ok := sim.shard.machine.Order(b.hold.Order()); ok && o.State <= holdfast.OrderPaid {
 				c := &command.Refund{Order: b.hold.Order(), Reason: holdfast.RefundReason(1 + b.random.IntN(2)), ReturnSeats: b.random.IntN(2) == 0}
 				if len(o.Seats) > 1 && b.random.IntN(2) == 0 {
 					c.Seats = o.Seats[:1]
@@ -222,9 +223,9 @@ func (b *buyer) afterSale() {
 			}
 		}
 	case DisputesPayment:
-		b.f.sleep(seconds(b.random, 3, 15))
-		if i := w.provider.byRef[b.refs[len(b.refs)-1]]; i != nil {
-			w.provider.dispute(i, b.random.IntN(2) == 0, seconds(b.random, 2, 15))
+		b.co.sleep(seconds(b.random, 3, 15))
+		if stored := sim.provider.byRef[b.refs[len(b.refs)-1]]; stored != nil {
+			sim.provider.dispute(stored, b.random.IntN(2) == 0, seconds(b.random, 2, 15))
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 // clusterClient simulates one process's cluster client. It runs the real retry logic of package client/retry over a
 // network that loses, duplicates and delays messages.
 type clusterClient struct {
-	w             *simulation
+	sim           *simulation
 	name          string
 	random        *rand.Rand
 	leader        retry.Leader
@@ -28,19 +28,20 @@ type clusterClient struct {
 	visits []*coroutine // frontends only: visits in progress
 }
 
-const retireGrace = 100 * time.Millisecond
+// oldLeaderGrace is how long a client still waits for an answer from a member that is no longer the leader.
+const oldLeaderGrace = 100 * time.Millisecond
 
 var errStreamEnded = errors.New("the stream ended")
 
-func (w *simulation) newCaller(name string, seed uint64) *clusterClient {
-	return &clusterClient{w: w, name: name, random: newRandom(w.plan.Seed, 1<<32+seed)}
+func (sim *simulation) newClusterClient(name string, seed uint64) *clusterClient {
+	return &clusterClient{sim: sim, name: name, random: newRandom(sim.plan.Seed, 1<<32+seed)}
 }
 
-// attempt is one attempt to send a command to one member.
-type attempt struct {
-	c         *clusterClient
+// try is a single transmission of a command to one member. Each retry is a new try.
+type try struct {
+	client    *clusterClient
 	random    *rand.Rand
-	packed    []byte
+	encoded   []byte
 	to        string // name of the receiving member; empty until sent
 	ended     bool
 	abandoned bool // the caller has given up
@@ -49,77 +50,77 @@ type attempt struct {
 	wake      func()
 }
 
-func (a *attempt) isWaiting() bool { return a.c != nil && !a.ended && !a.abandoned }
+func (t *try) isWaiting() bool { return t.client != nil && !t.ended && !t.abandoned }
 
-// end finishes the attempt: it reports the result to the caller after a delay.
-func (a *attempt) end(after time.Duration, failure *holdfast.Error, results []byte) {
-	if !a.isWaiting() {
+// end finishes the try: it reports the result to the caller after a delay.
+func (t *try) end(after time.Duration, failure *holdfast.Error, results []byte) {
+	if !t.isWaiting() {
 		return
 	}
-	a.c.w.after(after, func() {
-		if !a.isWaiting() {
+	t.client.sim.after(after, func() {
+		if !t.isWaiting() {
 			return
 		}
-		a.ended, a.failure, a.results = true, failure, results
-		a.wake()
+		t.ended, t.failure, t.results = true, failure, results
+		t.wake()
 	})
 }
 
 // answer sends the results to the caller. If the network loses them, the caller sees either a broken stream or no
 // response at all.
-func (a *attempt) answer(results []byte) {
-	w := a.c.w
-	if !w.hits(LostAnswers, a.random) {
-		a.end(w.networkDelay(a.random), nil, results)
-	} else if a.random.IntN(2) == 0 {
-		a.broken()
+func (t *try) answer(results []byte) {
+	sim := t.client.sim
+	if !sim.faultHits(LostAnswers, t.random) {
+		t.end(sim.networkDelay(t.random), nil, results)
+	} else if t.random.IntN(2) == 0 {
+		t.breakConnection()
 	}
 }
 
-func (a *attempt) refuse(failure *holdfast.Error) {
-	w := a.c.w
-	if w.hits(LostAnswers, a.random) {
+func (t *try) refuse(failure *holdfast.Error) {
+	sim := t.client.sim
+	if sim.faultHits(LostAnswers, t.random) {
 		return
 	}
-	a.end(w.networkDelay(a.random), failure, nil)
+	t.end(sim.networkDelay(t.random), failure, nil)
 }
 
-func (a *attempt) broken() {
-	a.end(a.c.w.networkDelay(a.random), retry.ConnectionLost(shardID, a.to, errStreamEnded), nil)
+func (t *try) breakConnection() {
+	t.end(t.client.sim.networkDelay(t.random), retry.ConnectionLost(shardID, t.to, errStreamEnded), nil)
 }
 
-// onLeaderLost is called when the leader that received the attempt has lost its leadership. packed means that the
-// command was already in a log entry.
-func (a *attempt) onLeaderLost(dead, packed bool) {
+// onLeaderLost is called when the leader that received the try has lost its leadership. proposed means that the command
+// was already in a log entry.
+func (t *try) onLeaderLost(dead, proposed bool) {
 	switch {
-	case !a.isWaiting():
+	case !t.isWaiting():
 	case dead:
-		a.broken()
-	case packed:
-		a.refuse(&holdfast.Error{Kind: holdfast.Unknown, Shard: shardID, Message: "the shard lost its leader while it processed the command; repeat with the same ids to learn the outcome"})
+		t.breakConnection()
+	case proposed:
+		t.refuse(&holdfast.Error{Kind: holdfast.Unknown, Shard: shardID, Message: "the shard lost its leader while it processed the command; repeat with the same ids to learn the outcome"})
 	default:
-		a.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
+		t.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
 	}
 }
 
-// receive handles an attempt that arrives at a member.
-func (s *shard) receive(a *attempt, to string) {
-	switch m := s.w.member(to); {
+// receive handles a try that arrives at a member.
+func (s *shard) receive(t *try, to string) {
+	switch m := s.sim.member(to); {
 	case !m.down && s.leader >= 0 && m == s.members[s.leader]:
-		s.queue = append(s.queue, a)
+		s.queue = append(s.queue, t)
 		s.proposeBatch()
-	case !a.isWaiting():
+	case !t.isWaiting():
 	case m.down:
-		a.broken()
+		t.breakConnection()
 	case m.leader != "" && m.leader != m.name:
-		a.refuse(&holdfast.Error{Kind: holdfast.NotLeader, Shard: shardID, Leader: m.leader, Message: "another node leads the shard; nothing was attempted"})
+		t.refuse(&holdfast.Error{Kind: holdfast.NotLeader, Shard: shardID, Leader: m.leader, Message: "another node leads the shard; nothing was attempted"})
 	default:
-		a.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
+		t.refuse(&holdfast.Error{Kind: holdfast.Unavailable, Shard: shardID, RetryAfter: electionTime, Message: "the shard has no leader; nothing was attempted"})
 	}
 }
 
-func (w *simulation) member(name string) *member {
-	for _, m := range w.shard.members {
+func (sim *simulation) member(name string) *member {
+	for _, m := range sim.shard.members {
 		if m.name == name {
 			return m
 		}
@@ -127,28 +128,28 @@ func (w *simulation) member(name string) *member {
 	return nil
 }
 
-// refresh asks every member which member is the leader. It does so at most once every 10 ms.
-func (c *clusterClient) refresh() {
-	w := c.w
-	if c.routesAskedAt != 0 && w.now-c.routesAskedAt < 10*time.Millisecond {
+// refreshLeader asks every member which member is the leader. It does so at most once every 10 ms.
+func (c *clusterClient) refreshLeader() {
+	sim := c.sim
+	if c.routesAskedAt != 0 && sim.now-c.routesAskedAt < 10*time.Millisecond {
 		return
 	}
-	c.routesAskedAt = w.now
-	for _, m := range w.shard.members {
-		if m.down || w.hits(LostRequests, c.random) {
+	c.routesAskedAt = sim.now
+	for _, m := range sim.shard.members {
+		if m.down || sim.faultHits(LostRequests, c.random) {
 			continue
 		}
-		w.after(w.networkDelay(c.random), func() {
+		sim.after(sim.networkDelay(c.random), func() {
 			leader, term, clock := m.leader, m.term, m.clock
-			if m.down || w.hits(LostAnswers, c.random) {
+			if m.down || sim.faultHits(LostAnswers, c.random) {
 				return
 			}
-			w.after(w.networkDelay(c.random), func() {
+			sim.after(sim.networkDelay(c.random), func() {
 				if c.dead {
 					return
 				}
 				c.leader = c.leader.UpdateFromMember(leader, term)
-				c.clock.Observe(clock, w.now+time.Second)
+				c.clock.Observe(clock, sim.now+time.Second)
 				waiters := c.routeWaiters
 				c.routeWaiters = nil
 				for _, wake := range waiters {
@@ -161,16 +162,16 @@ func (c *clusterClient) refresh() {
 
 // validUntil returns the expiry time to put in a new command id. If the client has no recent reading of the shard's
 // hold clock, it fetches one first.
-func (c *clusterClient) validUntil(f *coroutine, deadline time.Duration) (holdfast.Clock, *holdfast.Error) {
+func (c *clusterClient) validUntil(co *coroutine, deadline time.Duration) (holdfast.Clock, *holdfast.Error) {
 	for wait := (retry.Backoff{}); ; {
-		if until, ok := c.clock.ValidUntil(c.w.now + time.Second); ok {
+		if until, ok := c.clock.ValidUntil(c.sim.now + time.Second); ok {
 			return until, nil
 		}
-		c.refresh()
-		c.routeWaiters = append(c.routeWaiters, f.waker())
-		c.w.after(min(deadline-c.w.now, wait.Next(f.randomDuration)), f.waker())
-		f.park()
-		if c.w.now >= deadline {
+		c.refreshLeader()
+		c.routeWaiters = append(c.routeWaiters, co.waker())
+		c.sim.after(min(deadline-c.sim.now, wait.Next(co.randomDuration)), co.waker())
+		co.park()
+		if c.sim.now >= deadline {
 			return 0, retry.NotSent(context.DeadlineExceeded, nil)
 		}
 	}
@@ -183,27 +184,27 @@ func newID(random *rand.Rand, until holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(until, suffix)
 }
 
-// request is one logical command. The checker maps every id under which it was sent to it, to detect if it is executed
-// twice.
+// request is one logical command. It may be sent under several ids. The checker maps each of these ids to the request,
+// to detect if it is executed twice.
 type request struct{ kind command.Kind }
 
 // submit sends a command until there is an outcome, as client.Client does. If the command already has an id, the call
 // is a retry.
-func (c *clusterClient) submit(f *coroutine, r *request, cmd command.Command) (result command.Result, failure *holdfast.Error) {
-	deadline := c.w.now + client.TimeoutDefault
-	if f.deadline != 0 {
-		deadline = min(deadline, f.deadline)
+func (c *clusterClient) submit(co *coroutine, r *request, cmd command.Command) (result command.Result, failure *holdfast.Error) {
+	deadline := c.sim.now + client.TimeoutDefault
+	if co.deadline != 0 {
+		deadline = min(deadline, co.deadline)
 	}
 	head := cmd.Head()
 	head.Event = eventID
-	mine := head.ID == (holdfast.CommandID{})
-	for try := 1; ; try++ {
-		if mine {
-			until, failure := c.validUntil(f, deadline)
+	needsID := head.ID == (holdfast.CommandID{})
+	for n := 1; ; n++ {
+		if needsID {
+			until, failure := c.validUntil(co, deadline)
 			if failure != nil {
 				return command.Result{}, failure
 			}
-			head.ID = newID(f.random, until)
+			head.ID = newID(co.random, until)
 		}
 		packed := cmd.Append(nil)
 		var decoder command.Decoder
@@ -211,33 +212,33 @@ func (c *clusterClient) submit(f *coroutine, r *request, cmd command.Command) (r
 			return command.Result{}, &holdfast.Error{Kind: holdfast.Invalid, Message: "invalid command; the client does not send it", Err: err}
 		}
 		r.kind = head.Kind
-		c.w.checker.requests[head.ID] = r
-		results, failure := c.run(f, packed, head.ID, deadline)
+		c.sim.checker.requests[head.ID] = r
+		results, failure := c.retryLoop(co, packed, head.ID, deadline)
 		if failure != nil {
-			c.w.checker.onAnswer(c.w, r, head.ID, mine, 0, failure)
+			c.sim.checker.onAnswer(c.sim, r, head.ID, needsID, 0, failure)
 			return command.Result{}, failure
 		}
 		result = command.Result{}
 		if _, err := command.DecodeResult(results, &result); err != nil {
-			c.w.fail("encoding", "a result cannot be decoded: %v", err)
-			f.die()
+			c.sim.fail("encoding", "a result cannot be decoded: %v", err)
+			co.die()
 		}
-		c.w.checker.onAnswer(c.w, r, head.ID, mine, result.Outcome, nil)
-		if !mine || try > 1 || !retry.OutsideValidity(result.Outcome) {
+		c.sim.checker.onAnswer(c.sim, r, head.ID, needsID, result.Outcome, nil)
+		if !needsID || n > 1 || !retry.OutsideValidity(result.Outcome) {
 			return result, nil
 		}
 	}
 }
 
-// run is the client's retry loop.
-func (c *clusterClient) run(f *coroutine, packed []byte, id holdfast.CommandID, deadline time.Duration) ([]byte, *holdfast.Error) {
-	turn := retry.Call{Shard: shardID, ID: id}
-	left := func() time.Duration { return deadline - c.w.now }
+// retryLoop sends a command until package retry decides that the answer or failure is final.
+func (c *clusterClient) retryLoop(co *coroutine, packed []byte, id holdfast.CommandID, deadline time.Duration) ([]byte, *holdfast.Error) {
+	call := retry.Call{Shard: shardID, ID: id}
+	left := func() time.Duration { return deadline - c.sim.now }
 	for {
-		a := &attempt{c: c, random: f.random, packed: packed}
-		gone := c.attempt(f, a, deadline)
-		next := turn.NextAction(retry.TryResult{Err: a.failure, Results: a.results, Abandoned: gone}, left, f.randomDuration)
-		if a.failure != nil && next.Err != nil && c.w.injected == UnknownReportedAsNotDone && next.Err.Kind == holdfast.Unknown {
+		t := &try{client: c, random: co.random, encoded: packed}
+		gaveUp := c.runTry(co, t, deadline)
+		next := call.NextAction(retry.TryResult{Err: t.failure, Results: t.results, Abandoned: gaveUp}, left, co.randomDuration)
+		if t.failure != nil && next.Err != nil && c.sim.bug == UnknownReportedAsNotDone && next.Err.Kind == holdfast.Unknown {
 			next.Err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "injected"}
 		}
 		if next.Leader != "" {
@@ -247,72 +248,72 @@ func (c *clusterClient) run(f *coroutine, packed []byte, id holdfast.CommandID, 
 		case retry.ActionRetry:
 			continue
 		case retry.ActionRetryLater:
-			c.refresh()
-			f.sleep(next.Delay)
+			c.refreshLeader()
+			co.sleep(next.Delay)
 			continue
 		}
-		return a.results, next.Err
+		return t.results, next.Err
 	}
 }
 
-// attempt waits for a leader, sends the command and waits for the answer. It reports whether the caller gave up.
-func (c *clusterClient) attempt(f *coroutine, a *attempt, deadline time.Duration) (gone bool) {
-	w := c.w
-	if w.now >= deadline {
-		a.failure = retry.NotSent(nil, nil)
+// runTry waits for a leader, sends the command and waits for the answer. It reports whether the caller gave up.
+func (c *clusterClient) runTry(co *coroutine, t *try, deadline time.Duration) (gaveUp bool) {
+	sim := c.sim
+	if sim.now >= deadline {
+		t.failure = retry.NotSent(nil, nil)
 		return false
 	}
-	timeout, retired := w.now+retry.AnswerTimeout, time.Duration(0)
+	timeout, oldLeaderDeadline := sim.now+retry.AnswerTimeout, time.Duration(0)
 	for wait := (retry.Backoff{}); ; {
 		until := min(deadline, timeout)
-		if a.to == "" {
-			if m := w.member(c.leader.Address); m != nil && !m.down {
-				a.to = m.name
-				c.send(a)
+		if t.to == "" {
+			if m := sim.member(c.leader.Address); m != nil && !m.down {
+				t.to = m.name
+				c.send(t)
 			} else {
-				c.refresh()
-				c.routeWaiters = append(c.routeWaiters, f.waker())
-				until = min(until, w.now+wait.Next(f.randomDuration))
+				c.refreshLeader()
+				c.routeWaiters = append(c.routeWaiters, co.waker())
+				until = min(until, sim.now+wait.Next(co.randomDuration))
 			}
 		}
-		if a.to != "" && c.leader.Address != a.to && retired == 0 {
+		if t.to != "" && c.leader.Address != t.to && oldLeaderDeadline == 0 {
 			// The leader has changed. Give the old leader a short time to answer before giving up on it.
-			retired = w.now + retireGrace
+			oldLeaderDeadline = sim.now + oldLeaderGrace
 		}
-		if retired != 0 {
-			until = min(until, retired)
-			c.routeWaiters = append(c.routeWaiters, f.waker())
+		if oldLeaderDeadline != 0 {
+			until = min(until, oldLeaderDeadline)
+			c.routeWaiters = append(c.routeWaiters, co.waker())
 		}
-		a.wake = f.waker()
-		w.after(until-w.now, f.waker())
-		f.park()
+		t.wake = co.waker()
+		sim.after(until-sim.now, co.waker())
+		co.park()
 		switch {
-		case a.ended:
+		case t.ended:
 			return false
-		case w.now >= deadline && a.to == "":
-			a.abandoned, a.failure = true, retry.NotSent(context.DeadlineExceeded, nil)
+		case sim.now >= deadline && t.to == "":
+			t.abandoned, t.failure = true, retry.NotSent(context.DeadlineExceeded, nil)
 			return true
-		case w.now >= deadline:
-			a.abandoned, a.failure = true, retry.NoAnswer(shardID, context.DeadlineExceeded)
+		case sim.now >= deadline:
+			t.abandoned, t.failure = true, retry.NoAnswer(shardID, context.DeadlineExceeded)
 			return true
-		case retired != 0 && w.now >= retired:
-			a.abandoned, a.failure = true, retry.ConnectionLost(shardID, a.to, errStreamEnded)
+		case oldLeaderDeadline != 0 && sim.now >= oldLeaderDeadline:
+			t.abandoned, t.failure = true, retry.ConnectionLost(shardID, t.to, errStreamEnded)
 			return false
-		case w.now >= timeout:
-			timeout = w.now + retry.LookupInterval
-			c.refresh()
-			c.routeWaiters = append(c.routeWaiters, f.waker())
+		case sim.now >= timeout:
+			timeout = sim.now + retry.LookupInterval
+			c.refreshLeader()
+			c.routeWaiters = append(c.routeWaiters, co.waker())
 		}
 	}
 }
 
-// send passes an attempt to the simulated network, which may lose it.
-func (c *clusterClient) send(a *attempt) {
-	w := c.w
-	to, lost := a.to, w.hits(LostRequests, a.random)
+// send passes a try to the simulated network, which may lose it.
+func (c *clusterClient) send(t *try) {
+	sim := c.sim
+	to, lost := t.to, sim.faultHits(LostRequests, t.random)
 	if !lost {
-		w.after(w.networkDelay(a.random), func() { w.shard.receive(a, to) })
-	} else if a.random.IntN(2) == 0 {
-		a.broken()
+		sim.after(sim.networkDelay(t.random), func() { sim.shard.receive(t, to) })
+	} else if t.random.IntN(2) == 0 {
+		t.breakConnection()
 	}
 }

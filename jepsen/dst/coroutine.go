@@ -10,91 +10,91 @@ import (
 // coroutine runs a function that can block on an answer or on virtual time. Only one coroutine runs at a time, until it
 // calls park. Switching uses iter.Pull, so the Go scheduler cannot affect the order.
 type coroutine struct {
-	w        *simulation
-	random   *rand.Rand    // source of all the coroutine's randomness
-	deadline time.Duration // deadline for its requests, or 0 for none
-	resume   func() (struct{}, bool)
-	stop     func()
-	yield    func(struct{}) bool
-	parked   uint64 // incremented on each resume, which invalidates the callbacks that waker returned earlier
-	running  bool
-	finished bool
-	ended    func() // called when the function has ended for any reason
+	sim        *simulation
+	random     *rand.Rand    // source of all the coroutine's randomness
+	deadline   time.Duration // deadline for its requests, or 0 for none
+	resume     func() (struct{}, bool)
+	stop       func()
+	yield      func(struct{}) bool
+	generation uint64 // incremented on each resume, which invalidates the callbacks that waker returned earlier
+	running    bool
+	finished   bool
+	onEnd      func() // called when the function has ended for any reason
 }
 
 // killed is the value of the panic that ends a coroutine when its process dies.
 type killed struct{}
 
 // spawn starts a coroutine at the current time.
-func (w *simulation) spawn(random *rand.Rand, body func(f *coroutine)) *coroutine {
-	f := &coroutine{w: w, random: random}
-	f.resume, f.stop = iter.Pull(func(yield func(struct{}) bool) {
-		f.yield = yield
+func (sim *simulation) spawn(random *rand.Rand, body func(co *coroutine)) *coroutine {
+	co := &coroutine{sim: sim, random: random}
+	co.resume, co.stop = iter.Pull(func(yield func(struct{}) bool) {
+		co.yield = yield
 		defer func() {
-			f.finished = true
+			co.finished = true
 			if r := recover(); r != nil && r != (killed{}) {
-				w.onPanic(r)
+				sim.onPanic(r)
 			}
-			if f.ended != nil {
-				f.ended()
+			if co.onEnd != nil {
+				co.onEnd()
 			}
 		}()
-		body(f)
+		body(co)
 	})
-	if w.coroutines = append(w.coroutines, f); len(w.coroutines) > 64 {
-		w.coroutines = slices.DeleteFunc(w.coroutines, func(f *coroutine) bool { return f.finished })
+	if sim.coroutines = append(sim.coroutines, co); len(sim.coroutines) > 64 {
+		sim.coroutines = slices.DeleteFunc(sim.coroutines, func(co *coroutine) bool { return co.finished })
 	}
-	w.after(0, f.waker())
-	return f
+	sim.after(0, co.waker())
+	return co
 }
 
 // waker returns a callback that resumes the coroutine after its next call to park. The callback does nothing if the
 // coroutine has already been resumed.
-func (f *coroutine) waker() func() {
-	token := f.parked
+func (co *coroutine) waker() func() {
+	token := co.generation
 	return func() {
-		if f.finished || f.running || f.parked != token {
+		if co.finished || co.running || co.generation != token {
 			return
 		}
-		f.parked++
-		f.running = true
-		f.resume()
-		f.running = false
+		co.generation++
+		co.running = true
+		co.resume()
+		co.running = false
 	}
 }
 
 // park suspends the coroutine until a callback returned by waker resumes it.
-func (f *coroutine) park() {
-	if f.running = false; !f.yield(struct{}{}) {
+func (co *coroutine) park() {
+	if co.running = false; !co.yield(struct{}{}) {
 		panic(killed{})
 	}
 }
 
-func (f *coroutine) sleep(d time.Duration) {
-	f.w.after(d, f.waker())
-	f.park()
+func (co *coroutine) sleep(d time.Duration) {
+	co.sim.after(d, co.waker())
+	co.park()
 }
 
 // kill ends a suspended coroutine, to simulate a crash of its process. It does nothing to the running coroutine, which
 // must call die instead.
-func (f *coroutine) kill() {
-	if f.finished || f.running {
+func (co *coroutine) kill() {
+	if co.finished || co.running {
 		return
 	}
-	f.parked++
-	f.stop()
+	co.generation++
+	co.stop()
 	// A coroutine that never started has not run its deferred cleanup, so do the cleanup here.
-	if !f.finished {
-		f.finished = true
-		if f.ended != nil {
-			f.ended()
+	if !co.finished {
+		co.finished = true
+		if co.onEnd != nil {
+			co.onEnd()
 		}
 	}
 }
 
-func (f *coroutine) randomDuration(d time.Duration) time.Duration {
-	return time.Duration(f.random.Int64N(int64(d)))
+func (co *coroutine) randomDuration(d time.Duration) time.Duration {
+	return time.Duration(co.random.Int64N(int64(d)))
 }
 
 // die ends the running coroutine.
-func (f *coroutine) die() { panic(killed{}) }
+func (co *coroutine) die() { panic(killed{}) }

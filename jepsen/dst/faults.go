@@ -3,27 +3,27 @@ package dst
 import "time"
 
 // injectFault starts a fault of the plan.
-func (w *simulation) injectFault(s Step) {
-	w.counts.Faults++
-	w.trace("fault", s.Kind.String(), uint64(s.Size), uint64(s.For))
+func (sim *simulation) injectFault(s Step) {
+	sim.counts.Faults++
+	sim.trace("fault", s.Kind.String(), uint64(s.Size), uint64(s.For))
 	random := newRandom(s.Seed, 4)
 	switch s.Kind {
 	case LeaderDies:
-		w.shard.loseLeader(true, seconds(random, 0, 2))
+		sim.shard.loseLeader(true, seconds(random, 0, 2))
 	case LeaderStepsDown:
-		w.shard.loseLeader(false, time.Duration(random.IntN(500))*time.Millisecond)
+		sim.shard.loseLeader(false, time.Duration(random.IntN(500))*time.Millisecond)
 	case LeaderIsolated:
-		w.shard.isolateLeader(s.For)
+		sim.shard.isolateLeader(s.For)
 	case WorkerDies:
-		w.killWorker(random.IntN(len(w.workers)), s)
+		sim.killWorker(random.IntN(len(sim.workers)), s)
 	case FrontendDies:
-		w.killFrontend(random.IntN(len(w.frontends)), s.Seed)
+		sim.killFrontend(random.IntN(len(sim.frontends)), s.Seed)
 	case WallClockJump:
-		w.shard.members[random.IntN(3)].wallAhead += time.Duration(s.Size) * time.Second
+		sim.shard.members[random.IntN(3)].wallOffset += time.Duration(s.Size) * time.Second
 	case MachineRestored:
-		w.shard.restore()
+		sim.shard.restore()
 	default:
-		w.faults[s.Kind] = faultWindow{until: w.now + s.For, size: s.Size}
+		sim.faults[s.Kind] = faultWindow{until: sim.now + s.For, size: s.Size}
 	}
 }
 
@@ -34,32 +34,32 @@ func (s *shard) isolateLeader(lasts time.Duration) {
 	}
 	s.isolated = true
 	epoch := s.leaderEpoch
-	s.w.after(lasts, func() {
+	s.sim.after(lasts, func() {
 		if s.leaderEpoch == epoch {
 			s.loseLeader(false, electionTime)
 		}
 	})
 }
 
-// killWorker makes the payment worker at the given index crash after s.Size more steps of its work, or after s.For at
-// the latest. A replacement starts after s.For.
-func (w *simulation) killWorker(place int, s Step) {
-	k := w.workers[place]
-	k.dieIn = s.Size
-	w.after(s.For, func() {
-		if w.workers[place] == k {
-			k.die()
-			w.startWorker(place, s.Seed%1000+1)
+// killWorker makes the payment worker at the given index crash at its s.Size-th call of maybeDie from now, or after
+// s.For at the latest. A replacement starts after s.For.
+func (sim *simulation) killWorker(index int, s Step) {
+	wk := sim.workers[index]
+	wk.dieIn = s.Size
+	sim.after(s.For, func() {
+		if sim.workers[index] == wk {
+			wk.die()
+			sim.startWorker(index, s.Seed%1000+1)
 		}
 	})
 }
 
 // killFrontend kills the frontend at the given index, including its visits in progress, and starts a replacement.
-func (w *simulation) killFrontend(place int, seed uint64) {
-	old := w.frontends[place]
+func (sim *simulation) killFrontend(index int, seed uint64) {
+	old := sim.frontends[index]
 	old.dead = true
-	for _, f := range old.visits {
-		f.kill()
+	for _, co := range old.visits {
+		co.kill()
 	}
-	w.frontends[place] = w.newCaller(old.name, 1<<20+seed%1000)
+	sim.frontends[index] = sim.newClusterClient(old.name, 1<<20+seed%1000)
 }

@@ -13,10 +13,10 @@ import (
 // paymentProvider simulates the payment provider and keeps its own records. Requests are idempotent: repeating one
 // never creates a second payment, capture or refund.
 type paymentProvider struct {
-	w       *simulation
-	intents []*storedPayment
-	byKey   map[payment.Key]*storedPayment
-	byRef   map[payment.Ref]*storedPayment
+	sim      *simulation
+	payments []*storedPayment
+	byKey    map[payment.Key]*storedPayment
+	byRef    map[payment.Ref]*storedPayment
 }
 
 // storedPayment is a payment in the provider's records.
@@ -29,196 +29,198 @@ type storedPayment struct {
 	lostMinor       int64      // amount lost in a dispute, in minor units
 }
 
-func newPaymentProvider(w *simulation) *paymentProvider {
-	return &paymentProvider{w: w, byKey: map[payment.Key]*storedPayment{}, byRef: map[payment.Ref]*storedPayment{}}
+func newPaymentProvider(sim *simulation) *paymentProvider {
+	return &paymentProvider{sim: sim, byKey: map[payment.Key]*storedPayment{}, byRef: map[payment.Ref]*storedPayment{}}
 }
 
-func (b *paymentProvider) trace(what string, i *storedPayment) {
-	b.w.trace(what, string(i.Ref), uint64(i.CapturedMinor), uint64(i.RefundedMinor))
+func (pp *paymentProvider) trace(what string, stored *storedPayment) {
+	pp.sim.trace(what, string(stored.Ref), uint64(stored.CapturedMinor), uint64(stored.RefundedMinor))
 }
 
-func refused(kind payment.Kind, op string, i *storedPayment) error {
+func refused(kind payment.Kind, op string, stored *storedPayment) error {
 	e := &payment.Error{Kind: kind, Op: op}
-	if i != nil {
-		now := i.Payment
+	if stored != nil {
+		now := stored.Payment
 		e.Payment = &now
 	}
 	return e
 }
 
-func (b *paymentProvider) find(op string, ref payment.Ref) (*storedPayment, error) {
-	if i := b.byRef[ref]; i != nil {
-		return i, nil
+func (pp *paymentProvider) find(op string, ref payment.Ref) (*storedPayment, error) {
+	if stored := pp.byRef[ref]; stored != nil {
+		return stored, nil
 	}
 	return nil, refused(payment.Missing, op, nil)
 }
 
-func (b *paymentProvider) create(in payment.Intent) (*storedPayment, error) {
-	if i := b.byKey[in.Key]; i != nil {
-		if i.Amount != in.Amount || i.Capture != in.Capture {
+func (pp *paymentProvider) create(in payment.Intent) (*storedPayment, error) {
+	if stored := pp.byKey[in.Key]; stored != nil {
+		if stored.Amount != in.Amount || stored.Capture != in.Capture {
 			return nil, refused(payment.IdempotencyConflict, "create", nil)
 		}
-		return i, nil
+		return stored, nil
 	}
-	i := &storedPayment{random: newRandom(b.w.plan.Seed, randomPart(in.Key.Hold)+uint64(in.Key.Attempt)), Payment: payment.Payment{Ref: payment.Ref(fmt.Sprintf("pi_%d", len(b.intents)+1)), Key: in.Key, Mode: holdfast.ModeTest, Status: payment.StatusOpen,
-		Capture: in.Capture, Amount: in.Amount, Created: b.w.wall().Truncate(time.Second)}}
-	b.intents = append(b.intents, i)
-	b.byKey[in.Key], b.byRef[i.Ref] = i, i
-	b.trace("payment created", i)
-	return i, nil
+	stored := &storedPayment{random: newRandom(pp.sim.plan.Seed, randomPart(in.Key.Hold)+uint64(in.Key.Attempt)), Payment: payment.Payment{Ref: payment.Ref(fmt.Sprintf("pi_%d", len(pp.payments)+1)), Key: in.Key, Mode: holdfast.ModeTest, Status: payment.StatusOpen,
+		Capture: in.Capture, Amount: in.Amount, Created: pp.sim.wallClock().Truncate(time.Second)}}
+	pp.payments = append(pp.payments, stored)
+	pp.byKey[in.Key], pp.byRef[stored.Ref] = stored, stored
+	pp.trace("payment created", stored)
+	return stored, nil
 }
 
-func (b *paymentProvider) capture(ref payment.Ref) (*storedPayment, error) {
-	i, err := b.find("capture", ref)
+func (pp *paymentProvider) capture(ref payment.Ref) (*storedPayment, error) {
+	stored, err := pp.find("capture", ref)
 	switch {
 	case err != nil:
 		return nil, err
-	case i.Status == payment.StatusCaptured:
-		return i, nil
-	case i.Status != payment.StatusAuthorised:
-		return nil, refused(payment.WrongState, "capture", i)
-	case i.declinesCapture:
-		i.captureDeclined = true
-		b.trace("capture declined", i)
+	case stored.Status == payment.StatusCaptured:
+		return stored, nil
+	case stored.Status != payment.StatusAuthorised:
+		return nil, refused(payment.WrongState, "capture", stored)
+	case stored.declinesCapture:
+		stored.captureDeclined = true
+		pp.trace("capture declined", stored)
 		return nil, refused(payment.Declined, "capture", nil)
 	}
-	i.Status, i.CapturedMinor = payment.StatusCaptured, i.Amount.AmountMinor
-	b.trace("captured", i)
-	b.w.checker.onCapture(b.w, i)
-	b.sendWebhook(i, payment.WebhookPayment)
-	return i, nil
+	stored.Status, stored.CapturedMinor = payment.StatusCaptured, stored.Amount.AmountMinor
+	pp.trace("captured", stored)
+	pp.sim.checker.onCapture(pp.sim, stored)
+	pp.sendWebhook(stored, payment.WebhookPayment)
+	return stored, nil
 }
 
-func (b *paymentProvider) void(ref payment.Ref) (*storedPayment, error) {
-	i, err := b.find("void", ref)
+func (pp *paymentProvider) void(ref payment.Ref) (*storedPayment, error) {
+	stored, err := pp.find("void", ref)
 	switch {
 	case err != nil:
 		return nil, err
-	case i.Status == payment.StatusCancelled:
-		return i, nil
-	case i.Status == payment.StatusCaptured:
-		return nil, refused(payment.WrongState, "void", i)
+	case stored.Status == payment.StatusCancelled:
+		return stored, nil
+	case stored.Status == payment.StatusCaptured:
+		return nil, refused(payment.WrongState, "void", stored)
 	}
-	b.w.checker.onVoid(b.w, i)
-	b.cancel(i)
-	return i, nil
+	pp.sim.checker.onVoid(pp.sim, stored)
+	pp.cancel(stored)
+	return stored, nil
 }
 
-func (b *paymentProvider) cancel(i *storedPayment) {
-	i.Status = payment.StatusCancelled
-	b.trace("cancelled", i)
-	b.sendWebhook(i, payment.WebhookPayment)
+func (pp *paymentProvider) cancel(stored *storedPayment) {
+	stored.Status = payment.StatusCancelled
+	pp.trace("cancelled", stored)
+	pp.sendWebhook(stored, payment.WebhookPayment)
 }
 
-func (b *paymentProvider) refund(act payment.Operation) (payment.Refund, error) {
-	i, err := b.find("refund", act.Payment)
+func (pp *paymentProvider) refund(op payment.Operation) (payment.Refund, error) {
+	stored, err := pp.find("refund", op.Payment)
 	if err != nil {
 		return payment.Refund{}, err
 	}
-	for _, r := range i.refunds {
-		if r.Effect == act.Effect {
+	for _, r := range stored.refunds {
+		if r.Effect == op.Effect {
 			return r, nil
 		}
 	}
-	if i.Status != payment.StatusCaptured || i.Dispute.State != 0 && i.Dispute.State != holdfast.DisputeWon ||
-		i.RefundedMinor+i.lostMinor+act.Amount.AmountMinor > i.CapturedMinor {
-		return payment.Refund{}, refused(payment.WrongState, "refund", i)
+	if stored.Status != payment.StatusCaptured || stored.Dispute.State != 0 && stored.Dispute.State != holdfast.DisputeWon ||
+		stored.RefundedMinor+stored.lostMinor+op.Amount.AmountMinor > stored.CapturedMinor {
+		return payment.Refund{}, refused(payment.WrongState, "refund", stored)
 	}
-	r := payment.Refund{Ref: fmt.Sprintf("re_%s_%d", i.Ref, len(i.refunds)+1), Payment: i.Ref, Amount: act.Amount, Status: payment.RefundDone, Key: act.Key,
-		Effect: act.Effect, Created: b.w.wall()}
-	i.refunds = append(i.refunds, r)
-	i.RefundedMinor += act.Amount.AmountMinor
-	b.trace("refunded", i)
-	b.w.checker.onRefund(b.w, i)
-	b.sendWebhook(i, payment.WebhookRefund)
+	r := payment.Refund{Ref: fmt.Sprintf("re_%s_%d", stored.Ref, len(stored.refunds)+1), Payment: stored.Ref, Amount: op.Amount, Status: payment.RefundDone, Key: op.Key,
+		Effect: op.Effect, Created: pp.sim.wallClock()}
+	stored.refunds = append(stored.refunds, r)
+	stored.RefundedMinor += op.Amount.AmountMinor
+	pp.trace("refunded", stored)
+	pp.sim.checker.onRefund(pp.sim, stored)
+	pp.sendWebhook(stored, payment.WebhookRefund)
 	return r, nil
 }
 
 // confirm simulates a buyer confirming a payment on the provider's page. The authorisation may take a while.
-func (b *paymentProvider) confirm(ref payment.Ref, declined, captureFails bool, after time.Duration) {
-	i := b.byRef[ref]
-	if i == nil || i.Status != payment.StatusOpen && i.Status != payment.StatusAction {
+func (pp *paymentProvider) confirm(ref payment.Ref, declined, captureFails bool, after time.Duration) {
+	stored := pp.byRef[ref]
+	if stored == nil || stored.Status != payment.StatusOpen && stored.Status != payment.StatusAction {
 		return
 	}
 	if declined {
-		i.Failure = payment.Failure{Code: "card_declined"}
-		b.trace("card declined", i)
+		stored.Failure = payment.Failure{Code: "card_declined"}
+		pp.trace("card declined", stored)
 		return
 	}
-	i.declinesCapture = captureFails
+	stored.declinesCapture = captureFails
 	if after > 0 {
-		i.Status = payment.StatusProcessing
-		b.trace("authorisation pending", i)
-		b.w.after(after, func() { b.authorise(i) })
+		stored.Status = payment.StatusProcessing
+		pp.trace("authorisation pending", stored)
+		pp.sim.after(after, func() { pp.authorise(stored) })
 		return
 	}
-	b.authorise(i)
+	pp.authorise(stored)
 }
 
-func (b *paymentProvider) authorise(i *storedPayment) {
-	if i.Status == payment.StatusCancelled || i.Status == payment.StatusCaptured {
+func (pp *paymentProvider) authorise(stored *storedPayment) {
+	if stored.Status == payment.StatusCancelled || stored.Status == payment.StatusCaptured {
 		return
 	}
-	i.Status = payment.StatusAuthorised
-	if i.Capture == holdfast.CaptureAutomatic {
-		i.Status, i.CapturedMinor = payment.StatusCaptured, i.Amount.AmountMinor
+	stored.Status = payment.StatusAuthorised
+	if stored.Capture == holdfast.CaptureAutomatic {
+		stored.Status, stored.CapturedMinor = payment.StatusCaptured, stored.Amount.AmountMinor
 	}
-	b.trace("payment confirmed", i)
-	b.sendWebhook(i, payment.WebhookPayment)
+	pp.trace("payment confirmed", stored)
+	pp.sendWebhook(stored, payment.WebhookPayment)
 }
 
 // dispute opens a dispute, which is decided later.
-func (b *paymentProvider) dispute(i *storedPayment, won bool, after time.Duration) {
-	left := i.CapturedMinor - i.RefundedMinor
-	if i.Status != payment.StatusCaptured || left <= 0 || i.Dispute.State != 0 {
+func (pp *paymentProvider) dispute(stored *storedPayment, won bool, after time.Duration) {
+	left := stored.CapturedMinor - stored.RefundedMinor
+	if stored.Status != payment.StatusCaptured || left <= 0 || stored.Dispute.State != 0 {
 		return
 	}
-	i.Dispute = payment.Dispute{State: holdfast.DisputeOpened, AmountMinor: left}
-	b.trace("disputed", i)
-	b.sendWebhook(i, payment.WebhookDispute)
-	b.w.after(after, func() {
-		i.Dispute.State = holdfast.DisputeLost
+	stored.Dispute = payment.Dispute{State: holdfast.DisputeOpened, AmountMinor: left}
+	pp.trace("disputed", stored)
+	pp.sendWebhook(stored, payment.WebhookDispute)
+	pp.sim.after(after, func() {
+		stored.Dispute.State = holdfast.DisputeLost
 		if won {
-			i.Dispute.State = holdfast.DisputeWon
+			stored.Dispute.State = holdfast.DisputeWon
 		} else {
-			i.lostMinor = left
+			stored.lostMinor = left
 		}
-		b.trace("dispute decided", i)
-		b.sendWebhook(i, payment.WebhookDispute)
+		pp.trace("dispute decided", stored)
+		pp.sendWebhook(stored, payment.WebhookDispute)
 	})
 }
 
-// sendWebhook sends a webhook until a worker acknowledges it.
-func (b *paymentProvider) sendWebhook(i *storedPayment, kind payment.WebhookEventKind) {
-	h := payment.WebhookEvent{ID: fmt.Sprintf("evt_%d", b.w.serial), Kind: kind, Payment: i.Ref}
+// sendWebhook schedules a webhook, which is resent until a worker acknowledges it.
+func (pp *paymentProvider) sendWebhook(stored *storedPayment, kind payment.WebhookEventKind) {
+	webhook := payment.WebhookEvent{ID: fmt.Sprintf("evt_%d", pp.sim.lastID), Kind: kind, Payment: stored.Ref}
 	if kind == payment.WebhookPayment {
-		h.Key = i.Key
-		if b.w.active(WebhooksLost) {
+		webhook.Key = stored.Key
+		if pp.sim.faultActive(WebhooksLost) {
 			return
 		}
 	}
 	times := 1
-	if b.w.active(WebhooksDuplicated) {
+	if pp.sim.faultActive(WebhooksDuplicated) {
 		times = 2
 	}
 	for range times {
-		d := time.Duration(50+i.random.IntN(1500)) * time.Millisecond
-		if b.w.active(WebhooksLate) {
-			d += time.Duration(i.random.IntN(b.w.faults[WebhooksLate].size*1000+1)) * time.Millisecond
+		d := time.Duration(50+stored.random.IntN(1500)) * time.Millisecond
+		if pp.sim.faultActive(WebhooksLate) {
+			d += time.Duration(stored.random.IntN(pp.sim.faults[WebhooksLate].size*1000+1)) * time.Millisecond
 		}
-		b.w.after(d, func() { b.deliverWebhook(i, h, 2*time.Second) })
+		pp.sim.after(d, func() { pp.deliverWebhook(stored, webhook, 2*time.Second) })
 	}
 }
 
-func (b *paymentProvider) deliverWebhook(i *storedPayment, h payment.WebhookEvent, again time.Duration) {
-	up := slices.DeleteFunc(slices.Clone(b.w.workers), func(k *worker) bool { return k.dead })
-	later := func() { b.w.after(again, func() { b.deliverWebhook(i, h, min(2*again, time.Minute)) }) }
+func (pp *paymentProvider) deliverWebhook(stored *storedPayment, webhook payment.WebhookEvent, retryAfter time.Duration) {
+	up := slices.DeleteFunc(slices.Clone(pp.sim.workers), func(wk *worker) bool { return wk.dead })
+	later := func() {
+		pp.sim.after(retryAfter, func() { pp.deliverWebhook(stored, webhook, min(2*retryAfter, time.Minute)) })
+	}
 	if len(up) == 0 {
 		later()
 		return
 	}
-	up[i.random.IntN(len(up))].onWebhook(i, h, func(taken bool) {
-		if !taken {
+	up[stored.random.IntN(len(up))].onWebhook(stored, webhook, func(acknowledged bool) {
+		if !acknowledged {
 			later()
 		}
 	})

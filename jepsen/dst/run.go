@@ -29,54 +29,54 @@ const settleTimeout = 5 * time.Minute
 
 // Play runs a plan. The same plan always gives the same result.
 func Play(p Plan, o Options) Result {
-	w := &simulation{plan: p, injected: o.Bug, ctx: context.Background(), hash: fnv.New64a(), keepTrace: o.Trace, checker: newChecker(), randomUses: map[uint64]uint64{}}
-	defer w.close()
-	w.play()
-	return Result{Hash: w.hash.Sum64(), Duration: w.now, Counts: w.counts, Violation: w.violation, Trace: w.traceLines}
+	sim := &simulation{plan: p, bug: o.Bug, ctx: context.Background(), hash: fnv.New64a(), keepTrace: o.Trace, checker: newChecker(), randomUses: map[uint64]uint64{}}
+	defer sim.close()
+	sim.play()
+	return Result{Hash: sim.hash.Sum64(), Duration: sim.now, Counts: sim.counts, Violation: sim.violation, Trace: sim.traceLines}
 }
 
-func (w *simulation) play() {
+func (sim *simulation) play() {
 	defer func() {
 		if r := recover(); r != nil {
-			w.onPanic(r)
+			sim.onPanic(r)
 		}
 	}()
-	w.provider, w.shard = newPaymentProvider(w), newShard(w)
-	w.workers = make([]*worker, 2)
-	for place := range w.workers {
-		w.startWorker(place, 0)
+	sim.provider, sim.shard = newPaymentProvider(sim), newShard(sim)
+	sim.workers = make([]*worker, 2)
+	for index := range sim.workers {
+		sim.startWorker(index, 0)
 	}
 	for _, name := range []string{"front1", "front2"} {
-		w.frontends = append(w.frontends, w.newCaller(name, 1<<40+uint64(len(w.frontends))))
+		sim.frontends = append(sim.frontends, sim.newClusterClient(name, 1<<40+uint64(len(sim.frontends))))
 	}
-	w.shard.elect(0)
-	w.open()
-	last := w.now
-	for i, s := range w.plan.Steps {
-		w.after(s.At, func() {
+	sim.shard.elect(0)
+	sim.openSale()
+	last := sim.now
+	for i, s := range sim.plan.Steps {
+		sim.after(s.At, func() {
 			if s.Kind == Buyer {
-				w.startVisit(i+1, s)
+				sim.startVisit(i+1, s)
 			} else {
-				w.injectFault(s)
+				sim.injectFault(s)
 			}
 		})
-		last = max(last, w.now+s.At+s.For)
+		last = max(last, sim.now+s.At+s.For)
 	}
-	w.run(last)
-	for end := last + settleTimeout; w.violation == nil && !w.allSettled(); {
-		if w.now > end {
-			w.fail(CheckLiveness, "%v after the last fault %d visits are in progress; shard: %+v", settleTimeout, w.activeVisits, w.shard.machine.Stats())
+	sim.run(last)
+	for end := last + settleTimeout; sim.violation == nil && !sim.allSettled(); {
+		if sim.now > end {
+			sim.fail(CheckLiveness, "%v after the last fault %d visits are in progress; shard: %+v", settleTimeout, sim.activeVisits, sim.shard.machine.Stats())
 		}
-		w.run(w.now + time.Second)
+		sim.run(sim.now + time.Second)
 	}
-	if w.violation == nil {
-		w.checkFinalState()
+	if sim.violation == nil {
+		sim.checkFinalState()
 	}
 }
 
-// open creates the event and opens its sale, before the first fault.
-func (w *simulation) open() {
-	p := w.plan
+// openSale creates the event and opens its sale, before the first fault.
+func (sim *simulation) openSale() {
+	p := sim.plan
 	ms := func(d time.Duration) uint32 { return uint32(d.Milliseconds()) }
 	spec := command.EventSpec{Name: "exact", Currency: currency, Tiers: []command.Tier{{Name: "one", PriceMinor: 5000}},
 		Sections: []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 1, Seats: uint16(p.Seats), Tier: holdfast.AnyTier}}},
@@ -86,15 +86,15 @@ func (w *simulation) open() {
 		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
 			KeepFees: p.KeepFees, PayAgainMs: ms(p.PayAgainWindow), AtOnceMs: ms(p.PayWindow)}}
 	done := false
-	w.spawn(newRandom(p.Seed, 6), func(f *coroutine) {
+	sim.spawn(newRandom(p.Seed, 6), func(co *coroutine) {
 		for _, cmd := range []command.Command{&command.PutEvent{Spec: spec}, &command.SetSale{State: holdfast.SaleOpen}} {
-			if r, failure := w.frontends[0].submit(f, &request{}, cmd); failure != nil || r.Outcome != holdfast.OK {
-				w.fail("setting", "the sale cannot be opened: %v %v", r.Outcome, failure)
+			if r, failure := sim.frontends[0].submit(co, &request{}, cmd); failure != nil || r.Outcome != holdfast.OK {
+				sim.fail("setting", "the sale cannot be opened: %v %v", r.Outcome, failure)
 			}
 		}
 		done = true
 	})
-	for !done && w.violation == nil {
-		w.run(w.now + time.Second)
+	for !done && sim.violation == nil {
+		sim.run(sim.now + time.Second)
 	}
 }

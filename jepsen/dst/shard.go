@@ -17,7 +17,7 @@ import (
 // shard simulates a Raft group around the real state machine. When a leader is lost, a random choice decides which of
 // its in-flight entries are committed.
 type shard struct {
-	w         *simulation
+	sim       *simulation
 	random    *rand.Rand
 	members   [3]*member
 	machine   *fsm.Machine
@@ -25,38 +25,38 @@ type shard struct {
 	index     uint64
 	output    command.Output
 
-	leader      int // index into members; -1 if there is no leader
-	leaderEpoch uint64
-	term        uint64
-	serving     bool // true once the leader's first entry has been applied
-	isolated    bool // the leader has lost its followers and has not noticed yet
-	queue       []*attempt
-	inFlight    []*entry
-	lateEntries []*entry // entries of earlier leaders that Raft may still commit
-	committedAt time.Duration
-	buffer      []byte
+	leader       int    // index into members; -1 if there is no leader
+	leaderEpoch  uint64 // incremented when a leader is elected or lost, so that outdated timers can be ignored
+	term         uint64
+	serving      bool // true once the leader's first entry has been applied
+	isolated     bool // the leader has lost its followers and has not noticed yet
+	queue        []*try
+	inFlight     []*entry
+	lateEntries  []*entry // entries of earlier leaders that Raft may still commit
+	lastCommitAt time.Duration
+	buffer       []byte
 }
 
 // member is one node of the cluster.
 type member struct {
-	name      string
-	down      bool
-	monotonic time.Duration // offset of the member's monotonic clock from the simulation time
-	wallAhead time.Duration
-	steps     holdclock.Clock
-	leases    outbox.Leases
-	budgets   outbox.Budgets
-	leader    string // the leader, as far as this member knows
-	term      uint64
-	clock     holdfast.Clock // the latest hold clock value that this member has seen
+	name            string
+	down            bool
+	monotonicOffset time.Duration // offset of the member's monotonic clock from the simulation time
+	wallOffset      time.Duration
+	holdClock       holdclock.Clock
+	leases          outbox.Leases  // effects that this member has handed to workers
+	budgets         outbox.Budgets // divides the provider's rate limit among the workers
+	leader          string         // the leader, as far as this member knows
+	term            uint64
+	clock           holdfast.Clock // the latest hold clock value that this member has seen
 }
 
 // entry is a log entry that a leader has proposed.
 type entry struct {
-	attempts    []*attempt
-	packed      []byte
-	count       int
-	step        uint32 // microseconds by which it advances the hold clock
+	tries       []*try
+	encoded     []byte
+	count       int    // number of commands
+	clockStep   uint32 // microseconds by which it advances the hold clock
 	wallMs      int64
 	term        uint64
 	leader      int
@@ -77,26 +77,26 @@ const (
 	lateEntryTermsMax = 4
 )
 
-func newShard(w *simulation) *shard {
+func newShard(sim *simulation) *shard {
 	cfg := fsm.Config{Shard: shardID, OutcomesMax: 1 << 12}
-	s := &shard{w: w, random: newRandom(w.plan.Seed, 1), machine: fsm.New(cfg), reference: fsm.New(cfg), leader: -1}
+	s := &shard{sim: sim, random: newRandom(sim.plan.Seed, 1), machine: fsm.New(cfg), reference: fsm.New(cfg), leader: -1}
 	for i := range s.members {
-		s.members[i] = &member{name: fmt.Sprintf("n%d", i+1), monotonic: time.Duration(1+s.random.IntN(1_000_000)) * time.Second}
+		s.members[i] = &member{name: fmt.Sprintf("n%d", i+1), monotonicOffset: time.Duration(1+s.random.IntN(1_000_000)) * time.Second}
 	}
 	return s
 }
 
-func (m *member) now(w *simulation) time.Duration {
-	if w.injected == WallClock {
-		return m.monotonic + w.now + m.wallAhead
+func (m *member) now(sim *simulation) time.Duration {
+	if sim.bug == WallClock {
+		return m.monotonicOffset + sim.now + m.wallOffset
 	}
-	return m.monotonic + w.now
+	return m.monotonicOffset + sim.now
 }
 
 // elect schedules a leader election after the given delay.
 func (s *shard) elect(after time.Duration) {
 	epoch := s.leaderEpoch
-	s.w.after(after, func() {
+	s.sim.after(after, func() {
 		if s.leaderEpoch != epoch || s.leader >= 0 {
 			return
 		}
@@ -110,13 +110,13 @@ func (s *shard) elect(after time.Duration) {
 			s.elect(electionTime)
 			return
 		}
-		random := newRandom(s.w.plan.Seed, 8+s.leaderEpoch<<8)
-		who := random.IntN(3)
-		for s.members[who].down {
-			who = (who + 1) % 3
+		random := newRandom(s.sim.plan.Seed, 8+s.leaderEpoch<<8)
+		leader := random.IntN(3)
+		for s.members[leader].down {
+			leader = (leader + 1) % 3
 		}
-		m := s.members[who]
-		s.leader, s.serving, s.isolated = who, false, false
+		m := s.members[leader]
+		s.leader, s.serving, s.isolated = leader, false, false
 		s.leaderEpoch++
 		s.term++
 		m.leases.Clear()
@@ -124,38 +124,38 @@ func (s *shard) elect(after time.Duration) {
 		m.leader, m.term = m.name, s.term
 		term := s.term
 		for _, other := range s.members {
-			s.w.after(s.w.networkDelay(random), func() {
+			s.sim.after(s.sim.networkDelay(random), func() {
 				if !other.down && other.term <= term {
 					other.leader, other.term = m.name, term
 				}
 			})
 		}
-		s.w.trace("leader elected", m.name, s.term, 0)
-		s.proposeLateEntries(who, random)
-		s.propose(&entry{barrier: true, term: s.term, at: s.w.now, wallMs: s.wallMs(who)})
+		s.sim.trace("leader elected", m.name, s.term, 0)
+		s.proposeLateEntries(leader, random)
+		s.propose(&entry{barrier: true, term: s.term, at: s.sim.now, wallMs: s.wallMs(leader)})
 	})
 }
 
 // proposeLateEntries lets a new leader commit entries that it proposed in an earlier term.
-func (s *shard) proposeLateEntries(who int, random *rand.Rand) {
+func (s *shard) proposeLateEntries(leader int, random *rand.Rand) {
 	later := s.lateEntries[:0]
 	for _, e := range s.lateEntries {
 		switch {
-		case e.leader != who && s.term-e.term < lateEntryTermsMax:
+		case e.leader != leader && s.term-e.term < lateEntryTermsMax:
 			later = append(later, e)
-		case e.leader == who && random.IntN(2) == 0:
-			if s.w.injected != StepCountsInLaterTerm {
-				e.step = holdclock.ValidDelta(e.step, e.term, s.term)
+		case e.leader == leader && random.IntN(2) == 0:
+			if s.sim.bug != StepCountsInLaterTerm {
+				e.clockStep = holdclock.ValidDelta(e.clockStep, e.term, s.term)
 			}
-			s.w.trace("late entry proposed", s.members[who].name, e.term, uint64(e.count))
+			s.sim.trace("late entry proposed", s.members[leader].name, e.term, uint64(e.count))
 			s.propose(e)
 		}
 	}
 	s.lateEntries = later
 }
 
-func (s *shard) wallMs(who int) int64 {
-	return s.w.wall().Add(s.members[who].wallAhead).UnixMilli()
+func (s *shard) wallMs(leader int) int64 {
+	return s.sim.wallClock().Add(s.members[leader].wallOffset).UnixMilli()
 }
 
 // propose appends an entry to the log. It is committed after the entries before it.
@@ -163,16 +163,16 @@ func (s *shard) propose(e *entry) {
 	e.leader, e.leaderEpoch = s.leader, s.leaderEpoch
 	s.inFlight = append(s.inFlight, e)
 	d := time.Millisecond + time.Duration(s.random.IntN(4000))*time.Microsecond
-	if s.w.active(SlowLog) {
-		d += time.Duration(s.random.IntN(s.w.faults[SlowLog].size+1)) * time.Millisecond
+	if s.sim.faultActive(SlowLog) {
+		d += time.Duration(s.random.IntN(s.sim.faults[SlowLog].size+1)) * time.Millisecond
 	}
-	s.committedAt = max(s.committedAt, s.w.now+d)
-	s.w.after(s.committedAt-s.w.now, func() {
+	s.lastCommitAt = max(s.lastCommitAt, s.sim.now+d)
+	s.sim.after(s.lastCommitAt-s.sim.now, func() {
 		if !e.committed && e.leaderEpoch == s.leaderEpoch && !s.isolated {
 			s.commit(e)
 		}
 	})
-	if s.w.injected == AnswerBeforeCommit && !e.barrier {
+	if s.sim.bug == AnswerBeforeCommit && !e.barrier {
 		s.answerEarly(e)
 	}
 }
@@ -184,16 +184,16 @@ func (s *shard) proposeBatch() {
 		return
 	}
 	m := s.members[s.leader]
-	now := m.now(s.w)
-	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.steps.Since(now) >= tickInterval
+	now := m.now(s.sim)
+	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.holdClock.Since(now) >= tickInterval
 	if len(s.queue) == 0 && !idle {
 		return
 	}
-	e := &entry{term: s.term, at: s.w.now, wallMs: s.wallMs(s.leader), step: m.steps.Next(now)}
+	e := &entry{term: s.term, at: s.sim.now, wallMs: s.wallMs(s.leader), clockStep: m.holdClock.Next(now)}
 	n := min(len(s.queue), batchMax)
-	for _, a := range s.queue[:n] {
-		e.attempts = append(e.attempts, a)
-		e.packed = append(e.packed, a.packed...)
+	for _, t := range s.queue[:n] {
+		e.tries = append(e.tries, t)
+		e.encoded = append(e.encoded, t.encoded...)
 		e.count++
 	}
 	s.queue = append(s.queue[:0], s.queue[n:]...)
@@ -208,9 +208,9 @@ func (s *shard) tick(epoch uint64) {
 	s.proposeBatch()
 	wait := tickInterval
 	if m := s.members[s.leader]; s.serving {
-		wait = max(tickInterval-m.steps.Since(m.now(s.w)), 10*time.Millisecond)
+		wait = max(tickInterval-m.holdClock.Since(m.now(s.sim)), 10*time.Millisecond)
 	}
-	s.w.after(wait, func() { s.tick(epoch) })
+	s.sim.after(wait, func() { s.tick(epoch) })
 }
 
 // commit applies an entry and answers its callers.
@@ -226,17 +226,17 @@ func (s *shard) commit(e *entry) {
 	}
 	if e.barrier && ours {
 		s.serving = true
-		if m := s.members[s.leader]; s.w.injected != LeaderCountsEarlierTime {
-			m.steps.Start(m.now(s.w))
+		if m := s.members[s.leader]; s.sim.bug != LeaderCountsEarlierTime {
+			m.holdClock.Start(m.now(s.sim))
 		}
-		s.w.checker.onLeaderReady(s.w.now)
+		s.sim.checker.onLeaderReady(s.sim.now)
 		s.tick(s.leaderEpoch)
 	}
-	for i, a := range e.attempts {
-		if ours && a.isWaiting() && s.w.injected != AnswerBeforeCommit {
-			a.answer(resultOf(&s.output, i))
+	for i, t := range e.tries {
+		if ours && t.isWaiting() && s.sim.bug != AnswerBeforeCommit {
+			t.answer(resultOf(&s.output, i))
 		}
-		s.resubmitLater(a)
+		s.resubmitLater(t)
 	}
 	s.proposeBatch()
 }
@@ -252,13 +252,13 @@ func resultOf(out *command.Output, i int) []byte {
 
 // resubmitLater simulates a duplicated message: it may deliver a committed command again, up to 40 s later. The
 // command's id may have expired by then.
-func (s *shard) resubmitLater(a *attempt) {
-	w := s.w
-	if !w.hits(DuplicatedCommands, s.random) {
+func (s *shard) resubmitLater(t *try) {
+	sim := s.sim
+	if !sim.faultHits(DuplicatedCommands, s.random) {
 		return
 	}
-	again := &attempt{packed: a.packed}
-	w.after(time.Duration(s.random.IntN(40_000))*time.Millisecond, func() {
+	again := &try{encoded: t.encoded}
+	sim.after(time.Duration(s.random.IntN(40_000))*time.Millisecond, func() {
 		if s.leader >= 0 {
 			s.receive(again, s.members[s.leader].name)
 		}
@@ -266,19 +266,19 @@ func (s *shard) resubmitLater(a *attempt) {
 }
 
 func (s *shard) apply(e *entry) {
-	w := s.w
-	s.buffer = append(command.BeginEntry(s.buffer), e.packed...)
-	s.buffer = command.FinishEntry(s.buffer, e.step, e.wallMs, e.count)
+	sim := s.sim
+	s.buffer = append(command.BeginEntry(s.buffer), e.encoded...)
+	s.buffer = command.FinishEntry(s.buffer, e.clockStep, e.wallMs, e.count)
 	s.index++
 	s.output.Answer = true
 	s.machine.Apply(s.index, s.buffer, &s.output)
-	w.counts.Entries++
-	w.counts.Commands += e.count
-	w.trace("entry", s.members[max(e.leader, 0)].name, s.index, uint64(e.step))
-	w.hash.Write(s.output.Results)
+	sim.counts.Entries++
+	sim.counts.Commands += e.count
+	sim.trace("entry", s.members[max(e.leader, 0)].name, s.index, uint64(e.clockStep))
+	sim.hash.Write(s.output.Results)
 	silent := command.Output{}
 	s.reference.Apply(s.index, s.buffer, &silent)
-	w.checker.onApplied(e, s)
+	sim.checker.onApplied(e, s)
 }
 
 // snapshot returns a snapshot of the machine.
@@ -287,7 +287,7 @@ func (s *shard) snapshot() []byte {
 	defer view.Release()
 	var b bytes.Buffer
 	if _, err := view.WriteTo(&b); err != nil {
-		s.w.fail(CheckSnapshot, "the snapshot cannot be written: %v", err)
+		s.sim.fail(CheckSnapshot, "the snapshot cannot be written: %v", err)
 	}
 	return b.Bytes()
 }
@@ -303,48 +303,48 @@ func (s *shard) restore() {
 	snapshot := s.snapshot()
 	restored, err := fsm.Restore(fsm.Config{Shard: shardID, OutcomesMax: 1 << 12}, bytes.NewReader(snapshot))
 	if err != nil {
-		s.w.fail(CheckSnapshot, "the snapshot cannot be read: %v", err)
+		s.sim.fail(CheckSnapshot, "the snapshot cannot be read: %v", err)
 		return
 	}
-	if s.w.injected == StaleSnapshot && s.w.checker.snapshot != nil {
-		restored, _ = fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(s.w.checker.snapshot))
+	if s.sim.bug == StaleSnapshot && s.sim.checker.staleSnapshot != nil {
+		restored, _ = fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(s.sim.checker.staleSnapshot))
 	}
 	damaged := bytes.Clone(snapshot)
 	damaged[s.index*7919%uint64(len(damaged))] ^= 1
 	if _, err := fsm.Restore(fsm.Config{Shard: shardID}, bytes.NewReader(damaged)); err == nil {
-		s.w.fail(CheckSnapshot, "a snapshot with a flipped bit was accepted")
+		s.sim.fail(CheckSnapshot, "a snapshot with a flipped bit was accepted")
 	}
 	digest := digestOf(restored)
 	if digest != digestOf(s.machine) {
-		s.w.fail(CheckSnapshot, "the state of entry %d changed in a restore", s.index)
+		s.sim.fail(CheckSnapshot, "the state of entry %d changed in a restore", s.index)
 	}
-	s.w.hash.Write(digest[:])
+	s.sim.hash.Write(digest[:])
 	s.machine = restored
 }
 
-// loseLeader ends the current leadership. Entries in flight are committed, lost, or committed later; their callers do
-// not learn which.
+// loseLeader ends the current leadership. Each entry in flight is committed now, later or never; its callers do not
+// learn which.
 func (s *shard) loseLeader(dies bool, after time.Duration) {
 	if s.leader < 0 {
 		return
 	}
-	random := newRandom(s.w.plan.Seed, 9+s.leaderEpoch<<8)
-	was, flight := s.members[s.leader], s.inFlight
-	s.w.trace("leader lost", was.name, s.term, uint64(len(flight)))
+	random := newRandom(s.sim.plan.Seed, 9+s.leaderEpoch<<8)
+	oldLeader, inFlight := s.members[s.leader], s.inFlight
+	s.sim.trace("leader lost", oldLeader.name, s.term, uint64(len(inFlight)))
 	s.leader, s.serving, s.isolated, s.inFlight = -1, false, false, nil
 	s.leaderEpoch++
 	queue := s.queue
 	s.queue = nil
 	if dies {
-		was.down = true
-		s.w.after(seconds(random, 1, 4), func() {
-			was.down, was.steps, was.monotonic = false, holdclock.Clock{}, time.Duration(1+random.IntN(1000))*time.Second
+		oldLeader.down = true
+		s.sim.after(seconds(random, 1, 4), func() {
+			oldLeader.down, oldLeader.holdClock, oldLeader.monotonicOffset = false, holdclock.Clock{}, time.Duration(1+random.IntN(1000))*time.Second
 		})
 	}
 	// Commit a random prefix of the in-flight entries, as if it had reached a majority. The rest are committed later or
 	// never.
-	kept := random.IntN(len(flight) + 1)
-	for i, e := range flight {
+	kept := random.IntN(len(inFlight) + 1)
+	for i, e := range inFlight {
 		e.leaderLost = true
 		switch {
 		case i < kept:
@@ -352,14 +352,14 @@ func (s *shard) loseLeader(dies bool, after time.Duration) {
 		case len(s.lateEntries) < lateEntriesMax && !dies && !e.barrier:
 			s.lateEntries = append(s.lateEntries, e)
 		}
-		for _, a := range e.attempts {
-			a.onLeaderLost(dies, true)
+		for _, t := range e.tries {
+			t.onLeaderLost(dies, true)
 		}
 	}
-	for _, a := range queue {
-		a.onLeaderLost(dies, false)
+	for _, t := range queue {
+		t.onLeaderLost(dies, false)
 	}
-	was.leader = ""
+	oldLeader.leader = ""
 	s.elect(after)
 }
 
@@ -370,10 +370,10 @@ func (s *shard) answerEarly(e *entry) {
 		return
 	}
 	out := command.Output{Answer: true}
-	m.Apply(s.index+1, command.FinishEntry(append(command.BeginEntry(nil), e.packed...), e.step, e.wallMs, e.count), &out)
-	for i, a := range e.attempts {
-		if a.isWaiting() {
-			a.answer(resultOf(&out, i))
+	m.Apply(s.index+1, command.FinishEntry(append(command.BeginEntry(nil), e.encoded...), e.clockStep, e.wallMs, e.count), &out)
+	for i, t := range e.tries {
+		if t.isWaiting() {
+			t.answer(resultOf(&out, i))
 		}
 	}
 }

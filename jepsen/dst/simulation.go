@@ -17,13 +17,13 @@ import (
 
 // simulation is one run of a plan.
 type simulation struct {
-	plan     Plan
-	injected Bug
-	ctx      context.Context
+	plan Plan
+	bug  Bug
+	ctx  context.Context
 
 	now          time.Duration // true time since the start; members' clocks can differ from it
 	queue        []event       // earliest first
-	serial       uint64        // number of events scheduled so far; a source of unique ids
+	lastID       uint64        // a counter that is used for unique ids
 	coroutines   []*coroutine
 	activeVisits int // number of buyers that have not finished
 
@@ -44,15 +44,17 @@ type simulation struct {
 	violation  *Violation
 }
 
+// Counts are the statistics of one run.
 type Counts struct {
-	Events   int // simulation events executed
-	Entries  int
-	Commands int
-	Calls    int // calls to the provider
-	Faults   int // faults injected
-	Orders   int
+	Events        int // simulation events executed
+	Entries       int
+	Commands      int
+	ProviderCalls int
+	Faults        int // faults injected
+	Orders        int
 }
 
+// Violation is a failed check, with the virtual time at which it failed.
 type Violation struct {
 	Check  string        `json:"check"`
 	Detail string        `json:"detail"`
@@ -64,17 +66,17 @@ func (v Violation) String() string {
 }
 
 // fail records the first violation; the run ends with it.
-func (w *simulation) fail(check, format string, args ...any) {
-	if w.violation == nil {
-		w.violation = &Violation{Check: check, Detail: fmt.Sprintf(format, args...), At: w.now}
-		w.trace("VIOLATION", check, 0, 0)
+func (sim *simulation) fail(check, format string, args ...any) {
+	if sim.violation == nil {
+		sim.violation = &Violation{Check: check, Detail: fmt.Sprintf(format, args...), At: sim.now}
+		sim.trace("VIOLATION", check, 0, 0)
 	}
 }
 
 // onPanic records a panic from a failed assertion as a violation, and re-raises any other panic.
-func (w *simulation) onPanic(r any) {
+func (sim *simulation) onPanic(r any) {
 	if a, ok := r.(*invariant.Error); ok {
-		w.fail("assertion", "%s", a.Message)
+		sim.fail("assertion", "%s", a.Message)
 		return
 	}
 	panic(r)
@@ -88,56 +90,57 @@ type event struct {
 }
 
 // after schedules a function to run when d of virtual time has passed.
-func (w *simulation) after(d time.Duration, do func()) {
-	w.serial++
-	at := w.now + max(d, 0)
-	i := sort.Search(len(w.queue), func(i int) bool { return w.queue[i].at > at })
-	w.queue = slices.Insert(w.queue, i, event{at, do})
+func (sim *simulation) after(d time.Duration, do func()) {
+	sim.lastID++
+	at := sim.now + max(d, 0)
+	i := sort.Search(len(sim.queue), func(i int) bool { return sim.queue[i].at > at })
+	sim.queue = slices.Insert(sim.queue, i, event{at, do})
 }
 
 // run executes the scheduled events in order, up to the given time. It stops early at the first violation.
-func (w *simulation) run(until time.Duration) {
-	for w.violation == nil && len(w.queue) > 0 && w.queue[0].at <= until {
-		e := w.queue[0]
-		w.queue = w.queue[1:]
-		w.now = e.at
-		w.counts.Events++
+func (sim *simulation) run(until time.Duration) {
+	for sim.violation == nil && len(sim.queue) > 0 && sim.queue[0].at <= until {
+		e := sim.queue[0]
+		sim.queue = sim.queue[1:]
+		sim.now = e.at
+		sim.counts.Events++
 		e.do()
 	}
-	if w.violation == nil {
-		w.now = max(w.now, until)
+	if sim.violation == nil {
+		sim.now = max(sim.now, until)
 	}
 }
 
 // close ends all suspended coroutines.
-func (w *simulation) close() {
-	for _, f := range w.coroutines {
-		f.kill()
+func (sim *simulation) close() {
+	for _, co := range sim.coroutines {
+		co.kill()
 	}
 }
 
 // trace records one step of the simulation in the trace and its hash: what happened, to whom, and two numeric details.
-func (w *simulation) trace(what, who string, a, b uint64) {
-	line := binary.LittleEndian.AppendUint64(make([]byte, 0, 96), uint64(w.now))
+func (sim *simulation) trace(what, who string, a, b uint64) {
+	line := binary.LittleEndian.AppendUint64(make([]byte, 0, 96), uint64(sim.now))
 	line = append(append(line, what...), who...)
 	line = binary.LittleEndian.AppendUint64(line, a)
-	w.hash.Write(binary.LittleEndian.AppendUint64(line, b))
-	if w.keepTrace {
-		w.traceLines = append(w.traceLines, fmt.Sprintf("%10.6f  %-28s %-14s %d %d", w.now.Seconds(), what, who, a, b))
+	sim.hash.Write(binary.LittleEndian.AppendUint64(line, b))
+	if sim.keepTrace {
+		sim.traceLines = append(sim.traceLines, fmt.Sprintf("%10.6f  %-28s %-14s %d %d", sim.now.Seconds(), what, who, a, b))
 	}
 }
 
-// newRandom returns an independent source of randomness for each pair of numbers.
-func newRandom(seed, a uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, a)) }
+// newRandom returns a source of randomness. Each part of the simulation passes its own stream number, so that the parts
+// get independent random numbers from the same seed.
+func newRandom(seed, stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
 
 // randomPart returns the random part of a hold's id. It does not change when other steps are removed from the plan.
 func randomPart(id holdfast.HoldID) uint64 { return binary.LittleEndian.Uint64(id[6:]) }
 
-// randomFor returns a new random source for a subject, such as one payment, which the argument identifies. The source
-// depends only on the plan's seed, the subject, and the number of earlier calls for that subject.
-func (w *simulation) randomFor(about uint64) *rand.Rand {
-	w.randomUses[about]++
-	return newRandom(w.plan.Seed+w.randomUses[about], about)
+// randomFor returns a new random source for a subject, such as one payment. The source depends only on the plan's seed,
+// the subject, and the number of earlier calls for that subject.
+func (sim *simulation) randomFor(subject uint64) *rand.Rand {
+	sim.randomUses[subject]++
+	return newRandom(sim.plan.Seed+sim.randomUses[subject], subject)
 }
 
 // faultWindow describes a temporary fault by its end time (until) and its severity (size).
@@ -146,19 +149,20 @@ type faultWindow struct {
 	size  int
 }
 
-// active reports whether a fault of kind k is in effect now.
-func (w *simulation) active(k Kind) bool { return w.now < w.faults[k].until }
+// faultActive reports whether a fault of kind k is in effect now.
+func (sim *simulation) faultActive(k Kind) bool { return sim.now < sim.faults[k].until }
 
-// hits decides at random whether a fault of kind k affects a message now. Its size is the probability in percent.
-func (w *simulation) hits(k Kind, r *rand.Rand) bool {
-	return w.active(k) && r.IntN(100) < w.faults[k].size
+// faultHits decides at random whether a fault of kind k affects a message now. The fault's size is the probability in
+// percent.
+func (sim *simulation) faultHits(k Kind, r *rand.Rand) bool {
+	return sim.faultActive(k) && r.IntN(100) < sim.faults[k].size
 }
 
 // networkDelay randomly picks how long a message takes.
-func (w *simulation) networkDelay(r *rand.Rand) time.Duration {
+func (sim *simulation) networkDelay(r *rand.Rand) time.Duration {
 	d := 200*time.Microsecond + time.Duration(r.IntN(1800))*time.Microsecond
-	if w.active(SlowNetwork) {
-		d += time.Duration(r.IntN(w.faults[SlowNetwork].size*1000+1)) * time.Microsecond
+	if sim.faultActive(SlowNetwork) {
+		d += time.Duration(r.IntN(sim.faults[SlowNetwork].size*1000+1)) * time.Microsecond
 	}
 	return d
 }
@@ -173,4 +177,4 @@ const (
 
 var startTime = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-func (w *simulation) wall() time.Time { return startTime.Add(w.now) }
+func (sim *simulation) wallClock() time.Time { return startTime.Add(sim.now) }

@@ -20,10 +20,10 @@ import (
 // worker simulates a payment worker process. It fetches pending tasks (effects), such as captures and refunds, from the
 // leader, and executes them with the real code of package settlement.
 type worker struct {
-	w               *simulation
+	sim             *simulation
 	name            string
 	random          *rand.Rand
-	caller          *clusterClient
+	client          *clusterClient
 	inFlightEffects []holdfast.EffectID
 	coroutines      []*coroutine
 	pollNumber      uint64
@@ -32,8 +32,8 @@ type worker struct {
 	// rateLimited is set when the provider rate-limits a request. The worker tells the leader when it next asks for
 	// permission to call the provider.
 	rateLimited   bool
-	spareBudget   *payment.RateBudget
-	spareBudgetAt time.Duration
+	spareBudget   *payment.RateBudget // a small rate limit of the worker's own, used while there is no leader
+	spareBudgetAt time.Duration       // when spareBudget was last refilled
 }
 
 // These constants mirror those of package settlement.
@@ -49,69 +49,69 @@ const (
 // providerLimits are deliberately low, so that the simulation exercises rate limiting.
 var providerLimits = payment.Limits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
-// startWorker starts a worker process. A restarted worker keeps its name. The life argument differs for each restart,
-// so that the new process gets different random numbers.
-func (w *simulation) startWorker(place int, life uint64) {
-	k := &worker{w: w, name: "settle" + string(rune('a'+place)), random: newRandom(w.plan.Seed, 1<<33+uint64(place)<<16+life),
-		spareBudget: payment.NewRateBudget(payment.Limits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: w.now}
-	k.caller = w.newCaller(k.name, uint64(place)<<16+life)
-	w.workers[place] = k
-	w.after(time.Duration(k.random.IntN(200))*time.Millisecond, k.poll)
+// startWorker starts a worker process. A restarted worker keeps its name. incarnation differs for each restart, so that
+// the new process gets different random numbers.
+func (sim *simulation) startWorker(index int, incarnation uint64) {
+	wk := &worker{sim: sim, name: "settle" + string(rune('a'+index)), random: newRandom(sim.plan.Seed, 1<<33+uint64(index)<<16+incarnation),
+		spareBudget: payment.NewRateBudget(payment.Limits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: sim.now}
+	wk.client = sim.newClusterClient(wk.name, uint64(index)<<16+incarnation)
+	sim.workers[index] = wk
+	sim.after(time.Duration(wk.random.IntN(200))*time.Millisecond, wk.poll)
 }
 
 // maybeDie marks a point at which the worker can crash. It counts dieIn down, and kills the worker at zero.
-func (k *worker) maybeDie(f *coroutine) {
-	if k.dieIn == 0 {
+func (wk *worker) maybeDie(co *coroutine) {
+	if wk.dieIn == 0 {
 		return
 	}
-	if k.dieIn--; k.dieIn == 0 {
-		k.die()
-		f.die()
+	if wk.dieIn--; wk.dieIn == 0 {
+		wk.die()
+		co.die()
 	}
 }
 
 // die ends the process and everything that it was doing.
-func (k *worker) die() {
-	if k.dead {
+func (wk *worker) die() {
+	if wk.dead {
 		return
 	}
-	k.dead, k.caller.dead = true, true
-	k.w.trace("worker dies", k.name, uint64(len(k.inFlightEffects)), 0)
-	for _, f := range k.coroutines {
-		f.kill()
+	wk.dead, wk.client.dead = true, true
+	wk.sim.trace("worker dies", wk.name, uint64(len(wk.inFlightEffects)), 0)
+	for _, co := range wk.coroutines {
+		co.kill()
 	}
 }
 
-func (k *worker) spawn(random *rand.Rand, body func(f *coroutine)) {
-	k.coroutines = slices.DeleteFunc(k.coroutines, func(f *coroutine) bool { return f.finished })
-	k.coroutines = append(k.coroutines, k.w.spawn(random, body))
+func (wk *worker) spawn(random *rand.Rand, body func(co *coroutine)) {
+	wk.coroutines = slices.DeleteFunc(wk.coroutines, func(co *coroutine) bool { return co.finished })
+	wk.coroutines = append(wk.coroutines, wk.sim.spawn(random, body))
 }
 
 // poll periodically asks the leader for pending tasks, such as captures and refunds.
-func (k *worker) poll() {
-	if k.dead {
+func (wk *worker) poll() {
+	if wk.dead {
 		return
 	}
-	w := k.w
-	w.after(pollEvery+time.Duration(k.random.IntN(50))*time.Millisecond, k.poll)
-	s := w.shard
-	if s.leader < 0 || !s.serving || s.isolated || w.hits(LostRequests, k.random) {
+	sim := wk.sim
+	sim.after(pollEvery+time.Duration(wk.random.IntN(50))*time.Millisecond, wk.poll)
+	s := sim.shard
+	if s.leader < 0 || !s.serving || s.isolated || sim.faultHits(LostRequests, wk.random) {
 		return
 	}
-	k.pollNumber++
+	wk.pollNumber++
 	m := s.members[s.leader]
 	kinds := uint32(1<<holdfast.EffectCheckStatus | 1<<holdfast.EffectCapture | 1<<holdfast.EffectVoid | 1<<holdfast.EffectRefund)
-	given := m.leases.Due(s.machine, m.monotonic+w.now, outbox.Query{Worker: k.name, Number: k.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
-		Kinds: kinds, Max: inFlightEffectsMax - len(k.inFlightEffects), InProgress: k.inFlightEffects})
-	w.checker.checkLeases(w, m)
-	if len(given) == 0 || w.hits(LostAnswers, k.random) {
+	given := m.leases.Due(s.machine, m.monotonicOffset+sim.now, outbox.Query{Worker: wk.name, Number: wk.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
+		Kinds: kinds, Max: inFlightEffectsMax - len(wk.inFlightEffects), InProgress: wk.inFlightEffects})
+	sim.checker.checkLeases(sim, m)
+	if len(given) == 0 || sim.faultHits(LostAnswers, wk.random) {
 		return
 	}
-	w.after(w.networkDelay(k.random), func() {
+	sim.after(sim.networkDelay(wk.random), func() {
 		for _, e := range given {
-			if !k.dead && !slices.Contains(k.inFlightEffects, e.ID) {
-				k.inFlightEffects = append(k.inFlightEffects, e.ID)
-				k.spawn(w.randomFor(randomPart(e.Hold)+uint64(e.Attempt)<<8+uint64(e.Kind)), func(f *coroutine) { k.execute(f, e) })
+			if !wk.dead && !slices.Contains(wk.inFlightEffects, e.ID) {
+				wk.inFlightEffects = append(wk.inFlightEffects, e.ID)
+				wk.spawn(sim.randomFor(randomPart(e.Hold)+uint64(e.Attempt)<<8+uint64(e.Kind)), func(co *coroutine) { wk.execute(co, e) })
 			}
 		}
 	})
@@ -119,85 +119,85 @@ func (k *worker) poll() {
 
 // execute carries out one effect, such as a capture or refund. Its requests time out when the worker's lease on the
 // effect expires.
-func (k *worker) execute(f *coroutine, e fsm.EffectView) {
-	w := k.w
-	f.deadline = w.now + outbox.LeaseTTL
-	w.trace("effect "+e.Kind.String(), k.name, uint64(e.ID), uint64(e.Attempt))
-	k.maybeDie(f)
-	if err := k.executor(f).Handle(w.ctx, clientEffect(e), clusterIdentity); err != nil {
-		f.sleep(errorPause)
+func (wk *worker) execute(co *coroutine, e fsm.EffectView) {
+	sim := wk.sim
+	co.deadline = sim.now + outbox.LeaseTTL
+	sim.trace("effect "+e.Kind.String(), wk.name, uint64(e.ID), uint64(e.Attempt))
+	wk.maybeDie(co)
+	if err := wk.executor(co).Handle(sim.ctx, clientEffect(e), clusterIdentity); err != nil {
+		co.sleep(errorPause)
 	}
-	k.inFlightEffects = slices.DeleteFunc(k.inFlightEffects, func(id holdfast.EffectID) bool { return id == e.ID })
+	wk.inFlightEffects = slices.DeleteFunc(wk.inFlightEffects, func(id holdfast.EffectID) bool { return id == e.ID })
 }
 
 // onWebhook processes a webhook in a new coroutine. When that ends, it calls answer with true if the webhook is
 // acknowledged, or with false if the provider must resend it.
-func (k *worker) onWebhook(i *storedPayment, h payment.WebhookEvent, answer func(taken bool)) {
-	taken := k.w.injected == WebhookAcknowledgedEarly
-	k.spawn(k.w.randomFor(randomPart(i.Key.Hold)+uint64(i.Key.Attempt)<<8), func(f *coroutine) {
-		f.ended = func() { answer(taken) }
-		f.deadline = k.w.now + webhookTimeout
-		k.w.trace("webhook", k.name, uint64(h.Kind), 0)
-		err := k.executor(f).HandleWebhook(k.w.ctx, h)
-		taken = k.w.injected == WebhookAcknowledgedEarly || err == nil || errors.Is(err, settlement.ErrForeignPayment)
+func (wk *worker) onWebhook(stored *storedPayment, webhook payment.WebhookEvent, answer func(acknowledged bool)) {
+	acknowledged := wk.sim.bug == WebhookAcknowledgedEarly
+	wk.spawn(wk.sim.randomFor(randomPart(stored.Key.Hold)+uint64(stored.Key.Attempt)<<8), func(co *coroutine) {
+		co.onEnd = func() { answer(acknowledged) }
+		co.deadline = wk.sim.now + webhookTimeout
+		wk.sim.trace("webhook", wk.name, uint64(webhook.Kind), 0)
+		err := wk.executor(co).HandleWebhook(wk.sim.ctx, webhook)
+		acknowledged = wk.sim.bug == WebhookAcknowledgedEarly || err == nil || errors.Is(err, settlement.ErrForeignPayment)
 	})
 }
 
 // executor returns a real settlement.Executor, connected to the simulated cluster and provider.
-func (k *worker) executor(f *coroutine) *settlement.Executor {
-	w := k.w
+func (wk *worker) executor(co *coroutine) *settlement.Executor {
+	sim := wk.sim
 	return &settlement.Executor{
-		Cluster: &settleClient{f: f, c: k.caller}, Provider: &providerClient{f: f, b: w.provider}, Stats: &w.stats, Log: silent, Now: w.wall,
+		Cluster: &settlementClient{co: co, client: wk.client}, Provider: &providerClient{co: co, provider: sim.provider}, Stats: &sim.stats, Log: discardLogger, Now: sim.wallClock,
 		Account:  func(context.Context) (string, error) { return accountID, nil },
 		Identity: func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error) { return clusterIdentity, nil },
 		Call: func(ctx context.Context, class payment.Class, _ string, call func(context.Context) error) error {
-			k.maybeDie(f)
-			if err := k.awaitPermit(f, class); err != nil {
+			wk.maybeDie(co)
+			if err := wk.awaitPermit(co, class); err != nil {
 				return err
 			}
 			err := call(ctx)
 			if payment.KindOf(err) == payment.RateLimited {
-				k.rateLimited = true
+				wk.rateLimited = true
 			}
-			k.maybeDie(f)
+			wk.maybeDie(co)
 			return err
 		},
 		Command: func(ctx context.Context, _ string, send func(context.Context) error) error {
-			k.maybeDie(f)
+			wk.maybeDie(co)
 			err := send(ctx)
-			k.maybeDie(f)
+			wk.maybeDie(co)
 			return err
 		},
 	}
 }
 
 var (
-	silent          = slog.New(slog.DiscardHandler)
+	discardLogger   = slog.New(slog.DiscardHandler)
 	clusterIdentity = client.ClusterIdentity{Cluster: clusterName}
 )
 
 // awaitPermit waits until the leader's rate limiter allows one call to the provider. After spareBudgetAfter without a
 // leader, it falls back to the worker's own small spareBudget.
-func (k *worker) awaitPermit(f *coroutine, class payment.Class) error {
-	w := k.w
-	began := w.now
-	for f.deadline == 0 || w.now < f.deadline {
+func (wk *worker) awaitPermit(co *coroutine, class payment.Class) error {
+	sim := wk.sim
+	began := sim.now
+	for co.deadline == 0 || sim.now < co.deadline {
 		var want, given payment.Permits
 		want[class] = 1
-		if s := w.shard; s.leader >= 0 && s.serving {
+		if s := sim.shard; s.leader >= 0 && s.serving {
 			m := s.members[s.leader]
-			given = m.budgets.Grant(m.monotonic+w.now, outbox.PermitRequest{Account: accountID, Limits: providerLimits, Want: want, Limited: k.rateLimited}).Permits
-			k.rateLimited = false
-		} else if w.now-began > spareBudgetAfter {
-			k.spareBudget.Refill(w.now - k.spareBudgetAt)
-			k.spareBudgetAt = w.now
-			given = k.spareBudget.Grant(want)
+			given = m.budgets.Grant(m.monotonicOffset+sim.now, outbox.PermitRequest{Account: accountID, Limits: providerLimits, Want: want, Limited: wk.rateLimited}).Permits
+			wk.rateLimited = false
+		} else if sim.now-began > spareBudgetAfter {
+			wk.spareBudget.Refill(sim.now - wk.spareBudgetAt)
+			wk.spareBudgetAt = sim.now
+			given = wk.spareBudget.Grant(want)
 		}
 		if given[class] > 0 {
-			w.checker.onPermit(w)
+			sim.checker.onPermit(sim)
 			return nil
 		}
-		f.sleep(permitRetryPause)
+		co.sleep(permitRetryPause)
 	}
 	return &payment.Error{Kind: payment.RateLimited, Op: class.String(), Message: "no permit from the provider's rate budget in time; nothing was sent"}
 }
@@ -213,18 +213,18 @@ func clientEffect(e fsm.EffectView) client.Effect {
 	return x
 }
 
-// settleClient is a settlement.Cluster that sends a coroutine's commands to the simulated shard.
-type settleClient struct {
-	f *coroutine
-	c *clusterClient
+// settlementClient is a settlement.Cluster that sends a coroutine's commands to the simulated shard.
+type settlementClient struct {
+	co     *coroutine
+	client *clusterClient
 }
 
-var _ settlement.Cluster = (*settleClient)(nil)
+var _ settlement.Cluster = (*settlementClient)(nil)
 
 // submit sends a command, and returns a refusal as an error, as the client does.
-func (d *settleClient) submit(cmd command.Command) (command.Result, error) {
+func (sc *settlementClient) submit(cmd command.Command) (command.Result, error) {
 	r := request{}
-	result, failure := d.c.submit(d.f, &r, cmd)
+	result, failure := sc.client.submit(sc.co, &r, cmd)
 	if failure != nil {
 		return result, failure
 	}
@@ -234,39 +234,39 @@ func (d *settleClient) submit(cmd command.Command) (command.Result, error) {
 	return result, nil
 }
 
-func (d *settleClient) Locate(_ context.Context, event client.EventRef) (client.EventRef, error) {
+func (sc *settlementClient) Locate(_ context.Context, event client.EventRef) (client.EventRef, error) {
 	if event.ID != eventID {
 		return event, &holdfast.Error{Kind: holdfast.NotFound}
 	}
 	return client.EventRef{ID: eventID, Shard: shardID}, nil
 }
 
-func (d *settleClient) Sell(_ context.Context, q client.SellRequest) (client.Order, error) {
-	result, err := d.submit(&command.Sell{Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment, Mode: q.Mode, Account: q.Account,
-		CaptureBeforeMs: max(q.CaptureBefore.UnixMilli(), 0)})
+func (sc *settlementClient) Sell(_ context.Context, req client.SellRequest) (client.Order, error) {
+	result, err := sc.submit(&command.Sell{Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment, Mode: req.Mode, Account: req.Account,
+		CaptureBeforeMs: max(req.CaptureBefore.UnixMilli(), 0)})
 	if err != nil {
 		return client.Order{}, err
 	}
-	return client.Order{ID: q.Hold.Order(), Event: q.Event, Amount: q.Amount, SaleKind: q.SaleKind, Payment: q.Payment, Attempt: q.Attempt, State: result.OrderState}, nil
+	return client.Order{ID: req.Hold.Order(), Event: req.Event, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt, State: result.OrderState}, nil
 }
 
-func (d *settleClient) ReportPaymentFailure(_ context.Context, q client.AttemptRef) error {
-	_, err := d.submit(&command.FailPayment{Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment})
+func (sc *settlementClient) ReportPaymentFailure(_ context.Context, req client.AttemptRef) error {
+	_, err := sc.submit(&command.FailPayment{Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
 	return err
 }
 
-func (d *settleClient) ReportUnmatchedPayment(_ context.Context, q client.UnmatchedPayment) error {
-	_, err := d.submit(&command.ReportUnmatchedPayment{Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment, Amount: q.Amount, Captured: q.Captured, Mode: q.Mode, Account: q.Account})
+func (sc *settlementClient) ReportUnmatchedPayment(_ context.Context, req client.UnmatchedPayment) error {
+	_, err := sc.submit(&command.ReportUnmatchedPayment{Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
 	return err
 }
 
-func (d *settleClient) ReportRefunds(_ context.Context, q client.RefundReport) error {
-	_, err := d.submit(&command.ReportRefunds{Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, Code: q.Code[:min(len(q.Code), command.CodeBytesMax)]})
+func (sc *settlementClient) ReportRefunds(_ context.Context, req client.RefundReport) error {
+	_, err := sc.submit(&command.ReportRefunds{Payment: req.Payment, Refunded: req.Refunded, RecordedMinor: req.RecordedMinor, Code: req.Code[:min(len(req.Code), command.CodeBytesMax)]})
 	return err
 }
 
-func (d *settleClient) GetOrder(_ context.Context, event client.EventRef, id holdfast.OrderID, _ ...client.ReadOption) (client.Order, error) {
-	s := d.c.w.shard
+func (sc *settlementClient) GetOrder(_ context.Context, event client.EventRef, id holdfast.OrderID, _ ...client.ReadOption) (client.Order, error) {
+	s := sc.client.sim.shard
 	if s.leader < 0 || !s.serving {
 		return client.Order{}, &holdfast.Error{Kind: holdfast.Unavailable}
 	}
@@ -277,12 +277,12 @@ func (d *settleClient) GetOrder(_ context.Context, event client.EventRef, id hol
 	return client.Order{ID: id, Event: event, Payment: o.Payment, CapturedMinor: o.Ledger.Captured, RefundedMinor: o.Ledger.Refunded, State: o.State}, nil
 }
 
-func (d *settleClient) ReportDispute(_ context.Context, q client.DisputeRequest) error {
-	_, err := d.submit(&command.Dispute{Payment: q.Payment, State: q.State, Amount: q.Amount})
+func (sc *settlementClient) ReportDispute(_ context.Context, req client.DisputeRequest) error {
+	_, err := sc.submit(&command.Dispute{Payment: req.Payment, State: req.State, Amount: req.Amount})
 	return err
 }
 
-func (d *settleClient) ReportEffect(_ context.Context, q client.EffectReport) error {
-	_, err := d.submit(&command.AckEffect{Effect: q.Effect, Result: q.Result, Payment: q.Payment, Amount: q.Amount, Code: q.Code[:min(len(q.Code), command.CodeBytesMax)]})
+func (sc *settlementClient) ReportEffect(_ context.Context, req client.EffectReport) error {
+	_, err := sc.submit(&command.AckEffect{Effect: req.Effect, Result: req.Result, Payment: req.Payment, Amount: req.Amount, Code: req.Code[:min(len(req.Code), command.CodeBytesMax)]})
 	return err
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// EDN writes the history in the EDN format of the original Jepsen tools: one map per line, ordered by time. Each
+// WriteEDN writes the history in the EDN format of the original Jepsen tools: one map per line, ordered by time. Each
 // :invoke is followed by :ok, :fail (refused) or :info (unknown outcome). Faults appear as operations of the :nemesis
 // process.
-func (h *History) EDN(to io.Writer) error {
+func (h *History) WriteEDN(to io.Writer) error {
 	var events []ednEvent
 	for i := range h.Operations {
 		events = append(events, ednEvents(i, &h.Operations[i])...)
@@ -67,8 +67,8 @@ func ednEvents(number int, o *Operation) []ednEvent {
 func ednRequest(o *Operation) (asked string) {
 	if o.Selection != nil {
 		var wants []string
-		for _, b := range append([]Selection{*o.Selection}, o.MoreSelections...) {
-			wants = append(wants, fmt.Sprintf("{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %v}", b.Count, b.Section, b.Tier, b.Adjacent, b.General, b.Seats))
+		for _, selection := range append([]Selection{*o.Selection}, o.MoreSelections...) {
+			wants = append(wants, fmt.Sprintf("{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %v}", selection.Count, selection.Section, selection.Tier, selection.Adjacent, selection.General, selection.Seats))
 		}
 		asked += ", :wants [" + strings.Join(wants, " ") + "]"
 	}

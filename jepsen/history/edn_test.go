@@ -11,8 +11,8 @@ import (
 // times do not decrease, and for each process an :invoke is followed by one :ok, :fail or :info.
 func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 	var out strings.Builder
-	h := everything()
-	if err := h.EDN(&out); err != nil {
+	h := fullHistory()
+	if err := h.WriteEDN(&out); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
@@ -66,7 +66,7 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 
 type keyword string
 
-// readEDN parses one value from the start of s. It supports only the syntax that History.EDN produces.
+// readEDN parses one value from the start of s. It supports only the syntax that History.WriteEDN produces.
 func readEDN(s string) (value any, rest string, err error) {
 	switch s = strings.TrimLeft(s, " ,"); {
 	case s == "":

@@ -43,62 +43,62 @@ const Suffix = ".history.jsonl.gz"
 
 // line is one JSON line of a history file. Exactly one of its fields is set.
 type line struct {
-	History *headLine       `json:"history,omitempty"`
-	Op      *opLine         `json:"op,omitempty"`
-	Change  *Change         `json:"change,omitempty"`
-	Sight   *FullRead       `json:"sight,omitempty"`
-	Visit   *Visit          `json:"visit,omitempty"`
-	Poll    *Poll           `json:"poll,omitempty"`
-	WebHold *WebHold        `json:"web_hold,omitempty"`
-	Charge  *Charge         `json:"charge,omitempty"`
-	Refund  *Refund         `json:"refund,omitempty"`
-	Private *PersonalDataOp `json:"private,omitempty"`
-	Draw    *Draw           `json:"draw,omitempty"`
-	Differs *string         `json:"differs,omitempty"`
-	Fault   *Fault          `json:"fault,omitempty"`
-	Final   *finalLine      `json:"final,omitempty"`
-	Order   *orderLine      `json:"order,omitempty"`
-	End     *int            `json:"end,omitempty"`
+	History      *headLine       `json:"history,omitempty"`
+	Op           *opLine         `json:"op,omitempty"`
+	Change       *Change         `json:"change,omitempty"`
+	FullRead     *FullRead       `json:"sight,omitempty"`
+	Visit        *Visit          `json:"visit,omitempty"`
+	Poll         *Poll           `json:"poll,omitempty"`
+	WebHold      *WebHold        `json:"web_hold,omitempty"`
+	Charge       *Charge         `json:"charge,omitempty"`
+	Refund       *Refund         `json:"refund,omitempty"`
+	PersonalData *PersonalDataOp `json:"private,omitempty"`
+	Draw         *Draw           `json:"draw,omitempty"`
+	Difference   *string         `json:"differs,omitempty"`
+	Fault        *Fault          `json:"fault,omitempty"`
+	Final        *finalLine      `json:"final,omitempty"`
+	Order        *orderLine      `json:"order,omitempty"`
+	End          *int            `json:"end,omitempty"`
 }
 
 type headLine struct {
-	Form int `json:"form"`
+	Version int `json:"form"`
 	Head
 }
 
 // opLine is the compact encoding of an Operation; a history can contain millions.
 type opLine struct {
-	Client      int                   `json:"client"`
-	Kind        string                `json:"kind"`
-	Command     id                    `json:"command,omitzero"`
-	Hold        id                    `json:"hold,omitzero"`
-	Buyer       id                    `json:"buyer,omitzero"`
-	Seats       []holdfast.SeatIndex  `json:"seats,omitempty"`
-	Best        *Selection            `json:"best,omitempty"`
-	Also        []Selection           `json:"also,omitempty"`
-	Had         []holdfast.SeatIndex  `json:"had,omitempty"`
-	Sale        holdfast.SaleState    `json:"sale,omitempty"`
-	Put         *EventChange          `json:"put,omitempty"`
-	Attempt     holdfast.Attempt      `json:"attempt,omitempty"`
-	Call        time.Duration         `json:"call"`
-	Return      time.Duration         `json:"return,omitempty"`
-	Outcome     holdfast.Outcome      `json:"outcome,omitempty"`
-	Name        string                `json:"name,omitempty"` // name of the outcome, for human readers
-	Repeated    bool                  `json:"repeated,omitempty"`
-	Taken       []holdfast.SeatIndex  `json:"taken,omitempty"`
-	States      states                `json:"states,omitempty"`
-	Deadline    holdfast.Clock        `json:"deadline,omitempty"`
-	Amount      int64                 `json:"amount,omitempty"`
-	LogPosition *holdfast.LogPosition `json:"stamp,omitempty"`
-	Decided     *holdfast.LogPosition `json:"decided,omitempty"`
+	Client         int                   `json:"client"`
+	Kind           string                `json:"kind"`
+	Command        id                    `json:"command,omitzero"`
+	Hold           id                    `json:"hold,omitzero"`
+	Buyer          id                    `json:"buyer,omitzero"`
+	Seats          []holdfast.SeatIndex  `json:"seats,omitempty"`
+	Selection      *Selection            `json:"best,omitempty"`
+	MoreSelections []Selection           `json:"also,omitempty"`
+	PreviousSeats  []holdfast.SeatIndex  `json:"had,omitempty"`
+	Sale           holdfast.SaleState    `json:"sale,omitempty"`
+	EventChange    *EventChange          `json:"put,omitempty"`
+	Attempt        holdfast.Attempt      `json:"attempt,omitempty"`
+	Call           time.Duration         `json:"call"`
+	Return         time.Duration         `json:"return,omitempty"`
+	Outcome        holdfast.Outcome      `json:"outcome,omitempty"`
+	OutcomeName    string                `json:"name,omitempty"` // for human readers
+	Repeated       bool                  `json:"repeated,omitempty"`
+	Unavailable    []holdfast.SeatIndex  `json:"taken,omitempty"`
+	States         states                `json:"states,omitempty"`
+	Deadline       holdfast.Clock        `json:"deadline,omitempty"`
+	Amount         int64                 `json:"amount,omitempty"`
+	LogPosition    *holdfast.LogPosition `json:"stamp,omitempty"`
+	Committed      *holdfast.LogPosition `json:"decided,omitempty"`
 }
 
 type finalLine struct {
 	Clock    holdfast.Clock       `json:"clock"`
 	Seats    states               `json:"seats"`
 	Revision holdfast.Revision    `json:"revision"`
-	Read     holdfast.LogPosition `json:"read"`
-	Quiet    bool                 `json:"quiet,omitempty"`
+	Position holdfast.LogPosition `json:"read"`
+	Settled  bool                 `json:"quiet,omitempty"`
 	Logged   bool                 `json:"logged"`
 }
 
@@ -191,7 +191,7 @@ func (h *History) Write(to io.Writer) error {
 		put(line{Change: &h.Changes[i]})
 	}
 	for i := range h.FullReads {
-		put(line{Sight: &h.FullReads[i]})
+		put(line{FullRead: &h.FullReads[i]})
 	}
 	for i := range h.Visits {
 		put(line{Visit: &h.Visits[i]})
@@ -209,13 +209,13 @@ func (h *History) Write(to io.Writer) error {
 		put(line{Refund: &h.Refunds[i]})
 	}
 	for i := range h.PersonalData {
-		put(line{Private: &h.PersonalData[i]})
+		put(line{PersonalData: &h.PersonalData[i]})
 	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
 	}
 	for i := range h.Differences {
-		put(line{Differs: &h.Differences[i]})
+		put(line{Difference: &h.Differences[i]})
 	}
 	for i := range h.Faults {
 		put(line{Fault: &h.Faults[i]})
@@ -230,14 +230,14 @@ func (h *History) Write(to io.Writer) error {
 
 func newOpLine(o *Operation) *opLine {
 	l := &opLine{
-		Client: o.Client, Kind: o.Kind.String(), Command: id(o.Command), Hold: id(o.Hold), Buyer: id(o.Buyer), Seats: o.Seats, Best: o.Selection, Also: o.MoreSelections, Had: o.PreviousSeats, Sale: o.Sale, Put: o.EventChange,
-		Attempt: o.Attempt, Call: o.Call, Return: o.Return, Outcome: o.Outcome, Repeated: o.Repeated, Taken: o.Unavailable, States: o.States, Deadline: o.Deadline, Amount: o.Amount,
+		Client: o.Client, Kind: o.Kind.String(), Command: id(o.Command), Hold: id(o.Hold), Buyer: id(o.Buyer), Seats: o.Seats, Selection: o.Selection, MoreSelections: o.MoreSelections, PreviousSeats: o.PreviousSeats, Sale: o.Sale, EventChange: o.EventChange,
+		Attempt: o.Attempt, Call: o.Call, Return: o.Return, Outcome: o.Outcome, Repeated: o.Repeated, Unavailable: o.Unavailable, States: o.States, Deadline: o.Deadline, Amount: o.Amount,
 	}
 	if !o.Unknown() {
-		l.Name, l.LogPosition = o.Outcome.String(), &o.LogPosition
+		l.OutcomeName, l.LogPosition = o.Outcome.String(), &o.LogPosition
 	}
 	if o.Committed.Index != 0 {
-		l.Decided = &o.Committed
+		l.Committed = &o.Committed
 	}
 	return l
 }
@@ -245,15 +245,15 @@ func newOpLine(o *Operation) *opLine {
 func (l *opLine) operation() (o Operation, err error) {
 	o = Operation{
 		Command: holdfast.CommandID(l.Command), Hold: holdfast.HoldID(l.Hold), Buyer: holdfast.BuyerID(l.Buyer),
-		Client: l.Client, Seats: l.Seats, Selection: l.Best, MoreSelections: l.Also, PreviousSeats: l.Had, Sale: l.Sale, EventChange: l.Put,
+		Client: l.Client, Seats: l.Seats, Selection: l.Selection, MoreSelections: l.MoreSelections, PreviousSeats: l.PreviousSeats, Sale: l.Sale, EventChange: l.EventChange,
 		Attempt: l.Attempt, Call: l.Call, Return: l.Return,
-		Outcome: l.Outcome, Repeated: l.Repeated, Unavailable: l.Taken, States: l.States, Deadline: l.Deadline, Amount: l.Amount,
+		Outcome: l.Outcome, Repeated: l.Repeated, Unavailable: l.Unavailable, States: l.States, Deadline: l.Deadline, Amount: l.Amount,
 	}
 	if l.LogPosition != nil {
 		o.LogPosition = *l.LogPosition
 	}
-	if l.Decided != nil {
-		o.Committed = *l.Decided
+	if l.Committed != nil {
+		o.Committed = *l.Committed
 	}
 	for o.Kind = Hold; o.Kind.String() != l.Kind; o.Kind++ {
 		if o.Kind == kindEnd-1 {
@@ -305,8 +305,8 @@ func (h *History) addLine(n int, l *line) error {
 	switch {
 	case (n == 0) != (l.History != nil):
 		return errors.New("the history line must be the first, and only the first")
-	case l.History != nil && l.History.Form != formatVersion:
-		return fmt.Errorf("format version %d, expected %d", l.History.Form, formatVersion)
+	case l.History != nil && l.History.Version != formatVersion:
+		return fmt.Errorf("format version %d, expected %d", l.History.Version, formatVersion)
 	case l.History != nil:
 		h.Head = l.History.Head
 	case l.Op != nil:
@@ -315,8 +315,8 @@ func (h *History) addLine(n int, l *line) error {
 		return err
 	case l.Change != nil:
 		h.Changes = append(h.Changes, *l.Change)
-	case l.Sight != nil:
-		h.FullReads = append(h.FullReads, *l.Sight)
+	case l.FullRead != nil:
+		h.FullReads = append(h.FullReads, *l.FullRead)
 	case l.Visit != nil:
 		h.Visits = append(h.Visits, *l.Visit)
 	case l.Poll != nil:
@@ -327,17 +327,17 @@ func (h *History) addLine(n int, l *line) error {
 		h.Charges = append(h.Charges, *l.Charge)
 	case l.Refund != nil:
 		h.Refunds = append(h.Refunds, *l.Refund)
-	case l.Private != nil:
-		h.PersonalData = append(h.PersonalData, *l.Private)
+	case l.PersonalData != nil:
+		h.PersonalData = append(h.PersonalData, *l.PersonalData)
 	case l.Draw != nil:
 		h.Draw = l.Draw
-	case l.Differs != nil:
-		h.Differences = append(h.Differences, *l.Differs)
+	case l.Difference != nil:
+		h.Differences = append(h.Differences, *l.Difference)
 	case l.Fault != nil:
 		h.Faults = append(h.Faults, *l.Fault)
 	case l.Final != nil:
 		f := l.Final
-		h.Final = Final{Clock: f.Clock, Seats: f.Seats, Revision: f.Revision, Position: f.Read, Settled: f.Quiet, Logged: f.Logged, Orders: h.Final.Orders}
+		h.Final = Final{Clock: f.Clock, Seats: f.Seats, Revision: f.Revision, Position: f.Position, Settled: f.Settled, Logged: f.Logged, Orders: h.Final.Orders}
 	case l.Order != nil:
 		o := l.Order
 		h.Final.Orders = append(h.Final.Orders, Order{ID: holdfast.OrderID(o.ID), Buyer: holdfast.BuyerID(o.Buyer),

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// everything returns a history in which every field is set.
-func everything() *History {
+// fullHistory returns a history in which every field is set.
+func fullHistory() *History {
 	logPosition := holdfast.LogPosition{Shard: 1, Term: 2, Index: 3, Slot: 4, Clock: 5}
 	states, seats := []holdfast.SeatState{holdfast.Sold, holdfast.Free}, []holdfast.SeatIndex{0, 9}
 	return &History{
@@ -50,7 +50,7 @@ func everything() *History {
 }
 
 func TestAHistorySurvivesItsFile(t *testing.T) {
-	want, path := everything(), filepath.Join(t.TempDir(), "h"+Suffix)
+	want, path := fullHistory(), filepath.Join(t.TempDir(), "h"+Suffix)
 	if err := want.Save(path); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestAHistorySurvivesItsFile(t *testing.T) {
 // A run that is killed while saving must not leave a file that looks complete.
 func TestHalfAFileIsRefused(t *testing.T) {
 	var file bytes.Buffer
-	if err := everything().Write(&file); err != nil {
+	if err := fullHistory().Write(&file); err != nil {
 		t.Fatal(err)
 	}
 	zip, err := gzip.NewReader(&file)
@@ -91,7 +91,7 @@ func TestHalfAFileIsRefused(t *testing.T) {
 
 func TestTheEDNHasEveryCallAndItsEnd(t *testing.T) {
 	var out strings.Builder
-	if err := everything().EDN(&out); err != nil {
+	if err := fullHistory().WriteEDN(&out); err != nil {
 		t.Fatal(err)
 	}
 	for want, n := range map[string]int{":type :invoke": 7, ":type :ok": 4, ":type :fail": 2, ":process :nemesis": 2, ":f :hold": 4, ":outcome 41": 1} {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
+// Kind is the kind of an operation.
 type Kind uint8
 
 const (
@@ -57,8 +58,8 @@ type Operation struct {
 	Call, Return time.Duration
 	// Outcome is the shard's decision, or zero if the client never learned it. It is OK for every answered read.
 	Outcome holdfast.Outcome
-	// Repeated is true if the command was a retry, which the shard answered with the stored result of the first
-	// attempt. LogPosition is then the position of the retry.
+	// Repeated is true if the command was a retry, which the shard answered with the stored result of the first try.
+	// LogPosition is then the position of the retry.
 	Repeated    bool
 	Unavailable []holdfast.SeatIndex // for a refused request: the seats that were not available
 	States      []holdfast.SeatState // for a read: the states of Seats
@@ -105,15 +106,15 @@ func (o *Operation) SeatSelections() (all []command.SeatSelection) {
 	if o.Selection == nil {
 		return []command.SeatSelection{{Kind: command.SelectSeats, Seats: o.Seats}}
 	}
-	for _, b := range append([]Selection{*o.Selection}, o.MoreSelections...) {
-		s := command.SeatSelection{Section: b.Section, Count: uint8(b.Count)}
+	for _, selection := range append([]Selection{*o.Selection}, o.MoreSelections...) {
+		s := command.SeatSelection{Section: selection.Section, Count: uint8(selection.Count)}
 		switch {
-		case b.Seats != nil:
-			s = command.SeatSelection{Kind: command.SelectSeats, Seats: b.Seats}
-		case b.General:
+		case selection.Seats != nil:
+			s = command.SeatSelection{Kind: command.SelectSeats, Seats: selection.Seats}
+		case selection.General:
 			s.Kind = command.SelectGeneral
 		default:
-			s.Kind, s.Tier, s.Adjacent = command.SelectBest, b.Tier, b.Adjacent
+			s.Kind, s.Tier, s.Adjacent = command.SelectBest, selection.Tier, selection.Adjacent
 		}
 		all = append(all, s)
 	}
@@ -147,7 +148,8 @@ func (r *Recorder) Operations() []Operation {
 	return append([]Operation(nil), r.operations...)
 }
 
-// History is everything that was recorded about an event.
+// History is everything that was recorded about one event, such as a concert, during one run. Each workload fills in
+// only some of the lists.
 type History struct {
 	Head
 	Operations   []Operation
@@ -228,7 +230,7 @@ type Visit struct {
 	Hold        holdfast.HoldID
 	Seats       []holdfast.SeatIndex // the seats that the visitor held
 	Sold        bool                 // the sale was confirmed
-	Amount      int64                // price that was shown
+	Amount      int64                // price that was shown, in minor units
 	Paid        bool                 // the payment was authorised
 	LastAnswer  string               // last answer, or why the visitor left
 	Began       time.Duration
@@ -250,11 +252,11 @@ type Draw struct {
 
 // Poll records one status request for a queue entry.
 type Poll struct {
-	Visit        int
+	Visit        int // Visit.Number of the visitor who asked
 	Call, Return time.Duration
-	QueueNumber  int64 `json:"Place"`
-	Position     int64 // position in the queue; -1 if unknown
-	State        string
+	QueueNumber  int64  `json:"Place"`
+	Position     int64  // position in the queue; -1 if unknown
+	State        string // state of the queue entry, such as "waiting" or "admitted"
 }
 
 // WebHold records one HTTP request for seats, including its retries.
@@ -263,8 +265,8 @@ type WebHold struct {
 	Error        string // empty if the hold succeeded
 }
 
-// HostileFault is the prefix of the names of faults that simulate attacks on the frontends.
-const HostileFault = "hostile-"
+// HostileFaultPrefix is the prefix of the names of faults that simulate attacks on the frontends.
+const HostileFaultPrefix = "hostile-"
 
 // Charge is a payment in the provider's records.
 type Charge struct {
@@ -280,8 +282,8 @@ type Charge struct {
 // Fault is an injected fault.
 type Fault struct {
 	Names  []string
-	From   time.Duration
-	Healed time.Duration
+	From   time.Duration // when the fault was injected
+	Healed time.Duration // when it ended
 	Until  time.Duration // start of the next fault, or the time at which the clients stopped
 	Single bool          // the fault affected only one member
 	// Destroys is true if a member may have lost its data.
@@ -300,22 +302,22 @@ type Refund struct {
 // PersonalDataOp is an operation on a buyer's personal data or its encryption key.
 type PersonalDataOp struct {
 	Client    int
-	Kind      string // PutKey, GetKey, AskKey, EraseKey, WriteBlob or ReadBlob
+	Kind      string // PutKey, GetKey, GetKeyFromMember, EraseKey, WriteBlob or ReadBlob
 	Hold      holdfast.HoldID
 	Key       string // identifies one of the hold's keys, in hex
 	Value     string // the value written or read, if any
 	Call      time.Duration
 	Return    time.Duration // 0 if there was no answer
 	Answer    string        // one of the Answer constants below
-	Member    string        // for AskKey: the member that was queried
+	Member    string        // for GetKeyFromMember: the member that was queried
 	Confirmed []string      // members that have confirmed the erasure
 	Members   int           // total number of members
 }
 
-// Values of PersonalDataOp.Kind and PersonalDataOp.Answer.
+// Values of PersonalDataOp.Kind and PersonalDataOp.Answer. The blob is the buyer's encrypted data.
 const (
-	PutKey, GetKey, AskKey, EraseKey = "put", "get", "ask", "forget"
-	WriteBlob, ReadBlob              = "write", "read"
+	PutKey, GetKey, GetKeyFromMember, EraseKey = "put", "get", "ask", "forget"
+	WriteBlob, ReadBlob                        = "write", "read"
 
 	AnswerOK, AnswerNotFound, AnswerErased, AnswerRefused = "ok", "none", "forgotten", "refused"
 )
@@ -332,11 +334,12 @@ type Final struct {
 	Logged bool
 }
 
+// Order is an order in the final state.
 type Order struct {
 	ID    holdfast.OrderID
 	Buyer holdfast.BuyerID
 	Seats []holdfast.SeatIndex
-	// The order's total price, the amount collected from the buyer, and the amount refunded.
+	// The order's total price, the amount collected from the buyer, and the amount refunded, in minor units.
 	Amount, Captured, Refunded int64
 }
 

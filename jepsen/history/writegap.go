@@ -19,8 +19,8 @@ func AnswerTimesOf(operations []Operation) (a AnswerTimes) {
 	return a
 }
 
-// Gap returns the longest time without an answer between two instants.
-func (a AnswerTimes) Gap(from, until time.Duration) (longest time.Duration) {
+// LongestGap returns the longest time without an answer between two instants.
+func (a AnswerTimes) LongestGap(from, until time.Duration) (longest time.Duration) {
 	at, _ := slices.BinarySearch(a, from)
 	before := from
 	for _, next := range append(a[at:len(a):len(a)], until) {

@@ -21,7 +21,7 @@ func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 		{32, 100, 50},
 		{31, 40, 9},
 	} {
-		if got := answers.Gap(c.from, c.until); got != c.want {
+		if got := answers.LongestGap(c.from, c.until); got != c.want {
 			t.Errorf("from %d until %d: %d, want %d", c.from, c.until, got, c.want)
 		}
 	}

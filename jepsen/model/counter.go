@@ -16,13 +16,13 @@ type CounterOutput struct {
 
 // CounterModel models a counter of remaining tickets, such as a section's capacity or a buyer's purchase limit. The
 // counter starts at the given maximum and must stay between zero and that maximum.
-func CounterModel(most int) porcupine.Model {
+func CounterModel(capacity int) porcupine.Model {
 	m := porcupine.NondeterministicModel{
-		Init: func() []any { return []any{most} },
+		Init: func() []any { return []any{capacity} },
 		Step: func(state, input, output any) []any {
 			left, in, out := state.(int), input.(CounterInput), output.(CounterOutput)
 			after := left - in.Take
-			possible := after >= 0 && after <= most
+			possible := after >= 0 && after <= capacity
 			switch {
 			case out.Unknown && possible:
 				return []any{left, after}

@@ -23,14 +23,14 @@ type HoldOutput struct {
 
 // holdState is the state of a hold. The zero value means that it does not exist.
 type holdState struct {
-	state    holdfast.HoldState
-	buyer    holdfast.BuyerID
-	attempt  holdfast.Attempt
-	extended bool
-	ended    holdfast.Outcome // once the hold has ended, the outcome of any further operation; 0 before that
+	state     holdfast.HoldState
+	buyer     holdfast.BuyerID
+	attempt   holdfast.Attempt
+	extended  bool
+	endReason holdfast.Outcome // once the hold has ended, the outcome of any further operation; 0 before that
 }
 
-func (l holdState) none() bool { return l == holdState{} }
+func (h holdState) absent() bool { return h == holdState{} }
 
 // HoldModel models one hold for the Porcupine linearizability checker. It has no clock: if mayExpire is set, the hold
 // may expire at any moment. check.Replay checks the exact expiry time.
@@ -38,8 +38,8 @@ func HoldModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdState{}} },
 		Step: func(state, input, output any) (after []any) {
-			for _, l := range withExpiry(state.(holdState), mayExpire) {
-				after = append(after, l.step(input.(HoldInput), output.(HoldOutput))...)
+			for _, h := range withExpiry(state.(holdState), mayExpire) {
+				after = append(after, h.step(input.(HoldInput), output.(HoldOutput))...)
 			}
 			return after
 		},
@@ -48,31 +48,31 @@ func HoldModel(mayExpire bool) porcupine.Model {
 			return fmt.Sprintf("%s %d → %s", in.Kind, in.Attempt, out.Outcome)
 		},
 		DescribeState: func(state any) string {
-			l := state.(holdState)
+			h := state.(holdState)
 			switch {
-			case l.none():
+			case h.absent():
 				return "not made"
-			case l.ended != 0:
-				return l.ended.String()
+			case h.endReason != 0:
+				return h.endReason.String()
 			}
-			return fmt.Sprintf("%s, attempt %d", l.state, l.attempt)
+			return fmt.Sprintf("%s, attempt %d", h.state, h.attempt)
 		},
 	}
 	return m.ToModel()
 }
 
 // withExpiry returns the given state plus any states that expiry could have led to.
-func withExpiry(l holdState, mayExpire bool) []holdState {
-	all := []holdState{l}
-	if !mayExpire || l.none() || l.ended != 0 {
+func withExpiry(h holdState, mayExpire bool) []holdState {
+	all := []holdState{h}
+	if !mayExpire || h.absent() || h.endReason != 0 {
 		return all
 	}
-	gone := holdState{ended: holdfast.HoldExpired}
-	switch l.state {
+	gone := holdState{endReason: holdfast.HoldExpired}
+	switch h.state {
 	case holdfast.HoldHeld, holdfast.HoldClosing:
 		all = append(all, gone)
 	case holdfast.HoldPaying:
-		closing := l
+		closing := h
 		closing.state = holdfast.HoldClosing
 		all = append(all, closing, gone)
 	}
@@ -80,16 +80,16 @@ func withExpiry(l holdState, mayExpire bool) []holdState {
 }
 
 // step returns every possible state after the operation. An empty result means that the answer is impossible.
-func (l holdState) step(in HoldInput, out HoldOutput) []any {
-	after, says := l.do(in)
+func (h holdState) step(in HoldInput, out HoldOutput) []any {
+	after, expected := h.apply(in)
 	switch {
-	case out.Outcome == 0 && after != l: // unknown outcome: the operation may or may not have taken effect
-		return []any{l, after}
+	case out.Outcome == 0 && after != h: // unknown outcome: the operation may or may not have taken effect
+		return []any{h, after}
 	case out.Outcome == 0, out.Outcome == holdfast.CommandExpired:
-		return []any{l}
-	case (in.Kind == history.Hold && l.none() || in.Kind == history.Swap) && unrelatedToHold[out.Outcome]:
-		return []any{l}
-	case out.Outcome == says:
+		return []any{h}
+	case (in.Kind == history.Hold && h.absent() || in.Kind == history.Swap) && unrelatedToHold[out.Outcome]:
+		return []any{h}
+	case out.Outcome == expected:
 		return []any{after}
 	}
 	return nil
@@ -102,60 +102,60 @@ var unrelatedToHold = map[holdfast.Outcome]bool{
 	holdfast.BuyerHasHold: true, holdfast.BuyerCoolingDown: true, holdfast.BuyerOverLimit: true, holdfast.EventPaused: true, holdfast.EventClosed: true,
 }
 
-// do returns the next state and the expected outcome.
-func (l holdState) do(in HoldInput) (after holdState, says holdfast.Outcome) {
+// apply returns the state after the operation, and the outcome that the shard must answer.
+func (h holdState) apply(in HoldInput) (after holdState, expected holdfast.Outcome) {
 	switch {
-	case in.Kind == history.Hold && l.none():
+	case in.Kind == history.Hold && h.absent():
 		return holdState{state: holdfast.HoldHeld, buyer: in.Buyer}, holdfast.OK
 	case in.Kind == history.Hold:
-		return l, 0 // no outcome is valid, since the same hold cannot be created twice
-	case l.none():
-		return l, holdfast.HoldUnknown
-	case l.ended != 0:
-		return l, l.ended
-	case in.Kind != history.Sell && in.Buyer != l.buyer:
-		return l, holdfast.HoldNotYours
+		return h, 0 // no outcome is valid, since the same hold cannot be created twice
+	case h.absent():
+		return h, holdfast.HoldUnknown
+	case h.endReason != 0:
+		return h, h.endReason
+	case in.Kind != history.Sell && in.Buyer != h.buyer:
+		return h, holdfast.HoldNotYours
 	case in.Kind == history.Pay:
-		return l.pay(in)
+		return h.pay(in)
 	case in.Kind == history.Sell:
-		return l.sell(in)
-	case l.state == holdfast.HoldSold:
-		return l, holdfast.HoldAlreadySold
-	case l.state != holdfast.HoldHeld:
-		return l, holdfast.HoldInPayment
+		return h.sell(in)
+	case h.state == holdfast.HoldSold:
+		return h, holdfast.HoldAlreadySold
+	case h.state != holdfast.HoldHeld:
+		return h, holdfast.HoldInPayment
 	case in.Kind == history.Release:
-		return holdState{ended: holdfast.HoldReleased}, holdfast.OK
-	case in.Kind == history.Extend && l.extended:
-		return l, holdfast.HoldNotExtendable
+		return holdState{endReason: holdfast.HoldReleased}, holdfast.OK
+	case in.Kind == history.Extend && h.extended:
+		return h, holdfast.HoldNotExtendable
 	}
-	l.extended = l.extended || in.Kind == history.Extend
-	return l, holdfast.OK
+	h.extended = h.extended || in.Kind == history.Extend
+	return h, holdfast.OK
 }
 
-func (l holdState) pay(in HoldInput) (after holdState, says holdfast.Outcome) {
+func (h holdState) pay(in HoldInput) (after holdState, expected holdfast.Outcome) {
 	switch {
-	case l.state == holdfast.HoldClosing:
-		return l, holdfast.HoldInPayment
-	case l.state == holdfast.HoldSold:
-		return l, holdfast.HoldAlreadySold
-	case in.Attempt != l.attempt && in.Attempt != l.attempt+1:
-		return l, holdfast.AttemptStale
+	case h.state == holdfast.HoldClosing:
+		return h, holdfast.HoldInPayment
+	case h.state == holdfast.HoldSold:
+		return h, holdfast.HoldAlreadySold
+	case in.Attempt != h.attempt && in.Attempt != h.attempt+1:
+		return h, holdfast.AttemptStale
 	}
-	l.state, l.attempt = holdfast.HoldPaying, in.Attempt
-	return l, holdfast.OK
+	h.state, h.attempt = holdfast.HoldPaying, in.Attempt
+	return h, holdfast.OK
 }
 
-func (l holdState) sell(in HoldInput) (after holdState, says holdfast.Outcome) {
+func (h holdState) sell(in HoldInput) (after holdState, expected holdfast.Outcome) {
 	switch paid := in.Attempt != 0; {
-	case l.state == holdfast.HoldSold && in.Attempt == l.attempt:
-		return l, holdfast.OK
-	case l.state == holdfast.HoldSold:
-		return l, holdfast.HoldAlreadySold
-	case !paid && l.state != holdfast.HoldHeld:
-		return l, holdfast.HoldInPayment
-	case paid && in.Attempt != l.attempt:
-		return l, holdfast.AttemptStale
+	case h.state == holdfast.HoldSold && in.Attempt == h.attempt:
+		return h, holdfast.OK
+	case h.state == holdfast.HoldSold:
+		return h, holdfast.HoldAlreadySold
+	case !paid && h.state != holdfast.HoldHeld:
+		return h, holdfast.HoldInPayment
+	case paid && in.Attempt != h.attempt:
+		return h, holdfast.AttemptStale
 	}
-	l.state = holdfast.HoldSold
-	return l, holdfast.OK
+	h.state = holdfast.HoldSold
+	return h, holdfast.OK
 }

@@ -1,6 +1,7 @@
-// Package model specifies a seat, a hold, a counter, a register and the state of a sale for linearizability checks,
-// which use neither log positions nor the hold clock. The specifications are independent of package fsm and small
-// enough to be verified by reading. The model of the whole state machine is package fsm/model.
+// Package model has the sequential specifications for linearizability checks with the Porcupine library: a seat, a
+// hold, a counter, a register, and the state of a sale. They use neither log positions nor the hold clock. The
+// specifications are independent of package fsm and small enough to be verified by reading. The model of the whole
+// state machine is package fsm/model.
 package model
 
 import (
@@ -14,19 +15,19 @@ import (
 
 // SeatInput is an operation on one seat.
 type SeatInput struct {
-	Kind history.Kind
-	Hold holdfast.HoldID
-	Paid bool // for a sale: true if it was paid online, false if by invoice
-	// Leaves is true if a swap does not include this seat, so the hold releases it.
-	Leaves bool
+	Kind       history.Kind
+	Hold       holdfast.HoldID
+	PaidOnline bool // for a sale: true if it was paid online, false if by invoice
+	// SwappedAway is true if the hold had this seat and the swap does not ask for it again.
+	SwappedAway bool
 }
 
 // SeatOutput is the answer for one seat.
 type SeatOutput struct {
 	Outcome holdfast.Outcome // zero if the client never learned the outcome
-	// Denied is true if the request was refused and the answer listed this seat as unavailable.
-	Denied bool
-	State  holdfast.SeatState // result of a read
+	// Unavailable is true if the request was refused and the answer listed this seat as unavailable.
+	Unavailable bool
+	State       holdfast.SeatState // result of a read
 }
 
 // seat is the state of a seat and the hold that has it.
@@ -42,9 +43,9 @@ func SeatModel(mayExpire bool) porcupine.Model {
 		Init: func() []any { return []any{seat{}} },
 		Step: func(state, input, output any) []any {
 			s, in, out := state.(seat), input.(SeatInput), output.(SeatOutput)
-			after := step(s, in, out)
+			after := stepSeat(s, in, out)
 			if mayExpire && (s.state == holdfast.Held || s.state == holdfast.Paying) {
-				after = append(after, step(seat{}, in, out)...)
+				after = append(after, stepSeat(seat{}, in, out)...)
 			}
 			return after
 		},
@@ -53,7 +54,7 @@ func SeatModel(mayExpire bool) porcupine.Model {
 		},
 		DescribeState: func(state any) string {
 			s := state.(seat)
-			return fmt.Sprintf("%s %s", s.state, short(s.owner))
+			return fmt.Sprintf("%s %s", s.state, shortID(s.owner))
 		},
 	}
 	return m.ToModel()
@@ -66,29 +67,29 @@ func describe(in SeatInput, out SeatOutput) string {
 		answer = "?"
 	case in.Kind == history.Read:
 		return fmt.Sprintf("read → %s", out.State)
-	case out.Denied:
+	case out.Unavailable:
 		answer += ", this seat"
 	}
 	what := in.Kind.String()
-	if in.Leaves {
+	if in.SwappedAway {
 		what += " away"
 	}
 	if in.Hold == (holdfast.HoldID{}) {
 		return what + " → " + answer
 	}
-	return what + " " + short(in.Hold) + " → " + answer
+	return what + " " + shortID(in.Hold) + " → " + answer
 }
 
-// short abbreviates a hold id for display. It keeps the last three bytes, which are random.
-func short(id holdfast.HoldID) string {
+// shortID abbreviates a hold id for display. It keeps the last three bytes, which are random.
+func shortID(id holdfast.HoldID) string {
 	if id == (holdfast.HoldID{}) {
 		return ""
 	}
 	return fmt.Sprintf("…%x", id[len(id)-3:])
 }
 
-// step returns every possible state after the operation. An empty result means that the answer is impossible.
-func step(s seat, in SeatInput, out SeatOutput) []any {
+// stepSeat returns every possible state after the operation. An empty result means that the answer is impossible.
+func stepSeat(s seat, in SeatInput, out SeatOutput) []any {
 	if out.Outcome == 0 { // unknown outcome: the operation may or may not have taken effect
 		if after, ok := applyToSeat(s, in); ok && after != s {
 			return []any{s, after}
@@ -106,35 +107,35 @@ func step(s seat, in SeatInput, out SeatOutput) []any {
 }
 
 func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
-	ours := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
-	wants, about := in.Kind == history.Hold || in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block && in.Kind != history.Unblock
+	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
+	requestsSeats, needsHold := in.Kind == history.Hold || in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block && in.Kind != history.Unblock
 	switch out.Outcome {
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted:
-		// If several seats are unavailable, the outcome names the most permanent of their states (see severity). So if
-		// this seat is one of them, its state cannot be more permanent than the one that the outcome names.
-		return wants && (!out.Denied || s.state != holdfast.Free && !(in.Kind == history.Swap && ours) && severity(s.state) <= severity(stateOf[out.Outcome]))
+		// If several seats are unavailable, the outcome names the most severe of their states: for example, SeatSold if
+		// one is sold and another is held. So this seat's state can be less severe than the outcome says, but not more.
+		return requestsSeats && (!out.Unavailable || s.state != holdfast.Free && !(in.Kind == history.Swap && ownedByHold) && severity(s.state) <= severity(stateOf[out.Outcome]))
 	case holdfast.SeatTaken:
-		return !wants && !about && (!out.Denied || s.state != holdfast.Free && s.state != holdfast.Blocked)
+		return !requestsSeats && !needsHold && (!out.Unavailable || s.state != holdfast.Free && s.state != holdfast.Blocked)
 	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed:
 		// These refusals do not depend on this seat's state, so any request for seats can get them.
-		return wants
+		return requestsSeats
 	case holdfast.BuyerOverLimit:
-		return wants
+		return requestsSeats
 	case holdfast.BuyerHasHold, holdfast.BuyerCoolingDown:
 		return in.Kind == history.Hold
 	case holdfast.CommandExpired:
 		return true
 	case holdfast.HoldUnknown, holdfast.HoldExpired, holdfast.HoldReleased:
-		return about && !ours
+		return needsHold && !ownedByHold
 	case holdfast.HoldNotExtendable:
-		return in.Kind == history.Extend && ours && s.state == holdfast.Held
+		return in.Kind == history.Extend && ownedByHold && s.state == holdfast.Held
 	case holdfast.HoldInPayment:
 		// Either the hold owns this seat and is being paid for, or a swap asked for a seat outside the hold.
-		return about && (in.Kind == history.Swap && !ours || ours && s.state == holdfast.Paying)
+		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Paying)
 	case holdfast.HoldAlreadySold:
-		return about && (in.Kind == history.Swap && !ours || ours && s.state == holdfast.Sold)
+		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Sold)
 	case holdfast.AttemptStale:
-		return (in.Kind == history.Pay || in.Kind == history.Sell) && ours && s.state != holdfast.Sold
+		return (in.Kind == history.Pay || in.Kind == history.Sell) && ownedByHold && s.state != holdfast.Sold
 	}
 	return false // the workloads never cause any other outcome
 }
@@ -151,37 +152,37 @@ func severity(s holdfast.SeatState) int {
 
 // applyToSeat returns the seat's state after a successful operation, and whether it can succeed.
 func applyToSeat(s seat, in SeatInput) (after seat, ok bool) {
-	ours := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
-	nobodys := s.state == holdfast.Free || s.state == holdfast.Blocked
+	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
+	unowned := s.state == holdfast.Free || s.state == holdfast.Blocked
 	switch in.Kind {
 	case history.Hold:
 		return seat{holdfast.Held, in.Hold}, s.state == holdfast.Free
 	case history.Swap:
 		switch {
-		case ours && s.state != holdfast.Held:
+		case ownedByHold && s.state != holdfast.Held:
 			return s, false
-		case !in.Leaves:
-			return seat{holdfast.Held, in.Hold}, ours || s.state == holdfast.Free
-		case ours:
+		case !in.SwappedAway:
+			return seat{holdfast.Held, in.Hold}, ownedByHold || s.state == holdfast.Free
+		case ownedByHold:
 			return seat{}, true
 		}
 		return s, true
 	case history.Extend:
-		return s, ours && s.state == holdfast.Held
+		return s, ownedByHold && s.state == holdfast.Held
 	case history.Block:
-		return seat{state: holdfast.Blocked}, nobodys
+		return seat{state: holdfast.Blocked}, unowned
 	case history.Unblock:
-		return seat{}, nobodys
+		return seat{}, unowned
 	case history.Pay:
-		return seat{holdfast.Paying, in.Hold}, ours && (s.state == holdfast.Held || s.state == holdfast.Paying)
+		return seat{holdfast.Paying, in.Hold}, ownedByHold && (s.state == holdfast.Held || s.state == holdfast.Paying)
 	case history.Sell:
 		from := holdfast.Held
-		if in.Paid {
+		if in.PaidOnline {
 			from = holdfast.Paying
 		}
-		return seat{holdfast.Sold, in.Hold}, ours && (s.state == from || s.state == holdfast.Sold)
+		return seat{holdfast.Sold, in.Hold}, ownedByHold && (s.state == from || s.state == holdfast.Sold)
 	case history.Release:
-		return seat{}, ours && s.state == holdfast.Held
+		return seat{}, ownedByHold && s.state == holdfast.Held
 	}
 	return s, true
 }

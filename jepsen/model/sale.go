@@ -13,7 +13,7 @@ type SaleInput struct {
 
 type SaleOutput struct {
 	Unknown bool
-	Was     holdfast.SaleState // the state that was set, or that a request for seats observed
+	State   holdfast.SaleState // the state that was set, or that a request for seats observed
 }
 
 // SaleModel models the state of a sale. The sale starts open, and its state cannot change once it is closed.
@@ -21,17 +21,17 @@ func SaleModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdfast.SaleOpen} },
 		Step: func(state, input, output any) []any {
-			now, in, out := state.(holdfast.SaleState), input.(SaleInput), output.(SaleOutput)
-			may := in.Set != 0 && (now != holdfast.SaleClosed || in.Set == now)
+			current, in, out := state.(holdfast.SaleState), input.(SaleInput), output.(SaleOutput)
+			canSet := in.Set != 0 && (current != holdfast.SaleClosed || in.Set == current)
 			switch {
-			case out.Unknown && may && in.Set != now:
-				return []any{now, in.Set}
+			case out.Unknown && canSet && in.Set != current:
+				return []any{current, in.Set}
 			case out.Unknown:
-				return []any{now}
-			case may && out.Was == in.Set:
+				return []any{current}
+			case canSet && out.State == in.Set:
 				return []any{in.Set}
-			case !may && out.Was == now:
-				return []any{now}
+			case !canSet && out.State == current:
+				return []any{current}
 			}
 			return nil
 		},
@@ -44,7 +44,7 @@ func SaleModel() porcupine.Model {
 			if out.Unknown {
 				return what + " → ?"
 			}
-			return what + " → " + out.Was.String()
+			return what + " → " + out.State.String()
 		},
 		DescribeState: func(state any) string { return state.(holdfast.SaleState).String() },
 	}

@@ -11,19 +11,20 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// corruptions are faults that damage the files of one stopped member. The member must tolerate or detect the damage,
-// and never send damaged data to others. If it fails to start, its disk is wiped, as the operations manual advises.
-var corruptions = []Fault{
-	{Name: "corrupt-log", Description: "bits of one member's log flip", LosesData: true, SingleMember: true, Inject: damage(logFiles, flip)},
-	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", LosesData: true, SingleMember: true, Inject: damage("snapshots", flip)},
-	{Name: "corrupt-archive", Description: "bits of one member's archive flip", LosesData: true, SingleMember: true, Inject: damage("archive", flip)},
+// corruptionFaults are faults that damage the files of one stopped member. The member must tolerate or detect the
+// damage, and never send damaged data to others. If it fails to start, its disk is wiped, as the operations manual
+// advises.
+var corruptionFaults = []Fault{
+	{Name: "corrupt-log", Description: "bits of one member's log flip", LosesData: true, SingleMember: true, Inject: damage(logFiles, flipBits)},
+	{Name: "corrupt-snapshot", Description: "bits of one member's snapshots flip", LosesData: true, SingleMember: true, Inject: damage("snapshots", flipBits)},
+	{Name: "corrupt-archive", Description: "bits of one member's archive flip", LosesData: true, SingleMember: true, Inject: damage("archive", flipBits)},
 	{Name: "truncate-log", Description: "the end of one member's log is missing", LosesData: true, SingleMember: true, Inject: damage(logFiles, truncate)},
 	{Name: "truncate-snapshot", Description: "the end of one member's snapshots is missing", LosesData: true, SingleMember: true, Inject: damage("snapshots", truncate)},
-	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", LosesData: true, SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.any(r)
-		f.Cluster.Kill(i)
-		err := f.Cluster.Wipe(i)
-		return func() error { return f.Cluster.Start(i) }, err
+	{Name: "wiped-disk", Description: "one member loses its disk and restarts with an empty one", LosesData: true, SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		i := target.randomMember(r)
+		target.Cluster.Kill(i)
+		err := target.Cluster.Wipe(i)
+		return func() error { return target.Cluster.Start(i) }, err
 	}},
 }
 
@@ -32,19 +33,19 @@ const logFiles = `(raft\.db|\.wal)$`
 
 // damage returns an Inject function that kills a random member and corrupts its files that match a pattern. Healing the
 // fault restarts the member.
-func damage(with string, how func(path string, r *rand.Rand) error) func(f *Target, r *rand.Rand) (func() error, error) {
-	return func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.any(r)
-		f.Cluster.Kill(i)
-		f.Cluster.AllowExit(i)
-		f.DamagedArchives[i] = f.DamagedArchives[i] || with == "archive"
-		heal := func() error { return restartDamaged(f, i) }
-		paths, err := f.Cluster.Files(i, with)
+func damage(pattern string, corrupt func(path string, r *rand.Rand) error) func(target *Target, r *rand.Rand) (func() error, error) {
+	return func(target *Target, r *rand.Rand) (func() error, error) {
+		i := target.randomMember(r)
+		target.Cluster.Kill(i)
+		target.Cluster.AllowExit(i)
+		target.DamagedArchives[i] = target.DamagedArchives[i] || pattern == "archive"
+		heal := func() error { return restartDamaged(target, i) }
+		paths, err := target.Cluster.Files(i, pattern)
 		if err != nil {
 			return heal, err
 		}
 		for _, path := range paths {
-			if err := how(path, r); err != nil {
+			if err := corrupt(path, r); err != nil {
 				return heal, err
 			}
 		}
@@ -55,19 +56,19 @@ func damage(with string, how func(path string, r *rand.Rand) error) func(f *Targ
 // restartDamaged restarts member i, whose files were damaged. If the cluster does not recover, it wipes the member's
 // disk and starts it again. Any other member that has exited is restarted too, because member i cannot become ready
 // without a majority.
-func restartDamaged(f *Target, i int) error {
-	if f.Cluster.Recover(8*time.Second) == nil {
+func restartDamaged(target *Target, i int) error {
+	if target.Cluster.Recover(8*time.Second) == nil {
 		return nil
 	}
-	f.Cluster.Kill(i)
-	if err := f.Cluster.Wipe(i); err != nil {
+	target.Cluster.Kill(i)
+	if err := target.Cluster.Wipe(i); err != nil {
 		return err
 	}
-	return f.Cluster.Start(i)
+	return target.Cluster.Start(i)
 }
 
-// flip flips one to eight random bits in a file.
-func flip(path string, r *rand.Rand) error {
+// flipBits flips one to eight random bits in a file.
+func flipBits(path string, r *rand.Rand) error {
 	size, err := usedBytes(path)
 	if err != nil || size == 0 {
 		return err

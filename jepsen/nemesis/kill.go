@@ -7,32 +7,32 @@ import (
 	"math/rand/v2"
 )
 
-// kills are faults that kill processes. Everything that was acknowledged must survive.
-var kills = []Fault{
-	{Name: "kill-leader", Description: "the leader's process is killed and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return kill(f, f.leader(r))
+// killFaults are faults that kill processes. Everything that was acknowledged must survive.
+var killFaults = []Fault{
+	{Name: "kill-leader", Description: "the leader's process is killed and restarted", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		return kill(target, target.leader(r))
 	}},
-	{Name: "kill-follower", Description: "a follower's process is killed and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return kill(f, f.follower(r))
+	{Name: "kill-follower", Description: "a follower's process is killed and restarted", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		return kill(target, target.follower(r))
 	}},
-	{Name: "kill-majority", Description: "a majority is killed at the same time", Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return kill(f, f.shuffled(r)[:f.Cluster.Members()/2+1]...)
+	{Name: "kill-majority", Description: "a majority is killed at the same time", Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		return kill(target, target.shuffled(r)[:target.Cluster.Members()/2+1]...)
 	}},
-	{Name: "kill-all", Description: "every process is killed at the same time", Inject: func(f *Target, _ *rand.Rand) (func() error, error) {
-		return kill(f, f.everybody()...)
+	{Name: "kill-all", Description: "every process is killed at the same time", Inject: func(target *Target, _ *rand.Rand) (func() error, error) {
+		return kill(target, target.allMembers()...)
 	}},
 }
 
-func kill(f *Target, members ...int) (func() error, error) {
+func kill(target *Target, members ...int) (func() error, error) {
 	for _, i := range members {
-		f.Cluster.Kill(i)
+		target.Cluster.Kill(i)
 	}
-	return func() error { return start(f, members) }, nil
+	return func() error { return start(target, members) }, nil
 }
 
-func start(f *Target, members []int) (err error) {
+func start(target *Target, members []int) (err error) {
 	for _, i := range members {
-		err = errors.Join(err, f.Cluster.Start(i))
+		err = errors.Join(err, target.Cluster.Start(i))
 	}
 	return err
 }

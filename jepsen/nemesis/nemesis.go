@@ -1,8 +1,8 @@
 //go:build linux
 
-// Package nemesis injects faults into a cluster while clients use it. To add a fault, write a Fault value and add it to
-// All. A fault does not verify the cluster's reaction; package check does that, using the answers that clients
-// received.
+// Package nemesis injects faults into a cluster while clients use it. ("Nemesis" is Jepsen's name for this part.) To
+// add a fault, write a Fault value and add it to All. A fault does not verify the cluster's reaction; package check
+// does that, using the answers that clients received.
 package nemesis
 
 import (
@@ -21,7 +21,7 @@ type Fault struct {
 	// always be injected.
 	Unavailable func(*Target) error
 	// Inject starts the fault and returns a function that ends it. After that the cluster must recover by itself.
-	Inject func(f *Target, r *rand.Rand) (heal func() error, err error)
+	Inject func(target *Target, r *rand.Rand) (heal func() error, err error)
 	// DurationMax is the fault's maximum duration; the minimum is half of that. It defaults to DurationDefault.
 	DurationMax time.Duration
 	// SingleMember is true if the fault affects only one member, so the others must keep serving.
@@ -38,7 +38,7 @@ const DurationDefault = 2 * time.Second
 
 // All returns all faults.
 func All() []Fault {
-	return slices.Concat(kills, pauses, partitions, links, clocks, disks, syncs, corruptions, voters, powers, restarts, transfers, operations, snapshots, shops, hostiles)
+	return slices.Concat(killFaults, pauseFaults, partitionFaults, linkFaults, clockFaults, diskFaults, syncFaults, corruptionFaults, voterFaults, powerFaults, restartFaults, transferFaults, maintenanceFaults, snapshotFaults, shopFaults, attackFaults)
 }
 
 // Target is the cluster into which faults are injected.
@@ -50,8 +50,8 @@ type Target struct {
 	DamagedArchives map[int]bool
 }
 
-func (f *Target) others(i int) (others []int) {
-	for j := range f.Cluster.Members() {
+func (target *Target) others(i int) (others []int) {
+	for j := range target.Cluster.Members() {
 		if j != i {
 			others = append(others, j)
 		}
@@ -60,28 +60,29 @@ func (f *Target) others(i int) (others []int) {
 }
 
 // leader returns the leader, or any member if there is none.
-func (f *Target) leader(r *rand.Rand) int {
-	if i := f.Cluster.Leader(); i >= 0 {
+func (target *Target) leader(r *rand.Rand) int {
+	if i := target.Cluster.Leader(); i >= 0 {
 		return i
 	}
-	return f.any(r)
+	return target.randomMember(r)
 }
 
-func (f *Target) follower(r *rand.Rand) int {
-	others := f.others(f.leader(r))
+func (target *Target) follower(r *rand.Rand) int {
+	others := target.others(target.leader(r))
 	return others[r.IntN(len(others))]
 }
 
-func (f *Target) any(r *rand.Rand) int { return r.IntN(f.Cluster.Members()) }
+func (target *Target) randomMember(r *rand.Rand) int { return r.IntN(target.Cluster.Members()) }
 
-func (f *Target) everybody() (all []int) {
-	for i := range f.Cluster.Members() {
+func (target *Target) allMembers() (all []int) {
+	for i := range target.Cluster.Members() {
 		all = append(all, i)
 	}
 	return all
 }
 
 // shuffled returns all members in random order.
-func (f *Target) shuffled(r *rand.Rand) []int { return r.Perm(f.Cluster.Members()) }
+func (target *Target) shuffled(r *rand.Rand) []int { return r.Perm(target.Cluster.Members()) }
 
-func nothing() error { return nil }
+// noHeal is the heal function of a fault that leaves nothing to undo.
+func noHeal() error { return nil }

@@ -78,7 +78,7 @@ func TestScheduleIsDeterminedBySeed(t *testing.T) {
 func TestStuckFaultIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, freed := time.Now(), make(chan struct{})
-		s := Schedule{Log: slog.New(slog.DiscardHandler), Scale: 1, random: rand.New(rand.NewPCG(1, 1)), Stuck: func(names []string) {
+		s := Schedule{Log: slog.New(slog.DiscardHandler), Scale: 1, random: rand.New(rand.NewPCG(1, 1)), OnStuck: func(names []string) {
 			if !slices.Equal(names, []string{"stuck"}) || time.Since(began) != stuckMax {
 				t.Errorf("%v reported after %v", names, time.Since(began))
 			}

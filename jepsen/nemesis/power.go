@@ -7,35 +7,39 @@ import (
 	"time"
 )
 
-// powers are faults that simulate a power cut: the member's process ends, and a random part of its unsynced data is
-// lost. Merely killing the process would lose no data, because the kernel would still write it to disk.
-var powers = []Fault{
+// powerFaults are faults that simulate a power cut: the member's process ends, and a random part of its unsynced data
+// is lost. Merely killing the process would lose no data, because the kernel would still write it to disk.
+var powerFaults = []Fault{
 	{Name: "power-cut-one", Description: "a member loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
-		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.any(r)) }},
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cutPower(target, r, target.randomMember(r))
+		}},
 	{Name: "power-cut-leader", Description: "the leader loses power, and unsynced data", Unavailable: needsCrashFS, SingleMember: true,
-		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.leader(r)) }},
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) { return cutPower(target, r, target.leader(r)) }},
 	{Name: "power-cut-all", Description: "all members lose power at the same time, and unsynced data", Unavailable: needsCrashFS,
-		Inject: func(f *Target, r *rand.Rand) (func() error, error) { return cutPower(f, r, f.shuffled(r)...) }},
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			return cutPower(target, r, target.shuffled(r)...)
+		}},
 	{Name: "power-cut-starting", Description: "a member is killed and loses power while it restarts, when not all of its data is durable", Unavailable: needsCrashFS, SingleMember: true,
-		Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-			i := f.any(r)
-			f.Cluster.Kill(i)
-			if err := f.Cluster.Start(i); err != nil {
-				return nothing, err
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+			i := target.randomMember(r)
+			target.Cluster.Kill(i)
+			if err := target.Cluster.Start(i); err != nil {
+				return noHeal, err
 			}
 			// Wait a random time, so that the power fails at a random point of the member's startup.
 			time.Sleep(time.Duration(r.IntN(300)) * time.Millisecond)
-			return cutPower(f, r, i)
+			return cutPower(target, r, i)
 		}},
 }
 
-func needsCrashFS(f *Target) error { return f.Cluster.CheckPowerCuts() }
+func needsCrashFS(target *Target) error { return target.Cluster.CheckPowerCuts() }
 
-// changesMax is the maximum number of disk operations that a member performs between the start of the fault and the
-// power cut. One write to the Raft log takes about five.
-const changesMax = 12
+// diskOperationsMax is the maximum number of disk operations that a member performs between the start of the fault and
+// the power cut. One write to the Raft log takes about five.
+const diskOperationsMax = 12
 
-func cutPower(f *Target, r *rand.Rand, members ...int) (func() error, error) {
-	err := f.Cluster.CutPower(members, 1+r.IntN(changesMax), r.Uint64())
-	return func() error { return start(f, members) }, err
+func cutPower(target *Target, r *rand.Rand, members ...int) (func() error, error) {
+	err := target.Cluster.CutPower(members, 1+r.IntN(diskOperationsMax), r.Uint64())
+	return func() error { return start(target, members) }, err
 }

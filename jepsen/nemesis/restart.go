@@ -10,28 +10,28 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// restarts are faults that stop members gracefully and start them again, as an operator would.
-var restarts = []Fault{
-	{Name: "rolling-restart", Description: "members are stopped and restarted one after the other", DurationMax: time.Second, Exclusive: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		for _, i := range f.shuffled(r) {
-			asked := f.Cluster.Stop(i, 10*time.Second)
-			if err := f.Cluster.Start(i); err != nil {
-				return nothing, err
+// restartFaults are faults that stop members gracefully and start them again, as an operator would.
+var restartFaults = []Fault{
+	{Name: "rolling-restart", Description: "members are stopped and restarted one after the other", DurationMax: time.Second, Exclusive: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		for _, i := range target.shuffled(r) {
+			graceful := target.Cluster.Stop(i, 10*time.Second)
+			if err := target.Cluster.Start(i); err != nil {
+				return noHeal, err
 			}
-			if !asked {
-				return nothing, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))
+			if !graceful {
+				return noHeal, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))
 			}
-			if err := f.Cluster.Await(20 * time.Second); err != nil {
-				return nothing, err
+			if err := target.Cluster.Await(20 * time.Second); err != nil {
+				return noHeal, err
 			}
 		}
-		return nothing, nil
+		return noHeal, nil
 	}},
-	{Name: "stop-leader", Description: "the leader is stopped and restarted", SingleMember: true, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		i := f.leader(r)
-		if !f.Cluster.Stop(i, 10*time.Second) {
-			return func() error { return f.Cluster.Start(i) }, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))
+	{Name: "stop-leader", Description: "the leader is stopped and restarted", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		i := target.leader(r)
+		if !target.Cluster.Stop(i, 10*time.Second) {
+			return func() error { return target.Cluster.Start(i) }, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))
 		}
-		return func() error { return f.Cluster.Start(i) }, nil
+		return func() error { return target.Cluster.Start(i) }, nil
 	}},
 }

@@ -12,16 +12,16 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/cluster"
 )
 
-// transfers are leadership transfers requested by an operator.
-var transfers = []Fault{
-	{Name: "transfer", Description: "leadership is transferred by command", SingleMember: true, DurationMax: time.Second, Inject: func(f *Target, r *rand.Rand) (func() error, error) {
-		return nothing, transfer(f, cluster.Shard, f.follower(r))
+// transferFaults are leadership transfers requested by an operator.
+var transferFaults = []Fault{
+	{Name: "transfer", Description: "leadership is transferred by command", SingleMember: true, DurationMax: time.Second, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
+		return noHeal, transfer(target, cluster.Shard, target.follower(r))
 	}},
 	{Name: "transfer-storm", Description: "leadership of every shard is transferred by command, ten times a second, to random members", DurationMax: 4 * time.Second,
-		Inject: func(f *Target, r *rand.Rand) (func() error, error) {
+		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			return repeatUntilHealed(100*time.Millisecond, func() error {
-				return errors.Join(transfer(f, cluster.Shard, f.any(r)), transfer(f, holdfast.Directory, f.any(r)))
-			}, nothing)
+				return errors.Join(transfer(target, cluster.Shard, target.randomMember(r)), transfer(target, holdfast.Directory, target.randomMember(r)))
+			}, noHeal)
 		}},
 }
 
@@ -29,16 +29,16 @@ const transferTimeout = 2 * time.Second
 
 // transfer asks for a shard's leadership to move to the given member. It ignores errors that concurrent faults can
 // cause.
-func transfer(f *Target, shard holdfast.ShardID, to int) error {
+func transfer(target *Target, shard holdfast.ShardID, to int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
-	err := f.Cluster.Client().Transfer(ctx, shard, cluster.Name(to))
+	err := target.Cluster.Client().Transfer(ctx, shard, cluster.Name(to))
 	switch holdfast.KindOf(err) {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil
 	case holdfast.NotFound, holdfast.Invalid:
 		// These errors are expected if the target lost its disk and has not become a voter again.
-		if !f.Cluster.Running(to) || !f.Cluster.AllVoters() {
+		if !target.Cluster.Running(to) || !target.Cluster.AllVoters() {
 			return nil
 		}
 	}

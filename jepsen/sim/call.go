@@ -33,20 +33,20 @@ func sleepNetworkDelay() { time.Sleep(rand.N(networkDelayMax)) }
 // the caller has given up, so commands can arrive late or twice. The function must return when ctx ends or the node is
 // closed.
 func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node) T) (answer T, err error) {
-	l := c.process(i)
+	proc := c.process(i)
 	sleepNetworkDelay()
-	if l == nil {
+	if proc == nil {
 		return answer, errRefused
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	done := make(chan T, 1)
 	go func() {
 		defer cancel()
-		if !c.running(l) {
+		if !c.awaitUnpaused(proc) {
 			return
 		}
-		got := do(ctx, l.node)
-		if c.running(l) {
+		got := do(ctx, proc.node)
+		if c.awaitUnpaused(proc) {
 			done <- got
 		}
 	}()
@@ -54,7 +54,7 @@ func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node
 	case answer = <-done:
 		sleepNetworkDelay()
 		return answer, nil
-	case <-l.ending:
+	case <-proc.stopRequested:
 	case <-ctx.Done():
 		select {
 		case answer = <-done:
@@ -65,19 +65,19 @@ func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node
 	return answer, errLost
 }
 
-// running blocks while the process is paused, and then reports whether the process is still alive.
-func (c *Cluster) running(l *nodeProcess) bool {
+// awaitUnpaused blocks while the process is paused, and then reports whether the process is still alive.
+func (c *Cluster) awaitUnpaused(proc *nodeProcess) bool {
 	c.mu.Lock()
-	paused := l.paused
+	paused := proc.paused
 	c.mu.Unlock()
 	if paused != nil {
 		select {
 		case <-paused:
-		case <-l.ending:
+		case <-proc.stopRequested:
 		}
 	}
 	select {
-	case <-l.ending:
+	case <-proc.stopRequested:
 		return false
 	default:
 		return true

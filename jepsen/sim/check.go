@@ -21,66 +21,68 @@ import (
 // This file has the first and last steps of a simulation. At the start, it opens the sale. At the end, it retries
 // commands whose outcome is unknown, reads the final state and runs all checks.
 
-// readyTimeout bounds the time until every node is ready when there are no faults. It is enough for several elections.
+// readyTimeout is how long the nodes may take to become ready when there are no faults. It is enough for several
+// elections.
 func (p *Plan) readyTimeout() time.Duration { return max(30*time.Second, 20*p.Timing.HeartbeatTimeout) }
 
 const rowSeats = 100
 
 // openSale starts the nodes and opens a sale.
-func (w *simulation) openSale() error {
+func (sim *simulation) openSale() error {
 	for i := range Members {
-		w.cluster.startNode(i)
+		sim.cluster.startNode(i)
 	}
-	if err := w.await("every node is ready", w.cluster.ready); err != nil {
+	if err := sim.await("every node is ready", sim.cluster.ready); err != nil {
 		return err
 	}
 	spec := command.EventSpec{
 		Name: "simulated", Title: "Simulated", Currency: "eur", Tiers: []command.Tier{{Name: "all", PriceMinor: priceMinor}},
 		Rules: command.Rules{
-			HoldTTLMs: ms(w.plan.Rules.HoldTTL), PayWindowMs: ms(w.plan.Rules.PayWindow), CoolDownMs: ms(w.plan.Rules.CoolDown),
-			SkipCoolDown: w.plan.Rules.CoolDown == 0,
+			HoldTTLMs: ms(sim.plan.Rules.HoldTTL), PayWindowMs: ms(sim.plan.Rules.PayWindow), CoolDownMs: ms(sim.plan.Rules.CoolDown),
+			SkipCoolDown: sim.plan.Rules.CoolDown == 0,
 		},
 		Sections: []command.Section{{Name: "floor"}},
 	}
-	for row, left := 1, w.plan.Load.Seats; left > 0; row, left = row+1, left-rowSeats {
+	for row, left := 1, sim.plan.Load.Seats; left > 0; row, left = row+1, left-rowSeats {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
 			command.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats)), Tier: holdfast.AnyTier})
 	}
-	assigned, _, err := w.submit(holdfast.Directory, &command.AssignEvent{Header: w.admin(0, idAssign), Spec: spec})
+	assigned, _, err := sim.submit(holdfast.Directory, &command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec})
 	if err != nil {
 		return err
 	}
-	w.event = assigned.Event
-	if err := w.await("the shard has the event", w.eventExists); err != nil {
+	sim.event = assigned.Event
+	if err := sim.await("the shard has the event", sim.eventExists); err != nil {
 		return err
 	}
-	_, at, err := w.submit(Shard, &command.SetSale{Header: w.admin(0, idOpen), State: holdfast.SaleOpen})
-	w.opened = at.Clock
+	_, at, err := sim.submit(Shard, &command.SetSale{Header: sim.adminHeader(0, idOpen), State: holdfast.SaleOpen})
+	sim.openedAt = at.Clock
 	return err
 }
 
 func ms(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 
-// These numbers are passed to admin to give the two setup commands unique ids. They are large so that they do not
+// These numbers are passed to adminHeader to give the two setup commands unique ids. They are large so that they do not
 // collide with the numbers of HashState commands, which count up from 1.
 const (
 	idAssign = 1<<16 - 1
 	idOpen   = 1<<16 - 2
 )
 
-// admin returns the header for one of the simulation's own commands, such as opening the sale. n makes its id unique.
-func (w *simulation) admin(clock holdfast.Clock, n uint16) command.Header {
+// adminHeader returns the header for one of the simulation's own commands, such as opening the sale. n makes its id
+// unique.
+func (sim *simulation) adminHeader(clock holdfast.Clock, n uint16) command.Header {
 	var random [10]byte
 	binary.BigEndian.PutUint16(random[8:], n)
-	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.ValidityMax-time.Second), random), Event: w.event}
+	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.ValidityMax-time.Second), random), Event: sim.event}
 }
 
 // submit sends a command to each member in turn until the leader accepts it.
-func (w *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result command.Result, at holdfast.LogPosition, err error) {
+func (sim *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result command.Result, at holdfast.LogPosition, err error) {
 	var reply node.Reply
-	err = w.await(fmt.Sprintf("shard %d decides", shard), func() bool {
+	err = sim.await(fmt.Sprintf("shard %d decides", shard), func() bool {
 		for i := range Members {
-			if reply = w.cluster.Submit(i, node.Batch{Shard: shard, Commands: cmd.Append(nil), Count: 1}); reply.Err == nil {
+			if reply = sim.cluster.Submit(i, node.Batch{Shard: shard, Commands: cmd.Append(nil), Count: 1}); reply.Err == nil {
 				return true
 			}
 		}
@@ -98,10 +100,10 @@ func (w *simulation) submit(shard holdfast.ShardID, cmd command.Command) (result
 	return result, reply.LogPosition, nil
 }
 
-func (w *simulation) await(what string, condition func() bool) error {
-	timeout := w.plan.readyTimeout()
-	for deadline := w.now() + timeout; !condition(); time.Sleep(20 * time.Millisecond) {
-		if w.now() > deadline {
+func (sim *simulation) await(what string, condition func() bool) error {
+	timeout := sim.plan.readyTimeout()
+	for deadline := sim.now() + timeout; !condition(); time.Sleep(20 * time.Millisecond) {
+		if sim.now() > deadline {
 			return fmt.Errorf("waited %v until %s", timeout, what)
 		}
 	}
@@ -110,16 +112,16 @@ func (w *simulation) await(what string, condition func() bool) error {
 
 func (c *Cluster) ready() bool {
 	for i := range Members {
-		if l := c.process(i); l == nil || !l.node.Ready() {
+		if proc := c.process(i); proc == nil || !proc.node.Ready() {
 			return false
 		}
 	}
 	return true
 }
 
-func (w *simulation) eventExists() bool {
+func (sim *simulation) eventExists() bool {
 	for i := range Members {
-		if states, _, err := w.cluster.seats(i, w.event, true); err == nil && len(states) > 0 {
+		if states, _, err := sim.cluster.seats(i, sim.event, true); err == nil && len(states) > 0 {
 			return true
 		}
 	}
@@ -128,45 +130,45 @@ func (w *simulation) eventExists() bool {
 
 // check waits until the cluster is healthy, repeats commands with unknown outcomes, reads the final state and runs
 // every check.
-func (w *simulation) check(r *Report) {
-	if err := w.await("every node is ready after the faults", w.cluster.ready); err != nil {
+func (sim *simulation) check(r *Report) {
+	if err := sim.await("every node is ready after the faults", sim.cluster.ready); err != nil {
 		r.violation("liveness", "%v", err)
 	}
-	for _, cl := range w.clients {
+	for _, cl := range sim.clients {
 		cl.resolve()
 		for _, c := range cl.unresolved {
-			w.recorder.Add(c.Operation)
+			sim.recorder.Add(c.Operation)
 		}
 	}
-	w.duplicates.Wait() // wait for any duplicate commands that resolve sent in the background
-	if err := w.readFinalState(r); err != nil {
+	sim.duplicates.Wait() // wait for any duplicate commands that resolve sent in the background
+	if err := sim.readFinalState(r); err != nil {
 		r.violation("liveness", "the final state cannot be read: %v", err)
 	}
-	w.checkWorkloads(r)
+	sim.checkWorkloads(r)
 	r.Violations = append(r.Violations, check.Check(r.History())...)
-	w.compareReplicas(r)
-	w.cluster.mu.Lock()
-	defer w.cluster.mu.Unlock()
-	for _, message := range w.cluster.errors {
+	sim.compareReplicas(r)
+	sim.cluster.mu.Lock()
+	defer sim.cluster.mu.Unlock()
+	for _, message := range sim.cluster.errors {
 		r.violation("cluster", "%s", message)
 	}
 }
 
 // readFinalState reads seats and orders from the leader, and log positions from the recorded log.
-func (w *simulation) readFinalState(r *Report) error {
-	r.Operations = w.recorder.Operations()
+func (sim *simulation) readFinalState(r *Report) error {
+	r.Operations = sim.recorder.Operations()
 	var at holdfast.LogPosition
-	err := w.await("a leader shows its state", func() bool {
+	err := sim.await("a leader shows its state", func() bool {
 		for i := range Members {
-			l := w.cluster.process(i)
-			if l == nil {
+			proc := sim.cluster.process(i)
+			if proc == nil {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-			view, logPosition, err := l.node.StateView(ctx, Shard, false)
+			view, logPosition, err := proc.node.StateView(ctx, Shard, false)
 			cancel()
 			if err == nil {
-				r.Final, at = w.final(view), logPosition
+				r.Final, at = sim.finalState(view), logPosition
 				view.Release()
 				return true
 			}
@@ -177,8 +179,8 @@ func (w *simulation) readFinalState(r *Report) error {
 		return err
 	}
 	r.Entries, r.Terms = at.Index, at.Term
-	r.Commits, r.Leaders = w.cluster.log.count(at.Index)
-	positions, err := w.cluster.log.positions(Shard, at.Index)
+	r.Commits, r.Leaders = sim.cluster.log.count(at.Index)
+	positions, err := sim.cluster.log.positions(Shard, at.Index)
 	if err != nil {
 		return err
 	}
@@ -189,14 +191,14 @@ func (w *simulation) readFinalState(r *Report) error {
 	return nil
 }
 
-func (w *simulation) final(view *fsm.StateView) (f history.Final) {
+func (sim *simulation) finalState(view *fsm.StateView) (f history.Final) {
 	f.Clock = view.Clock()
-	states, revision, _ := view.Seats(w.event)
+	states, revision, _ := view.Seats(sim.event)
 	f.Revision = revision
 	for _, s := range states {
 		f.Seats = append(f.Seats, holdfast.SeatState(s))
 	}
-	for o := range view.Orders(w.event) {
+	for o := range view.Orders(sim.event) {
 		f.Orders = append(f.Orders, history.Order{ID: o.ID, Buyer: o.Buyer, Seats: o.Seats})
 	}
 	return f
@@ -204,15 +206,15 @@ func (w *simulation) final(view *fsm.StateView) (f history.Final) {
 
 // compareReplicas checks that all replicas have the same state hash at the same log index, and that their invariants
 // hold.
-func (w *simulation) compareReplicas(r *Report) {
+func (sim *simulation) compareReplicas(r *Report) {
 	for shard := holdfast.Directory; shard <= Shard; shard++ {
 		var sums [][32]byte
 		var at holdfast.LogPosition
 		var last error
 		clock := r.Final.Clock
-		err := w.await("all replicas have a hash at one entry", func() bool {
-			sums, at, last = w.hashes(shard, clock)
-			// Command ids expire relative to the hold clock, so base the next attempt's id on the latest value.
+		err := sim.await("all replicas have a hash at one entry", func() bool {
+			sums, at, last = sim.hashes(shard, clock)
+			// Command ids expire relative to the hold clock, so base the next try's id on the latest value.
 			clock = max(clock, at.Clock)
 			return last == nil
 		})
@@ -227,7 +229,7 @@ func (w *simulation) compareReplicas(r *Report) {
 		}
 	}
 	for i := range Members {
-		if err := w.checkInvariants(r, i); err != nil {
+		if err := sim.checkInvariants(r, i); err != nil {
 			r.violation("liveness", "%s: its state cannot be read: %v", nodeName(i), err)
 		}
 	}
@@ -235,19 +237,19 @@ func (w *simulation) compareReplicas(r *Report) {
 
 // hashes commits a HashState command, which makes every replica hash its state, and returns those hashes. It fails if a
 // replica skipped the command because it was restored from a later snapshot.
-func (w *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sums [][32]byte, at holdfast.LogPosition, err error) {
-	w.hashCommands++
-	if _, at, err = w.submit(shard, &command.HashState{Header: w.admin(clock, w.hashCommands)}); err != nil {
+func (sim *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sums [][32]byte, at holdfast.LogPosition, err error) {
+	sim.hashCommands++
+	if _, at, err = sim.submit(shard, &command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)}); err != nil {
 		return nil, at, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), w.plan.readyTimeout())
+	ctx, cancel := context.WithTimeout(context.Background(), sim.plan.readyTimeout())
 	defer cancel()
 	for i := range Members {
-		l := w.cluster.process(i)
-		if l == nil {
+		proc := sim.cluster.process(i)
+		if proc == nil {
 			return nil, at, errRefused
 		}
-		sum, err := l.node.Digest(ctx, shard, at.Index)
+		sum, err := proc.node.Digest(ctx, shard, at.Index)
 		if err != nil {
 			return nil, at, err
 		}
@@ -256,14 +258,14 @@ func (w *simulation) hashes(shard holdfast.ShardID, clock holdfast.Clock) (sums 
 	return sums, at, nil
 }
 
-func (w *simulation) checkInvariants(r *Report, i int) error {
-	l := w.cluster.process(i)
-	if l == nil {
+func (sim *simulation) checkInvariants(r *Report, i int) error {
+	proc := sim.cluster.process(i)
+	if proc == nil {
 		return errRefused
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	_, err := l.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+	_, err := proc.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		for _, v := range m.Check() {
 			r.violation("invariants", "%s, directory: %v", nodeName(i), v)
 		}
@@ -271,7 +273,7 @@ func (w *simulation) checkInvariants(r *Report, i int) error {
 	if err != nil {
 		return err
 	}
-	_, err = l.node.Read(ctx, Shard, true, func(m *fsm.Machine) {
+	_, err = proc.node.Read(ctx, Shard, true, func(m *fsm.Machine) {
 		for _, v := range m.Check() {
 			r.violation("invariants", "%s: %v", nodeName(i), v)
 		}
@@ -280,8 +282,8 @@ func (w *simulation) checkInvariants(r *Report, i int) error {
 }
 
 // verifyArchives replays every node's archive, as holdfast archive verify does.
-func (w *simulation) verifyArchives(r *Report) {
-	for i, m := range w.cluster.members {
+func (sim *simulation) verifyArchives(r *Report) {
+	for i, m := range sim.cluster.members {
 		for shard := holdfast.Directory; shard <= Shard; shard++ {
 			v, err := archive.VerifyDisk(m.disk.Mount(), shard)
 			switch {

@@ -28,14 +28,14 @@ type Cluster struct {
 	log      *logRecorder
 	logger   *slog.Logger
 
-	mu         sync.Mutex // guards the fields below and the members' processes; never held while waiting
-	linkFaults []*linkFault
-	underLoad  bool
-	ended      sync.WaitGroup // processes that are ending
-	watching   sync.WaitGroup // goroutines that wait for processes to fail
-	errors     []string       // violations that the cluster detects itself, such as an unexpected exit
-	lostDisks  int            // number of disks lost so far
-	triggered  map[Kind]int   // how often each conditional fault took effect; see Report.Triggered
+	mu              sync.Mutex // guards the fields below and the members' processes; never held while waiting
+	linkFaults      []*linkFault
+	underLoad       bool // the setup is done and the clients have started
+	endingProcesses sync.WaitGroup
+	nodeWatchers    sync.WaitGroup // goroutines that wait for processes to fail
+	errors          []string       // violations that the cluster detects itself, such as an unexpected exit
+	lostDisks       int            // number of disks lost so far
+	triggered       map[Kind]int   // how often each conditional fault took effect; see Report.Triggered
 }
 
 // member is a machine, with or without a running node.
@@ -45,24 +45,24 @@ type member struct {
 	disk        *memory.Disk
 	process     *nodeProcess // nil while the node is stopped
 	lastProcess *nodeProcess // the current process, or the previous one if stopped
-	stops       int          // number of active faults that keep the node stopped
+	stopCount   int          // number of active faults that keep the node stopped
 
 	crashes  int
 	starting chan struct{} // a semaphore, held while the node is being started
 
 	crashPoints     []*crashPoint
-	failing         int  // number of active faults that make the disk fail
+	diskFailures    int  // number of active faults that make the disk fail
 	exitedOnFailure bool // the node ended because of a failing disk
 	corrupted       bool // a fault has corrupted data on the disk
 }
 
 type nodeProcess struct {
-	node    *node.Node
-	server  *server       // gRPC server for clients; nil if it was never started
-	ending  chan struct{} // closed when the process crashes or is told to stop
-	ended   chan struct{} // closed when all its goroutines have ended
-	crashed atomic.Bool   // if set, errors during shutdown are expected
-	paused  chan struct{} // non-nil while the process is paused; closed when it resumes
+	node          *node.Node
+	server        *server       // gRPC server for clients; nil if it was never started
+	stopRequested chan struct{} // closed when the process crashes or is told to stop
+	ended         chan struct{} // closed when all its goroutines have ended
+	crashed       atomic.Bool   // if set, errors during shutdown are expected
+	paused        chan struct{} // non-nil while the process is paused; closed when it resumes
 }
 
 func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
@@ -72,12 +72,12 @@ func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
 	c := &Cluster{plan: p, sabotage: sabotage, network: memory.NewNetwork(p.Seed), log: newLogRecorder(), logger: logger, triggered: map[Kind]int{}}
 	for i := range c.members {
 		c.members[i] = &member{
-			name: nodeName(i), clock: newClock(p.Drift[i]), disk: memory.NewDisk(p.Seed+uint64(i), diskBytes), stops: 1, starting: make(chan struct{}, 1),
+			name: nodeName(i), clock: newClock(p.Drift[i]), disk: memory.NewDisk(p.Seed+uint64(i), diskBytes), stopCount: 1, starting: make(chan struct{}, 1),
 		}
 		c.members[i].disk.SetFaults(c.defaultDiskFaults())
 		c.members[i].disk.Hook(func(s memory.Step) { c.onDiskStep(i, s) })
 	}
-	c.relink(func() {})
+	c.updateLinks(func() {})
 	return c
 }
 
@@ -96,14 +96,14 @@ func (c *Cluster) startNode(i int) {
 	m.starting <- struct{}{}
 	defer func() { <-m.starting }()
 	c.mu.Lock()
-	m.stops--
+	m.stopCount--
 	// If the previous process is shutting down gracefully, wait until it has finished.
-	if last := m.lastProcess; m.stops == 0 && last != nil && !last.crashed.Load() {
+	if last := m.lastProcess; m.stopCount == 0 && last != nil && !last.crashed.Load() {
 		c.mu.Unlock()
 		<-last.ended
 		c.mu.Lock()
 	}
-	if m.stops > 0 {
+	if m.stopCount > 0 {
 		c.mu.Unlock()
 		return
 	}
@@ -120,44 +120,44 @@ func (c *Cluster) startNode(i int) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := &nodeProcess{node: n, server: s, ending: make(chan struct{}), ended: make(chan struct{})}
+	proc := &nodeProcess{node: n, server: s, stopRequested: make(chan struct{}), ended: make(chan struct{})}
 	switch {
-	case m.stops > 0 && opened:
+	case m.stopCount > 0 && opened:
 		// The node opened, but a fault crashed or stopped the member in the meantime. End the new process.
-		l.crashed.Store(true)
-		c.endProcess(m, l)
+		proc.crashed.Store(true)
+		c.endProcess(m, proc)
 		// After a graceful stop, wait for the process to release its address and disk. A crash has released them
 		// already.
 		if m.crashes == crashes {
 			c.mu.Unlock()
-			<-l.ended
+			<-proc.ended
 			c.mu.Lock()
 		}
-	case m.stops > 0:
-	case err != nil && m.failing > 0:
-		m.stops++
+	case m.stopCount > 0:
+	case err != nil && m.diskFailures > 0:
+		m.stopCount++
 		m.exitedOnFailure = true
 		c.triggered[FailDisk]++
 	case err != nil && m.corrupted:
-		m.stops++
+		m.stopCount++
 		c.triggered[Corrupt]++
-		c.ended.Go(func() { c.replaceDisk(i) })
+		c.endingProcesses.Go(func() { c.replaceDisk(i) })
 	case err != nil:
 		c.errors = append(c.errors, fmt.Sprintf("%s does not start: %v", m.name, err))
 	default:
-		m.process, m.lastProcess = l, l
-		c.watching.Go(func() { c.watchNode(i, l) })
+		m.process, m.lastProcess = proc, proc
+		c.nodeWatchers.Go(func() { c.watchNode(i, proc) })
 	}
 }
 
 // watchNode waits for a node to report a fatal error, and then simulates the exit of its process. It returns early if
 // the process is stopped or crashed first.
-func (c *Cluster) watchNode(i int, l *nodeProcess) {
+func (c *Cluster) watchNode(i int, proc *nodeProcess) {
 	select {
-	case err := <-l.node.Failed():
+	case err := <-proc.node.Failed():
 		time.Sleep(rand.N(exitDelayMax))
-		c.handleExit(i, l, err)
-	case <-l.ending:
+		c.handleExit(i, proc, err)
+	case <-proc.stopRequested:
 	}
 }
 
@@ -193,7 +193,7 @@ func (c *Cluster) crash(i int) {
 // crashLocked is like crash, but the caller must hold c.mu.
 func (c *Cluster) crashLocked(i int) {
 	m := c.members[i]
-	m.stops++
+	m.stopCount++
 	m.crashes++
 	c.network.Crash(m.name)
 	// Mark lastProcess rather than process, to include a process that is still shutting down.
@@ -210,22 +210,22 @@ func (c *Cluster) stop(i int) {
 	m := c.members[i]
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.stops++
+	m.stopCount++
 	c.endProcess(m, m.process)
 	m.process = nil
 }
 
 // endProcess ends a process in the background; the caller holds the lock.
-func (c *Cluster) endProcess(m *member, l *nodeProcess) {
-	if l == nil {
+func (c *Cluster) endProcess(m *member, proc *nodeProcess) {
+	if proc == nil {
 		return
 	}
-	close(l.ending)
-	c.ended.Go(func() {
-		defer close(l.ended)
-		l.server.close()
+	close(proc.stopRequested)
+	c.endingProcesses.Go(func() {
+		defer close(proc.ended)
+		proc.server.close()
 		// Ignore EIO: it comes only from an injected disk failure, which the node may first notice in Close.
-		if err := l.node.Close(); err != nil && !l.crashed.Load() && !errors.Is(err, syscall.EIO) {
+		if err := proc.node.Close(); err != nil && !proc.crashed.Load() && !errors.Is(err, syscall.EIO) {
 			c.addError("%s: close: %v", m.name, err)
 		}
 	})
@@ -236,8 +236,8 @@ func (c *Cluster) Close() {
 	for i := range c.members {
 		c.stop(i)
 	}
-	c.watching.Wait()
-	c.ended.Wait()
+	c.nodeWatchers.Wait()
+	c.endingProcesses.Wait()
 }
 
 func (c *Cluster) addError(format string, args ...any) {
@@ -258,8 +258,8 @@ func (c *Cluster) process(i int) *nodeProcess {
 func (c *Cluster) leader() int {
 	leader, term := -1, uint64(0)
 	for i := range c.members {
-		if l := c.process(i); l != nil && l.node.IsLeader(Shard) {
-			if at := l.node.Routes().Shards[Shard].Term; at > term {
+		if proc := c.process(i); proc != nil && proc.node.IsLeader(Shard) {
+			if at := proc.node.Routes().Shards[Shard].Term; at > term {
 				leader, term = i, at
 			}
 		}
@@ -274,24 +274,25 @@ type linkFault struct {
 }
 
 // impair applies a fault to the links between members that the predicate selects. The returned function removes it.
-func (c *Cluster) impair(link memory.Link, concerns func(from, to int) bool) (undo func()) {
-	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && concerns(from, to) })
+func (c *Cluster) impair(link memory.Link, affects func(from, to int) bool) (undo func()) {
+	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && affects(from, to) })
 }
 
-func (c *Cluster) relink(change func()) {
+// updateLinks calls change with the lock held, and then recomputes every link from c.linkFaults.
+func (c *Cluster) updateLinks(change func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change()
 	for from := range hostCount {
 		for to := range hostCount {
 			sum := memory.Link{Delay: 50 * time.Microsecond, Jitter: 200 * time.Microsecond} // typical LAN latency
-			for _, l := range c.linkFaults {
-				if from != to && l.affects(from, to) {
-					sum.Cut = sum.Cut || l.link.Cut
-					sum.Delay += l.link.Delay
-					sum.Jitter += l.link.Jitter
-					sum.PerKiB += l.link.PerKiB
-					sum.Loss = max(sum.Loss, l.link.Loss)
+			for _, fault := range c.linkFaults {
+				if from != to && fault.affects(from, to) {
+					sum.Cut = sum.Cut || fault.link.Cut
+					sum.Delay += fault.link.Delay
+					sum.Jitter += fault.link.Jitter
+					sum.PerKiB += fault.link.PerKiB
+					sum.Loss = max(sum.Loss, fault.link.Loss)
 				}
 			}
 			c.network.Set(hostName(from), hostName(to), sum)

@@ -1,10 +1,11 @@
-// Package sim runs whole clusters in virtual time: three nodes with the real Raft library on a simulated network and
-// simulated disks, clients that buy seats, the product's frontends with a sandbox payment provider, and a plan of
-// faults that a seed determines. At the end all faults are healed, the final state is read, and package check verifies
-// the answers that the clients received.
+// Package sim runs whole clusters in virtual time. A run has three nodes with the real Raft library, a simulated
+// network and simulated disks, clients that buy seats, and the real frontends with a sandbox payment provider. A Plan,
+// which is generated from a seed, sets the load and the faults. At the end all faults are healed, the final state is
+// read, and package check verifies the answers that the clients received. Start with Run in run.go.
 //
-// A run happens in a testing/synctest bubble, so that minutes pass within a second. The seed determines the plan, not
-// the scheduling of goroutines: a seed that failed may pass the next time.
+// A run happens in a "bubble" of package testing/synctest, whose clock skips ahead whenever all goroutines wait.
+// Minutes therefore pass within a second. The seed determines the plan, not the scheduling of goroutines: a seed that
+// failed may pass the next time.
 //
 // Notes on the faults:
 //
@@ -23,8 +24,8 @@
 // and use the product's client and frontends.
 //
 // There are several kinds of plans (kinds.go), which differ in their timing. Plans are played by child processes
-// (worker.go) that a Player starts. Failed plans are saved as files, since the plan of a seed changes with this
-// package; testdata/plans has plans that found bugs.
+// (worker.go) that a Player starts. Failed plans are saved as files, because a later version of this package may
+// generate another plan from the same seed; testdata/plans has plans that found bugs.
 //
 // Not simulated: the behaviour of bbolt and the operating system in a crash (package crashfs tests that, and jepsen run
 // kills real processes), damaged archives, and more than three members.

@@ -11,14 +11,14 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// playFaults starts each fault at its time, and returns when the last has ended. start may choose the fault's node. It
-// returns a function that ends the fault, or nil if it has skipped the fault.
-func (w *simulation) playFaults(faults []Fault, start func(*Fault) (end func())) (played []FaultRecord) {
+// playFaults starts each fault at its time, and returns when the last has ended. The start callback may set the fault's
+// Node. It returns a function that ends the fault, or nil if it has skipped the fault.
+func (sim *simulation) playFaults(faults []Fault, start func(*Fault) (end func())) (played []FaultRecord) {
 	began := time.Now()
 	var playing sync.WaitGroup
 	for _, f := range faults {
 		time.Sleep(f.At - time.Since(began))
-		at := w.now()
+		at := sim.now()
 		if end := start(&f); end != nil {
 			played = append(played, FaultRecord{Fault: f, Began: at})
 			playing.Go(func() {
@@ -74,7 +74,7 @@ func (c *Cluster) startFault(f Fault) (end func()) {
 		}
 	case Restart:
 		c.stop(f.Node)
-		c.ended.Wait()
+		c.endingProcesses.Wait()
 		return func() { c.startNode(f.Node) }
 	case Pause:
 		return c.pause(f.Node)
@@ -84,22 +84,22 @@ func (c *Cluster) startFault(f Fault) (end func()) {
 
 // startEnvironmentFault starts a fault of links, disks, clocks or leadership.
 func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
-	of := func(from, to int) bool { return from == f.Node || to == f.Node }
+	touchesNode := func(from, to int) bool { return from == f.Node || to == f.Node }
 	switch f.Kind {
 	case Isolate:
-		return c.impair(noLink, of)
+		return c.impair(cutLink, touchesNode)
 	case Deaf:
-		return c.impair(noLink, func(_, to int) bool { return to == f.Node })
+		return c.impair(cutLink, func(_, to int) bool { return to == f.Node })
 	case Mute:
-		return c.impair(noLink, func(from, _ int) bool { return from == f.Node })
+		return c.impair(cutLink, func(from, _ int) bool { return from == f.Node })
 	case Bridge:
-		return c.impair(noLink, func(from, to int) bool { return !of(from, to) })
+		return c.impair(cutLink, func(from, to int) bool { return !touchesNode(from, to) })
 	case SlowLinks:
-		return c.impair(slowLink(f.Size), of)
+		return c.impair(slowLink(f.Size), touchesNode)
 	case NarrowLinks:
-		return c.impair(memory.Link{PerKiB: f.Size}, of)
-	case LossLinks:
-		return c.impair(memory.Link{Loss: 0.1}, of)
+		return c.impair(memory.Link{PerKiB: f.Size}, touchesNode)
+	case LossyLinks:
+		return c.impair(memory.Link{Loss: 0.1}, touchesNode)
 	case Reset:
 		for i := range Members {
 			if i != f.Node {
@@ -115,11 +115,11 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 		c.limitDisk(f.Node, almostFullBytes)
 		return func() { c.limitDisk(f.Node, diskBytes) }
 	case WallClockJump:
-		return c.jump(f.Size, f.Node)
+		return c.jumpClocks(f.Size, f.Node)
 	case AllWallClocksJump:
-		return c.jump(f.Size, 0, 1, 2)
+		return c.jumpClocks(f.Size, 0, 1, 2)
 	case Transfers:
-		return c.transfers(f)
+		return c.repeatTransfers(f)
 	case LeaderClockJumps:
 		return c.jumpLeaderClocks(f.Size)
 	}
@@ -133,20 +133,20 @@ const almostFullBytes = 128 << 20
 // pause blocks all traffic to and from node i until the returned function is called. If the node crashes and restarts
 // in the meantime, the new process is not paused, but its network links stay cut.
 func (c *Cluster) pause(i int) (end func()) {
-	heal := c.impairHosts(noLink, func(from, to int) bool { return from == i || to == i })
+	heal := c.impairHosts(cutLink, func(from, to int) bool { return from == i || to == i })
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := c.members[i].process
-	if l == nil || l.paused != nil {
+	proc := c.members[i].process
+	if proc == nil || proc.paused != nil {
 		return heal
 	}
-	l.paused = make(chan struct{})
+	proc.paused = make(chan struct{})
 	return func() {
 		heal()
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		close(l.paused)
-		l.paused = nil
+		close(proc.paused)
+		proc.paused = nil
 	}
 }
 
@@ -182,7 +182,7 @@ func (c *Cluster) jumpLeaderClocks(every time.Duration) (end func()) {
 	stop := repeat(every, func() {
 		if leader := c.leader(); leader >= 0 {
 			back()
-			back = c.jump(time.Hour, leader)
+			back = c.jumpClocks(time.Hour, leader)
 		}
 	})
 	return func() {
@@ -191,8 +191,8 @@ func (c *Cluster) jumpLeaderClocks(every time.Duration) (end func()) {
 	}
 }
 
-// transfers repeatedly requests a leadership transfer to a random member. Failed transfers are ignored.
-func (c *Cluster) transfers(f Fault) (end func()) {
+// repeatTransfers repeatedly requests a leadership transfer to a random member. Failed transfers are ignored.
+func (c *Cluster) repeatTransfers(f Fault) (end func()) {
 	random := rand.New(rand.NewPCG(c.plan.Seed, uint64(f.At)))
 	return repeat(f.Size, func() {
 		shard, from, to := holdfast.ShardID(random.IntN(int(Shard)+1)), c.leader(), random.IntN(Members)
@@ -223,8 +223,8 @@ func repeat(every time.Duration, do func()) (stop func()) {
 	}
 }
 
-// jump shifts the wall clocks of the given members, and returns a function that shifts them back.
-func (c *Cluster) jump(by time.Duration, members ...int) (end func()) {
+// jumpClocks shifts the wall clocks of the given members, and returns a function that shifts them back.
+func (c *Cluster) jumpClocks(by time.Duration, members ...int) (end func()) {
 	move := func(by time.Duration) {
 		for _, i := range members {
 			c.members[i].clock.jump(by)

@@ -24,14 +24,14 @@ type crashPoint struct {
 // crashAtStep makes a node crash at its f.Nth matching disk operation. If the node never gets that far, it crashes when
 // the fault ends.
 func (c *Cluster) crashAtStep(f Fault, matches func(memory.Step) bool) (end func()) {
-	m, set := c.members[f.Node], &crashPoint{f.Kind, max(f.Nth, 1), matches}
+	m, point := c.members[f.Node], &crashPoint{f.Kind, max(f.Nth, 1), matches}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.crashPoints = append(m.crashPoints, set)
+	m.crashPoints = append(m.crashPoints, point)
 	return func() {
 		c.mu.Lock()
-		m.crashPoints = slices.DeleteFunc(m.crashPoints, func(t *crashPoint) bool { return t == set })
-		if set.stepsLeft > 0 {
+		m.crashPoints = slices.DeleteFunc(m.crashPoints, func(cp *crashPoint) bool { return cp == point })
+		if point.stepsLeft > 0 {
 			c.crashLocked(f.Node)
 		}
 		c.mu.Unlock()
@@ -44,12 +44,12 @@ func (c *Cluster) crashAtStep(f Fault, matches func(memory.Step) bool) (end func
 func (c *Cluster) onDiskStep(i int, s memory.Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, t := range c.members[i].crashPoints {
-		if t.stepsLeft == 0 || !t.matches(s) {
+	for _, cp := range c.members[i].crashPoints {
+		if cp.stepsLeft == 0 || !cp.matches(s) {
 			continue
 		}
-		if t.stepsLeft--; t.stepsLeft == 0 {
-			c.triggered[t.kind]++
+		if cp.stepsLeft--; cp.stepsLeft == 0 {
+			c.triggered[cp.kind]++
 			c.crashLocked(i)
 		}
 	}
@@ -64,38 +64,38 @@ func isSnapshotStep(s memory.Step) bool {
 // failDisk makes syncs fail. A node that notices must exit on its own; it is restarted when the fault ends.
 func (c *Cluster) failDisk(i int) (end func()) {
 	c.mu.Lock()
-	c.members[i].failing++
+	c.members[i].diskFailures++
 	c.mu.Unlock()
 	heal := c.impairDisk(i, func(f *memory.Faults) { f.SyncError = syscall.EIO })
 	return func() {
 		heal()
 		time.Sleep(2 * exitDelayMax) // give a node that noticed the failure time to exit
 		c.mu.Lock()
-		fell := c.members[i].exitedOnFailure
-		c.members[i].failing--
+		exited := c.members[i].exitedOnFailure
+		c.members[i].diskFailures--
 		c.members[i].exitedOnFailure = false
 		c.mu.Unlock()
-		if fell {
+		if exited {
 			c.startNode(i)
 		}
 	}
 }
 
 // handleExit is called when a node exits on its own.
-func (c *Cluster) handleExit(i int, l *nodeProcess, err error) {
+func (c *Cluster) handleExit(i int, proc *nodeProcess, err error) {
 	m := c.members[i]
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case m.process != l: // the process was already crashed or stopped, so there is nothing to do
-	case m.failing > 0:
+	case m.process != proc: // the process was already crashed or stopped, so there is nothing to do
+	case m.diskFailures > 0:
 		m.exitedOnFailure = true
 		c.triggered[FailDisk]++
 		c.crashLocked(i)
 	case m.corrupted:
 		c.triggered[Corrupt]++
 		c.crashLocked(i)
-		c.ended.Go(func() { c.replaceDisk(i) })
+		c.endingProcesses.Go(func() { c.replaceDisk(i) })
 	default:
 		c.errors = append(c.errors, fmt.Sprintf("%s ended by itself: %v", m.name, err))
 	}
@@ -116,7 +116,7 @@ func (c *Cluster) handleDamagedEntry(i, crashes int) {
 		c.errors = append(c.errors, fmt.Sprintf("%s read a damaged entry, and no fault has damaged it", nodeName(i)))
 	}
 	c.crashLocked(i)
-	c.ended.Go(func() { c.replaceDisk(i) })
+	c.endingProcesses.Go(func() { c.replaceDisk(i) })
 }
 
 // exitDelayMax bounds how long a failed node's process keeps running.
@@ -155,7 +155,7 @@ func (c *Cluster) corruptDisk(f Fault) (end func()) {
 // mayLoseDisk reports whether a fault may destroy a member's disk now. After one disk is lost, its member must become a
 // voter again first, or the cluster could lose its majority.
 func (c *Cluster) mayLoseDisk() bool {
-	allowed := c.allVote()
+	allowed := c.allMembersVote()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.lostDisks > 0 && !allowed {
@@ -165,18 +165,18 @@ func (c *Cluster) mayLoseDisk() bool {
 	return true
 }
 
-// allVote reports whether the voters of each shard are exactly the current members. A member gets a new id when its
-// disk is wiped, so its old id must no longer be among the voters.
-func (c *Cluster) allVote() bool {
+// allMembersVote reports whether the voters of each shard are exactly the current members. A member gets a new id when
+// its disk is wiped, so its old id must no longer be among the voters.
+func (c *Cluster) allMembersVote() bool {
 	ids, leaders := []string{}, map[holdfast.ShardID]node.ShardStatus{}
 	for _, m := range c.members {
 		c.mu.Lock()
-		l, corrupted := m.process, m.corrupted
+		proc, corrupted := m.process, m.corrupted
 		c.mu.Unlock()
-		if l == nil || corrupted {
+		if proc == nil || corrupted {
 			return false
 		}
-		s := l.node.Status()
+		s := proc.node.Status()
 		ids = append(ids, s.ID)
 		for _, shard := range s.Shards {
 			if shard.Role == "leader" && shard.Term > leaders[shard.Shard].Term {

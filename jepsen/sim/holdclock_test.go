@@ -23,21 +23,21 @@ type scenario struct {
 	t      *testing.T
 	client *rawClient
 
-	mu       sync.Mutex
-	leaders  int           // number of leader changes
-	headless time.Duration // time without a leader
+	mu         sync.Mutex
+	leaders    int           // number of leader changes
+	leaderless time.Duration // total time without a leader
 }
 
 func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene func(s *scenario)) {
 	t.Helper()
 	runBubble(t, func(t *testing.T) {
 		p := Plan{Seed: 1, Rules: Rules{HoldTTL: ttl, PayWindow: ttl}, Load: Load{Seats: 100}, Sluggish: sluggish}
-		w := &simulation{cluster: NewCluster(p, Sabotage{}, logger()), plan: p, recorder: &history.Recorder{}, began: time.Now()}
-		defer w.cluster.Close()
-		must(t, w.openSale())
-		s := &scenario{simulation: w, t: t, client: w.newClient(1)}
+		sim := &simulation{cluster: NewCluster(p, Sabotage{}, logger()), plan: p, recorder: &history.Recorder{}, began: time.Now()}
+		defer sim.cluster.Close()
+		must(t, sim.openSale())
+		s := &scenario{simulation: sim, t: t, client: sim.newClient(1)}
 		// Wait until leadership has moved to the shard's preferred member, so that no rebalancing disturbs the test.
-		s.mustAwait("the preferred member leads", func() bool { return w.cluster.leader() == preferred })
+		s.mustAwait("the preferred member leads", func() bool { return sim.cluster.leader() == preferred })
 		stop := s.watch()
 		defer stop()
 		scene(s)
@@ -66,7 +66,7 @@ func (s *scenario) watch() (stop func()) {
 		defer s.mu.Unlock()
 		switch {
 		case now < 0:
-			s.headless += every
+			s.leaderless += every
 		case now != last:
 			s.leaders, last = s.leaders+1, now
 		}
@@ -85,7 +85,7 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leaders, s.headless = 0, 0
+	s.leaders, s.leaderless = 0, 0
 	return h
 }
 
@@ -119,10 +119,10 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 		s.t.Errorf("the hold expired %v early", early)
 	}
 	late := held - h.Return - ttl
-	if most := s.headless + time.Duration(s.leaders)*perLeader + tick + slack; late > most {
-		s.t.Errorf("the hold expired %v late; with %d leader changes and %v without a leader the limit is %v", late, s.leaders, s.headless, most)
+	if most := s.leaderless + time.Duration(s.leaders)*perLeader + tick + slack; late > most {
+		s.t.Errorf("the hold expired %v late; with %d leader changes and %v without a leader the limit is %v", late, s.leaders, s.leaderless, most)
 	}
-	s.t.Logf("a hold of %v expired %v late: %d leader changes, %v without a leader", ttl, late, s.leaders, s.headless)
+	s.t.Logf("a hold of %v expired %v late: %d leader changes, %v without a leader", ttl, late, s.leaders, s.leaderless)
 }
 
 func (s *scenario) awaitLeader() int {
@@ -209,7 +209,7 @@ func TestHoldExpiresDespiteWallClockJumps(t *testing.T) {
 					h := s.hold(1)
 					time.Sleep(5 * time.Second)
 					members := map[string][]int{"leader": {s.awaitLeader()}, "follower": {(s.awaitLeader() + 1) % Members}, "all": {0, 1, 2}}[who]
-					back := s.cluster.jump(by, members...)
+					back := s.cluster.jumpClocks(by, members...)
 					time.Sleep(12 * time.Second) // long enough for a leader with a wrong clock to transfer leadership
 					back()
 					s.checkEndsOnTime(h)
@@ -237,7 +237,7 @@ func TestHoldClockStopsWithoutMajority(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		h := s.hold(1)
 		time.Sleep(2 * time.Second)
-		heal := s.cluster.impair(noLink, func(int, int) bool { return true })
+		heal := s.cluster.impair(cutLink, func(int, int) bool { return true })
 		time.Sleep(time.Minute)
 		heal()
 		_, freed := s.awaitFree(h)

@@ -18,7 +18,7 @@ type planKind struct {
 	name         string
 	weight       int // relative chance that a seed picks this kind; if 0, it must be requested by name
 	lengthFactor int // factor by which the plan runs longer than the requested duration
-	make         func(d *planBuilder)
+	build        func(pb *planBuilder)
 }
 
 func planKinds() []planKind {
@@ -57,10 +57,10 @@ func NewPlan(kind string, seed uint64, length time.Duration) (Plan, error) {
 func newLANPlan(seed uint64, length time.Duration) Plan { return planKinds()[0].plan(seed, length) }
 
 func (k planKind) plan(seed uint64, length time.Duration) Plan {
-	d := &planBuilder{Plan: Plan{Name: k.name, Seed: seed, Length: length * time.Duration(k.lengthFactor)}, random: rand.New(rand.NewPCG(seed, 11))}
-	k.make(d)
-	slices.SortStableFunc(d.Faults, func(a, b Fault) int { return int(a.At - b.At) })
-	return d.Plan
+	pb := &planBuilder{Plan: Plan{Name: k.name, Seed: seed, Length: length * time.Duration(k.lengthFactor)}, random: rand.New(rand.NewPCG(seed, 11))}
+	k.build(pb)
+	slices.SortStableFunc(pb.Faults, func(a, b Fault) int { return int(a.At - b.At) })
+	return pb.Plan
 }
 
 type planBuilder struct {
@@ -68,47 +68,47 @@ type planBuilder struct {
 	random *rand.Rand
 }
 
-func (d *planBuilder) between(least, most time.Duration) time.Duration {
-	return within(d.random, least, most)
+func (pb *planBuilder) between(least, most time.Duration) time.Duration {
+	return randomDuration(pb.random, least, most)
 }
 
 // lan builds a plan with LAN timing, many clients and two faults at a time.
-func lan(d *planBuilder) {
-	r := d.random
-	d.Load = Load{
-		Clients: 4 + r.IntN(12), BatchMax: 1 + r.IntN(6), Seats: d.seats(5 + r.IntN(40)), Think: d.between(20*time.Millisecond, 150*time.Millisecond),
+func lan(pb *planBuilder) {
+	r := pb.random
+	pb.Load = Load{
+		Clients: 4 + r.IntN(12), BatchMax: 1 + r.IntN(6), Seats: pb.seatsFor(5 + r.IntN(40)), Think: pb.between(20*time.Millisecond, 150*time.Millisecond),
 		Loss: []float64{0, 0.002, 0.02}[r.IntN(3)], Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
 	}
-	d.rules(1)
-	d.Snapshot = []int{0, 50, 300}[r.IntN(3)]
+	pb.drawRules(1)
+	pb.Snapshot = []int{0, 50, 300}[r.IntN(3)]
 	if r.IntN(3) == 0 {
-		d.Sluggish[r.IntN(Members)] = true
+		pb.Sluggish[r.IntN(Members)] = true
 	}
-	d.drift()
+	pb.drawDrift()
 	// In half of the plans, move leadership back to the preferred member quickly.
 	if r.IntN(2) == 0 {
-		d.Timing.RebalanceInterval = time.Second
+		pb.Timing.RebalanceInterval = time.Second
 	}
-	d.addFaults(1, 1)
-	d.addDataLoss(1)
-	d.drawWorkloads()
+	pb.addFaults(1, 1)
+	pb.addDataLoss(1)
+	pb.drawWorkloads()
 }
 
 // singleFault builds a plan for measuring outages. Each fault affects only one member, and the faults are far apart.
 // One client sends commands continuously, so an outage shows up as a gap between its answers.
-func singleFault(d *planBuilder) {
-	r := d.random
-	d.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: d.seats(5), Think: d.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
-	d.rules(1)
-	d.Snapshot = []int{0, 100}[r.IntN(2)]
-	d.drift()
+func singleFault(pb *planBuilder) {
+	r := pb.random
+	pb.Load = Load{Clients: 1 + r.IntN(4), BatchMax: 1 + r.IntN(3), Seats: pb.seatsFor(5), Think: pb.between(50*time.Millisecond, 300*time.Millisecond), Pulse: 40 * time.Millisecond}
+	pb.drawRules(1)
+	pb.Snapshot = []int{0, 100}[r.IntN(2)]
+	pb.drawDrift()
 	kinds := slices.Concat(processFaults, otherFaults)
-	for at := d.between(gapWindow, 2*gapWindow); at < d.Length; {
-		f := d.fault(kinds, at, 1)
-		at += f.For + d.between(2*gapWindow+time.Second, 3*gapWindow)
+	for at := pb.between(gapWindow, 2*gapWindow); at < pb.Length; {
+		f := pb.drawFault(kinds, at, 1)
+		at += f.For + pb.between(2*gapWindow+time.Second, 3*gapWindow)
 		// Keep the fault only if it affects one member, and if enough of the run remains to measure the outage.
-		if f.single() && f.At+f.For+gapWindow < d.Length {
-			d.Faults = append(d.Faults, f)
+		if f.affectsOneMember() && f.At+f.For+gapWindow < pb.Length {
+			pb.Faults = append(pb.Faults, f)
 		}
 	}
 }
@@ -123,70 +123,72 @@ var wanTiming = node.Timing{
 const wanFactor = 8
 
 // wan builds a long plan with few clients and distant members. Elections take seconds, and faults last up to a minute.
-func wan(d *planBuilder) {
-	r := d.random
-	d.Timing = wanTiming
-	d.Load = Load{
-		Clients: 2 + r.IntN(3), BatchMax: 1 + r.IntN(4), Seats: d.seats(1 + r.IntN(3)), Think: d.between(200*time.Millisecond, 1200*time.Millisecond),
+func wan(pb *planBuilder) {
+	r := pb.random
+	pb.Timing = wanTiming
+	pb.Load = Load{
+		Clients: 2 + r.IntN(3), BatchMax: 1 + r.IntN(4), Seats: pb.seatsFor(1 + r.IntN(3)), Think: pb.between(200*time.Millisecond, 1200*time.Millisecond),
 		Loss: []float64{0, 0.002, 0.02}[r.IntN(3)], Duplicates: []float64{0, 0.01, 0.1}[r.IntN(3)],
 	}
-	d.rules(wanFactor)
-	d.Snapshot = []int{0, 20, 100}[r.IntN(3)]
-	d.drift()
-	d.addFaults(wanFactor, 4)
-	d.addDataLoss(wanFactor)
+	pb.drawRules(wanFactor)
+	pb.Snapshot = []int{0, 20, 100}[r.IntN(3)]
+	pb.drawDrift()
+	pb.addFaults(wanFactor, 4)
+	pb.addDataLoss(wanFactor)
 }
 
-// seats returns how many seats the event needs to last the whole run at the given number of sales per second.
-func (d *planBuilder) seats(aSecond int) int { return 100 + int(d.Length.Seconds()*float64(aSecond)) }
+// seatsFor returns how many seats the event needs to last the whole run at the given number of sales per second.
+func (pb *planBuilder) seatsFor(salesPerSecond int) int {
+	return 100 + int(pb.Length.Seconds()*float64(salesPerSecond))
+}
 
-// rules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
-func (d *planBuilder) rules(times time.Duration) {
-	d.Rules = Rules{
-		HoldTTL: times * d.between(time.Second, 8*time.Second), PayWindow: times * d.between(time.Second, 6*time.Second),
-		CoolDown: times * d.between(100*time.Millisecond, 3*time.Second),
+// drawRules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
+func (pb *planBuilder) drawRules(scale time.Duration) {
+	pb.Rules = Rules{
+		HoldTTL: scale * pb.between(time.Second, 8*time.Second), PayWindow: scale * pb.between(time.Second, 6*time.Second),
+		CoolDown: scale * pb.between(100*time.Millisecond, 3*time.Second),
 	}
 }
 
-// drift picks a random drift for each monotonic clock.
-func (d *planBuilder) drift() {
-	for i := range d.Drift {
-		d.Drift[i] = d.random.IntN(401) - 200
+// drawDrift picks a random drift for each monotonic clock.
+func (pb *planBuilder) drawDrift() {
+	for i := range pb.Drift {
+		pb.Drift[i] = pb.random.IntN(401) - 200
 	}
 }
 
 // addFaults schedules two independent sequences of faults, one from processFaults and one from otherFaults, so that
-// they can overlap. The times argument scales their duration, and rest scales the pauses between them.
-func (d *planBuilder) addFaults(times, rest time.Duration) {
+// they can overlap. scale multiplies their duration, and pauseScale the pauses between them.
+func (pb *planBuilder) addFaults(scale, pauseScale time.Duration) {
 	for _, kinds := range [][]Kind{processFaults, otherFaults} {
-		for at := d.between(time.Second, 8*time.Second); at < d.Length-time.Second; {
-			f := d.fault(kinds, at, times)
-			d.Faults = append(d.Faults, f)
-			at += f.For + rest*d.between(200*time.Millisecond, 8*time.Second)
+		for at := pb.between(time.Second, 8*time.Second); at < pb.Length-time.Second; {
+			f := pb.drawFault(kinds, at, scale)
+			pb.Faults = append(pb.Faults, f)
+			at += f.For + pauseScale*pb.between(200*time.Millisecond, 8*time.Second)
 		}
 	}
 }
 
 // addDataLoss adds a Wipe or Corrupt fault to 40% of the plans. Half of those plans also set AutoReplace, so that the
 // affected member regains its vote, and get several such faults. See also mayLoseDisk.
-func (d *planBuilder) addDataLoss(times time.Duration) {
-	kind := map[int]Kind{0: Wipe, 1: Corrupt}[d.random.IntN(5)]
-	if kind == "" || d.Length <= 10*time.Second {
+func (pb *planBuilder) addDataLoss(scale time.Duration) {
+	kind := map[int]Kind{0: Wipe, 1: Corrupt}[pb.random.IntN(5)]
+	if kind == "" || pb.Length <= 10*time.Second {
 		return
 	}
 	losses := 1
-	if d.AutoReplace = d.random.IntN(2) == 0; d.AutoReplace {
+	if pb.AutoReplace = pb.random.IntN(2) == 0; pb.AutoReplace {
 		losses = 5
 	}
 	for range losses {
-		d.Faults = append(d.Faults, Fault{At: d.between(5*time.Second, d.Length), For: times * d.between(time.Second, 5*time.Second), Kind: kind, Node: Leader, Nth: d.random.Int()})
+		pb.Faults = append(pb.Faults, Fault{At: pb.between(5*time.Second, pb.Length), For: scale * pb.between(time.Second, 5*time.Second), Kind: kind, Node: Leader, Nth: pb.random.Int()})
 	}
 }
 
-// fault randomly picks a fault of one of the given kinds.
-func (d *planBuilder) fault(kinds []Kind, at, times time.Duration) Fault {
-	r := d.random
-	f := Fault{At: at, For: times * d.between(100*time.Millisecond, 6*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: r.IntN(Members+2) - 2}
+// drawFault randomly picks a fault of one of the given kinds.
+func (pb *planBuilder) drawFault(kinds []Kind, at, scale time.Duration) Fault {
+	r := pb.random
+	f := Fault{At: at, For: scale * pb.between(100*time.Millisecond, 6*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: r.IntN(Members+2) - 2}
 	if f.Node < 0 { // two of the five possible values are negative, so 40% of faults target the leader
 		f.Node = Leader
 	}
@@ -196,17 +198,17 @@ func (d *planBuilder) fault(kinds []Kind, at, times time.Duration) Fault {
 	case CrashSnapshot:
 		f.Nth = 1 + r.IntN(10)
 	case SlowLinks, SlowDisk:
-		f.Size = times * d.between(time.Millisecond, 150*time.Millisecond)
+		f.Size = scale * pb.between(time.Millisecond, 150*time.Millisecond)
 	case NarrowLinks:
-		f.Size = times * d.between(time.Millisecond, 100*time.Millisecond)
+		f.Size = scale * pb.between(time.Millisecond, 100*time.Millisecond)
 	case StuckDisk:
-		f.Size = times * d.between(500*time.Millisecond, 4*time.Second)
+		f.Size = scale * pb.between(500*time.Millisecond, 4*time.Second)
 	case Transfers:
-		f.Size = times * d.between(50*time.Millisecond, time.Second)
+		f.Size = scale * pb.between(50*time.Millisecond, time.Second)
 	case LeaderClockJumps:
-		f.Size = times * d.between(500*time.Millisecond, 2*time.Second)
+		f.Size = scale * pb.between(500*time.Millisecond, 2*time.Second)
 	case WallClockJump, AllWallClocksJump:
-		f.Size = d.between(-2*time.Hour, 2*time.Hour)
+		f.Size = pb.between(-2*time.Hour, 2*time.Hour)
 	}
 	return f
 }

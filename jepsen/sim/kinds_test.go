@@ -74,8 +74,8 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 		}
 		s.cluster.mu.Lock()
 		defer s.cluster.mu.Unlock()
-		if s.cluster.members[preferred].stops != 0 || len(s.cluster.errors) > 0 {
-			t.Errorf("%d faults still keep it stopped: %q", s.cluster.members[preferred].stops, s.cluster.errors)
+		if s.cluster.members[preferred].stopCount != 0 || len(s.cluster.errors) > 0 {
+			t.Errorf("%d faults still keep it stopped: %q", s.cluster.members[preferred].stopCount, s.cluster.errors)
 		}
 	})
 }
@@ -88,16 +88,16 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 		s.cluster.mu.Lock()
 		process := s.cluster.config(preferred).Disk.(recordingDisk)
 		s.cluster.mu.Unlock()
-		process.damaged()
+		process.onDamaged()
 		time.Sleep(time.Second)
-		process.damaged()
+		process.onDamaged()
 		end()
 		time.Sleep(time.Second)
-		process.damaged()
+		process.onDamaged()
 		s.cluster.mu.Lock()
 		defer s.cluster.mu.Unlock()
-		if m := s.cluster.members[preferred]; len(s.cluster.errors) > 0 || m.process == nil || m.stops != 0 {
-			t.Errorf("%q; running: %v, stopped by %d faults", s.cluster.errors, m.process != nil, m.stops)
+		if m := s.cluster.members[preferred]; len(s.cluster.errors) > 0 || m.process == nil || m.stopCount != 0 {
+			t.Errorf("%q; running: %v, stopped by %d faults", s.cluster.errors, m.process != nil, m.stopCount)
 		}
 	})
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // logRecorder keeps a copy of every Raft log entry that any node stored, because nodes truncate their own logs. Nodes
-// may have stored different entries at the same index. To find the committed ones, it walks backwards from the last
-// entry: Raft guarantees that an entry's index and term determine all entries before it.
+// may have stored different entries at the same index. To find the committed ones, the recorder walks backwards from
+// the last entry: Raft guarantees that an entry's index and term determine all entries before it.
 type logRecorder struct {
 	mu      sync.Mutex
 	entries map[holdfast.ShardID]map[uint64][]recordedEntry // by shard and index; rarely more than one per index
@@ -24,42 +24,42 @@ type logRecorder struct {
 
 type recordedEntry struct {
 	*raft.Log
-	before uint64 // term of the previous entry; 0 if unknown
+	previousTerm uint64 // 0 if unknown
 }
 
 func newLogRecorder() *logRecorder {
 	return &logRecorder{entries: map[holdfast.ShardID]map[uint64][]recordedEntry{}}
 }
 
-// store records consecutive log entries. The before argument is the term of the entry that precedes them.
-func (t *logRecorder) store(shard holdfast.ShardID, before uint64, logs []*raft.Log) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	all := t.entries[shard]
+// store records consecutive log entries. previousTerm is the term of the entry that precedes them.
+func (rec *logRecorder) store(shard holdfast.ShardID, previousTerm uint64, logs []*raft.Log) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	all := rec.entries[shard]
 	if all == nil {
 		all = map[uint64][]recordedEntry{}
-		t.entries[shard] = all
+		rec.entries[shard] = all
 	}
 	for _, l := range logs {
 		at := slices.IndexFunc(all[l.Index], func(had recordedEntry) bool { return had.Term == l.Term })
 		if at < 0 {
 			kept := *l
-			all[l.Index] = append(all[l.Index], recordedEntry{&kept, before})
-		} else if had := &all[l.Index][at]; had.before == 0 {
-			had.before = before
+			all[l.Index] = append(all[l.Index], recordedEntry{&kept, previousTerm})
+		} else if had := &all[l.Index][at]; had.previousTerm == 0 {
+			had.previousTerm = previousTerm
 		}
-		before = l.Term
+		previousTerm = l.Term
 	}
 }
 
-// log returns the committed entries of a shard, up to an index.
-func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, error) {
+// committedEntries returns the committed entries of a shard, up to an index.
+func (rec *logRecorder) committedEntries(shard holdfast.ShardID, until uint64) ([]*raft.Log, error) {
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		// Several entries may have been stored at this index. Pick the one with the highest term, up to the limit that
-		// was taken from the entry at index+1.
-		for _, one := range t.entries[shard][index] {
+		// Several entries may have been stored at this index. Pick the one whose term the entry at index+1 recorded as
+		// its previousTerm. If that is unknown, pick the highest term that does not exceed the term at index+1.
+		for _, one := range rec.entries[shard][index] {
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
 			}
@@ -68,7 +68,7 @@ func (t *logRecorder) log(shard holdfast.ShardID, until uint64) ([]*raft.Log, er
 			return nil, fmt.Errorf("no node stored entry %d of shard %d", index, shard)
 		}
 		entries[index-1] = at.Log
-		if term = at.before; term == 0 {
+		if term = at.previousTerm; term == 0 {
 			term = at.Term
 		}
 	}
@@ -81,8 +81,8 @@ type recordingDisk struct {
 	recorder *logRecorder
 	name     string // name of the node
 	alter    func(name string, l *raft.Log)
-	// damaged is called when an entry with a wrong checksum is read.
-	damaged func()
+	// onDamaged is called when an entry with a wrong checksum is read.
+	onDamaged func()
 }
 
 func (d recordingDisk) Raft(name string, create bool) (disk.RaftStore, error) {
@@ -99,7 +99,7 @@ func (d recordingDisk) Raft(name string, create bool) (disk.RaftStore, error) {
 
 type recordingStore struct {
 	disk.RaftStore
-	from  recordingDisk
+	disk  recordingDisk
 	shard holdfast.ShardID
 }
 
@@ -111,14 +111,14 @@ func (s recordingStore) StoreLogs(logs []*raft.Log) error {
 	if err := s.RaftStore.GetLog(logs[0].Index-1, &before); err != nil {
 		before.Term = 0
 	}
-	s.from.recorder.store(s.shard, before.Term, logs)
+	s.disk.recorder.store(s.shard, before.Term, logs)
 	return s.RaftStore.StoreLogs(logs)
 }
 
 func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	err := s.RaftStore.GetLog(index, l)
-	if err == nil && s.from.alter != nil {
-		s.from.alter(s.from.name, l)
+	if err == nil && s.disk.alter != nil {
+		s.disk.alter(s.disk.name, l)
 	}
 	if err != nil || l.Type != raft.LogCommand {
 		return err
@@ -126,17 +126,17 @@ func (s recordingStore) GetLog(index uint64, l *raft.Log) error {
 	// Returning a damaged entry would make the Raft library panic and end the whole test. Instead, mark the process as
 	// crashed and give its remaining goroutines the undamaged entry.
 	if _, damaged := command.OpenEntry(l.Data); damaged != nil {
-		s.from.damaged()
-		return s.from.recorder.original(s.shard, l)
+		s.disk.onDamaged()
+		return s.disk.recorder.restoreOriginal(s.shard, l)
 	}
 	return nil
 }
 
-// original overwrites l with the recorded, undamaged entry of the same index and term.
-func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, one := range t.entries[shard][l.Index] {
+// restoreOriginal overwrites l with the recorded, undamaged entry of the same index and term.
+func (rec *logRecorder) restoreOriginal(shard holdfast.ShardID, l *raft.Log) error {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	for _, one := range rec.entries[shard][l.Index] {
 		if one.Term == l.Term {
 			*l = *one.Log
 			return nil
@@ -147,15 +147,15 @@ func (t *logRecorder) original(shard holdfast.ShardID, l *raft.Log) error {
 
 // count returns two statistics: how many entries in the log of Shard contain commands, and how often the leader changed
 // in any shard. Each change of term between entries counts as a leader change.
-func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for shard, all := range t.entries {
+func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
+	for shard, all := range rec.entries {
 		last := until
 		if shard != Shard {
 			last = slices.Max(slices.Collect(maps.Keys(all)))
 		}
-		entries, err := t.log(shard, last)
+		entries, err := rec.committedEntries(shard, last)
 		if err != nil {
 			continue // the positions method reports this error
 		}
@@ -178,11 +178,11 @@ func (t *logRecorder) count(until uint64) (commits, leaders uint64) {
 }
 
 // positions returns the first position of each command in the log, up to an index.
-func (t *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (rec *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
+	rec.mu.Lock()
+	defer rec.mu.Unlock()
 	at = map[holdfast.CommandID]holdfast.LogPosition{}
-	entries, err := t.log(shard, until)
+	entries, err := rec.committedEntries(shard, until)
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ func TestLogRecorderFollowsTerms(t *testing.T) {
 	tape.store(shard, 2, []*raft.Log{entry(4, 4)})
 	// A node that was restored from a snapshot stores the same entries without knowing the previous term.
 	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)})
-	entries, err := tape.log(shard, 4)
+	entries, err := tape.committedEntries(shard, 4)
 	must(t, err)
 	for i, term := range []uint64{1, 2, 2, 4} {
 		if entries[i].Index != uint64(i)+1 || entries[i].Term != term {

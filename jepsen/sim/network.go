@@ -72,7 +72,7 @@ func (s *server) close() {
 func (c *Cluster) dialOption(host string) grpc.DialOption {
 	network := c.network.Host(host)
 	return grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		timeout := dialMax
+		timeout := dialTimeout
 		if deadline, ok := ctx.Deadline(); ok {
 			timeout = min(timeout, time.Until(deadline))
 		}
@@ -85,7 +85,7 @@ func (c *Cluster) dial(host string) (*client.Client, error) {
 	for i := range Members {
 		endpoints = append(endpoints, clientAddress(i))
 	}
-	opts := []client.Option{client.WithDialOptions(c.dialOption(host)), client.WithTimeout(callMax)}
+	opts := []client.Option{client.WithDialOptions(c.dialOption(host)), client.WithTimeout(callTimeout)}
 	if c.logger != nil {
 		opts = append(opts, client.WithLogger(c.logger.With("host", host)))
 	}
@@ -95,19 +95,19 @@ func (c *Cluster) dial(host string) (*client.Client, error) {
 func clientAddress(i int) string { return nodeName(i) + ":8000" }
 
 const (
-	dialMax = time.Second
-	callMax = 5 * time.Second // timeout for calls without a deadline
+	dialTimeout = time.Second
+	callTimeout = 5 * time.Second // timeout for calls without a deadline
 )
 
 // impairHosts is like impair but covers all links, including those of frontends and clients.
-func (c *Cluster) impairHosts(link memory.Link, concerns func(from, to int) bool) (undo func()) {
-	l := &linkFault{concerns, link}
-	c.relink(func() { c.linkFaults = append(c.linkFaults, l) })
+func (c *Cluster) impairHosts(link memory.Link, affects func(from, to int) bool) (undo func()) {
+	fault := &linkFault{affects, link}
+	c.updateLinks(func() { c.linkFaults = append(c.linkFaults, fault) })
 	return func() {
-		c.relink(func() { c.linkFaults = slices.DeleteFunc(c.linkFaults, func(f *linkFault) bool { return f == l }) })
+		c.updateLinks(func() { c.linkFaults = slices.DeleteFunc(c.linkFaults, func(f *linkFault) bool { return f == fault }) })
 	}
 }
 
-var noLink = memory.Link{Cut: true}
+var cutLink = memory.Link{Cut: true}
 
 func slowLink(by time.Duration) memory.Link { return memory.Link{Delay: by / 2, Jitter: by / 2} }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
+// Members is the number of nodes in every simulated cluster.
 const Members = 3
 
 // Plan describes one simulation run: timing, load and faults. It is generated from a seed.
@@ -68,7 +69,7 @@ const (
 	Bridge            Kind = "bridge"             // the other members can reach this node, but not each other
 	SlowLinks         Kind = "slow-links"         // messages are delayed by up to Size
 	NarrowLinks       Kind = "narrow-links"       // low bandwidth: Size is the time to send one KiB
-	LossLinks         Kind = "loss-links"         // a tenth of the packets is lost and sent again
+	LossyLinks        Kind = "loss-links"         // a tenth of the packets is lost and sent again
 	Reset             Kind = "reset"              // all the node's connections break
 	SlowDisk          Kind = "slow-disk"          // every sync takes up to Size
 	StuckDisk         Kind = "stuck-disk"         // like SlowDisk, but up to several seconds
@@ -80,25 +81,27 @@ const (
 	LeaderClockJumps  Kind = "leader-clock-jumps" // the leader's wall clock jumps at intervals of Size
 )
 
+// Plans pick their faults from these two lists. A kind that is listed twice is picked twice as often.
 var processFaults = []Kind{Crash, Crash, CrashSync, CrashSync, CrashSnapshot, CrashAll, Restart, Pause, Pause}
 
 var otherFaults = []Kind{
-	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossLinks, Reset, SlowDisk, StuckDisk, FailDisk, FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
+	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossyLinks, Reset, SlowDisk, StuckDisk, FailDisk, FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
 }
 
 // Leader, as the value of Fault.Node, targets the node that leads when the fault starts.
 const Leader = -1
 
+// Fault is one fault of a plan.
 type Fault struct {
-	At, For time.Duration
+	At, For time.Duration // when the fault starts, and how long it lasts
 	Kind    Kind
-	Node    int // index of the target node, or Leader
-	Size    time.Duration
-	Nth     int
+	Node    int           // index of the target node, or Leader
+	Size    time.Duration // a delay, an interval or a clock offset, depending on Kind
+	Nth     int           // which disk operation triggers a crash; for Corrupt, it selects the damaged place
 }
 
-// single reports whether the fault affects one member only.
-func (f Fault) single() bool {
+// affectsOneMember reports whether the fault affects one member only.
+func (f Fault) affectsOneMember() bool {
 	return f.Node < Members && f.Kind != CrashAll && f.Kind != AllWallClocksJump && f.Kind != Bridge && f.Kind != Transfers && f.Kind != LeaderClockJumps
 }
 

@@ -27,8 +27,8 @@ type Player struct {
 	// Timeout is how much real time one plan may take before the worker is considered hung.
 	Timeout time.Duration
 
-	worker *worker
-	played int // workers started so far
+	worker         *worker
+	workersStarted int
 }
 
 const (
@@ -49,24 +49,24 @@ func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 		}
 	}
 	if p.worker == nil {
-		w, err := startWorker(p.Command, p.played)
+		w, err := startWorker(p.Command, p.workersStarted)
 		if err != nil {
 			return Summary{}, err
 		}
 		p.worker = w
-		p.played++
+		p.workersStarted++
 	}
 	j.OutputDir = p.OutputDir
 	s, failure := p.worker.play(ctx, j, p.Timeout)
 	if failure == nil {
 		return s, nil
 	}
-	words := p.worker.end()
+	output := p.worker.end()
 	p.worker = nil
 	if err := ctx.Err(); err != nil {
 		return Summary{}, err
 	}
-	s = Summary{Seed: j.Seed, Kind: j.Kind, Violations: []check.Violation{{Check: "process", Message: fmt.Sprintf("%v: %s", failure, failureLine(words))}}}
+	s = Summary{Seed: j.Seed, Kind: j.Kind, Violations: []check.Violation{{Check: "process", Message: fmt.Sprintf("%v: %s", failure, failureLine(output))}}}
 	if p.OutputDir == "" {
 		return s, nil
 	}
@@ -75,7 +75,7 @@ func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 		return s, err
 	}
 	s.History = outputPath(p.OutputDir, j.Seed) + ".stderr.txt"
-	return s, errors.Join(os.WriteFile(s.History, words, 0o644), savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan))
+	return s, errors.Join(os.WriteFile(s.History, output, 0o644), savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan))
 }
 
 func (p *Player) Close() error {
@@ -91,8 +91,8 @@ func (p *Player) Close() error {
 }
 
 // failureLine returns the panic or fatal error message in a worker's output, or the last line if there is none.
-func failureLine(words []byte) string {
-	lines := strings.Split(strings.TrimSpace(string(words)), "\n")
+func failureLine(output []byte) string {
+	lines := strings.Split(strings.TrimSpace(string(output)), "\n")
 	for _, l := range lines {
 		if strings.HasPrefix(l, "panic: ") || strings.HasPrefix(l, "fatal error: ") {
 			return l
@@ -193,14 +193,14 @@ type cappedOutput struct {
 	first, last []byte
 }
 
-func (l *cappedOutput) Write(b []byte) (int, error) {
-	n := min(len(b), outputMax/2-len(l.first))
-	l.first = append(l.first, b[:n]...)
-	l.last = append(l.last, b[n:]...)
-	if more := len(l.last) - outputMax/2; more > 0 {
-		l.last = slices.Clone(l.last[more:])
+func (o *cappedOutput) Write(b []byte) (int, error) {
+	n := min(len(b), outputMax/2-len(o.first))
+	o.first = append(o.first, b[:n]...)
+	o.last = append(o.last, b[n:]...)
+	if more := len(o.last) - outputMax/2; more > 0 {
+		o.last = slices.Clone(o.last[more:])
 	}
 	return len(b), nil
 }
 
-func (l *cappedOutput) bytes() []byte { return slices.Concat(l.first, l.last) }
+func (o *cappedOutput) bytes() []byte { return slices.Concat(o.first, o.last) }

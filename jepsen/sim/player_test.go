@@ -49,12 +49,12 @@ func TestWorkerPlaysSeveralSeeds(t *testing.T) {
 	for seed := uint64(1); seed <= 2; seed++ {
 		s, err := p.Play(t.Context(), Job{Seed: seed, Length: 15 * time.Second})
 		must(t, err)
-		if s.Seed != seed || len(s.Violations) > 0 || s.Operations == 0 || s.Commits == 0 || s.Entries <= s.Commits || len(s.Faults) == 0 || s.Virtual < s.LoadTime {
+		if s.Seed != seed || len(s.Violations) > 0 || s.Operations == 0 || s.Commits == 0 || s.Entries <= s.Commits || len(s.Faults) == 0 || s.VirtualTime < s.LoadTime {
 			t.Errorf("seed %d: %+v", seed, s)
 		}
 	}
-	if p.played != 1 {
-		t.Errorf("%d workers were started for two plans", p.played)
+	if p.workersStarted != 1 {
+		t.Errorf("%d workers were started for two plans", p.workersStarted)
 	}
 }
 
@@ -91,12 +91,12 @@ func TestWorkerCrashIsAViolation(t *testing.T) {
 			if len(s.Violations) != 1 || s.Violations[0].Check != "process" || !strings.Contains(s.Violations[0].Message, want) || s.Seed != seed {
 				t.Errorf("%s: %+v", worker, s)
 			}
-			if words, err := os.ReadFile(s.History); err != nil || !strings.Contains(string(words), "goroutine ") {
-				t.Errorf("%s: output: %v, %d bytes", worker, err, len(words))
+			if output, err := os.ReadFile(s.History); err != nil || !strings.Contains(string(output), "goroutine ") {
+				t.Errorf("%s: output: %v, %d bytes", worker, err, len(output))
 			}
 		}
-		if p.played != 2 {
-			t.Errorf("%s: %d workers", worker, p.played)
+		if p.workersStarted != 2 {
+			t.Errorf("%s: %d workers", worker, p.workersStarted)
 		}
 	}
 }

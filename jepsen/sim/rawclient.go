@@ -23,8 +23,8 @@ type rawClient struct {
 	random      *rand.Rand
 	leader      int            // the node that the client believes is the leader
 	clock       holdfast.Clock // the latest hold clock value seen in an answer
-	count       uint64         // number of command ids generated so far
-	buyers      uint64
+	idCount     uint64
+	buyerCount  uint64
 	unresolved  []*pendingCommand // commands with unknown outcomes
 	recentHolds []*pendingCommand
 }
@@ -32,40 +32,40 @@ type rawClient struct {
 // pendingCommand is a command and what its client knows about it.
 type pendingCommand struct {
 	history.Operation
-	packed         []byte
+	encoded        []byte
 	priority       bool
 	amount         holdfast.Money
-	maybeCommitted bool // an attempt may have reached the log
-	decided        bool
+	maybeCommitted bool // one of the tries may have reached the log
+	answered       bool
 }
 
 const (
-	validity = 30 * time.Second
+	idValidity = 30 * time.Second
 	// retryTimeout is how long a client keeps retrying a command. After that, the command is set aside until resolve
 	// tries it again.
 	retryTimeout = 8 * time.Second
 )
 
-// id returns a new command id. Simulated ids need not be unguessable, so it uses the client's number and a counter
+// newID returns a new command id. Simulated ids need not be unguessable, so it uses the client's number and a counter
 // instead of random bytes.
-func (cl *rawClient) id() holdfast.CommandID {
-	cl.count++
+func (cl *rawClient) newID() holdfast.CommandID {
+	cl.idCount++
 	var random [10]byte
 	binary.BigEndian.PutUint16(random[:], uint16(cl.number))
-	binary.BigEndian.PutUint64(random[2:], cl.count)
-	return holdfast.NewCommandID(cl.clock.Add(validity), random)
+	binary.BigEndian.PutUint64(random[2:], cl.idCount)
+	return holdfast.NewCommandID(cl.clock.Add(idValidity), random)
 }
 
 func (cl *rawClient) header() command.Header {
-	return command.Header{ID: cl.id(), Event: cl.sim.event}
+	return command.Header{ID: cl.newID(), Event: cl.sim.event}
 }
 
 // buyer usually returns a new buyer id. One time in eight, it reuses one of the last five.
 func (cl *rawClient) buyer() (id holdfast.BuyerID) {
-	n := cl.buyers
+	n := cl.buyerCount
 	if n == 0 || cl.random.IntN(8) != 0 {
-		cl.buyers++
-		n = cl.buyers
+		cl.buyerCount++
+		n = cl.buyerCount
 	} else {
 		n -= uint64(cl.random.IntN(int(min(n, 5))))
 	}
@@ -74,11 +74,11 @@ func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 	return id
 }
 
-func (cl *rawClient) newCommand(kind history.Kind, cmd command.Command, hold history.Operation, settles bool) *pendingCommand {
+func (cl *rawClient) newCommand(kind history.Kind, cmd command.Command, hold history.Operation, priority bool) *pendingCommand {
 	id := cmd.Head().ID
 	c := &pendingCommand{Operation: history.Operation{
 		Client: cl.number, Kind: kind, Command: id, Hold: hold.Hold, Buyer: hold.Buyer, Seats: hold.Seats, Attempt: hold.Attempt,
-	}, packed: cmd.Append(nil), priority: settles, amount: price(len(hold.Seats))}
+	}, encoded: cmd.Append(nil), priority: priority, amount: price(len(hold.Seats))}
 	if kind == history.Hold {
 		c.Hold = holdfast.HoldID(id)
 	}
@@ -125,7 +125,7 @@ func (cl *rawClient) do(claims ...*pendingCommand) {
 	cl.send(claims)
 	for _, c := range claims {
 		switch {
-		case c.decided:
+		case c.answered:
 			cl.sim.recorder.Add(c.Operation)
 		case c.maybeCommitted:
 			cl.unresolved = append(cl.unresolved, c)
@@ -137,7 +137,7 @@ func (cl *rawClient) do(claims ...*pendingCommand) {
 func (cl *rawClient) send(claims []*pendingCommand) {
 	b := node.Batch{Shard: Shard, Count: len(claims), Priority: true}
 	for _, c := range claims {
-		b.Commands = append(b.Commands, c.packed...)
+		b.Commands = append(b.Commands, c.encoded...)
 		b.Priority = b.Priority && c.priority
 		if c.Call == 0 {
 			c.Call = cl.sim.now()
@@ -215,7 +215,7 @@ func (cl *rawClient) replaceIDs(packed []byte) {
 		if err != nil {
 			panic(err) // cannot happen: this client encoded the commands itself
 		}
-		command.SetID(cmd, cl.id())
+		command.SetID(cmd, cl.newID())
 		packed = rest
 	}
 }
@@ -253,15 +253,15 @@ func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
 	}
 }
 
-// applyResult records the outcome of a command. It ignores a CommandExpired answer if an earlier attempt may have been
-// committed, because that answer does not reveal what happened to the earlier attempt.
+// applyResult records the outcome of a command. It ignores a CommandExpired answer if an earlier try may have been
+// committed, because that answer does not reveal the earlier try's outcome.
 func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at holdfast.LogPosition) {
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {
 		return
 	}
 	c.Return, c.Outcome, c.Repeated, c.LogPosition = cl.sim.now(), result.Outcome, result.Repeated, at
 	c.Unavailable, c.Deadline, c.Amount = result.Unavailable, result.Deadline, result.Amount.AmountMinor
-	c.decided = true
+	c.answered = true
 }
 
 // read does a linearizable read of the given seats and records it in the history, unless it fails.

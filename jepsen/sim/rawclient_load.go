@@ -67,9 +67,9 @@ func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
 
 // holdAndBuy requests holds for several buyers in one batch. Each buyer who gets a hold then randomly pays online, buys
 // by invoice, releases the hold or abandons it.
-func (cl *rawClient) holdAndBuy(crowd int) {
+func (cl *rawClient) holdAndBuy(buyers int) {
 	var holds, won, paying, selling []*pendingCommand
-	for range crowd {
+	for range buyers {
 		holds = append(holds, cl.hold(cl.drawSeats(4)))
 	}
 	cl.do(holds...)

@@ -30,8 +30,8 @@ type Report struct {
 	Entries           uint64         // entries in the shard's log
 	Commits           uint64         // log entries that contain commands
 	Leaders           uint64         // leader changes of the shard and of the directory
-	Terms             uint64
-	Virtual           time.Duration
+	Terms             uint64         // the shard's Raft term at the end
+	Virtual           time.Duration  // total simulated time
 }
 
 // FaultRecord describes a fault that was injected, and the outage that it caused.
@@ -39,7 +39,7 @@ type FaultRecord struct {
 	Fault               // Node is always an actual index here, never Leader
 	Began time.Duration // since Report.Began
 	Gap   time.Duration // longest time without any answer, during the fault or the gapWindow after it
-	Alone bool          // true if the fault hit one member and no other fault was close in time
+	Alone bool          // the fault hit only one member, and no other fault was close in time
 }
 
 func (r *Report) String() string {
@@ -63,8 +63,8 @@ func (r *Report) String() string {
 			fmt.Fprintf(&b, " %d %s", outcomes[o], o.String())
 		}
 	}
-	for i, deed := range slices.Sorted(maps.Keys(r.Counters)) {
-		fmt.Fprintf(&b, "%s %d %s", []string{";", ","}[min(i, 1)], r.Counters[deed], deed)
+	for i, name := range slices.Sorted(maps.Keys(r.Counters)) {
+		fmt.Fprintf(&b, "%s %d %s", []string{";", ","}[min(i, 1)], r.Counters[name], name)
 	}
 	return b.String()
 }
@@ -74,60 +74,60 @@ const gapWindow = 5 * time.Second
 
 // simulation is one run of a plan.
 type simulation struct {
-	cluster      *Cluster
-	plan         Plan
-	recorder     *history.Recorder
-	event        holdfast.EventID
-	began        time.Time
-	clients      []*rawClient
-	opened       holdfast.Clock // hold clock value when the sale opened
-	hashCommands uint16         // HashState commands sent so far
-	duplicates   sync.WaitGroup // goroutines that send duplicate batches
-	workloads    []workloadRun
-	client       *client.Client // used by the workloads; nil if the plan has none
-	shop         *shop          // nil if no workload needs frontends
-	frontFaults  []FaultRecord
+	cluster        *Cluster
+	plan           Plan
+	recorder       *history.Recorder
+	event          holdfast.EventID
+	began          time.Time
+	clients        []*rawClient
+	openedAt       holdfast.Clock // hold clock value when the sale opened
+	hashCommands   uint16         // HashState commands sent so far
+	duplicates     sync.WaitGroup // goroutines that send duplicate batches
+	workloads      []workloadRun
+	client         *client.Client // used by the workloads; nil if the plan has none
+	shop           *shop          // nil if no workload needs frontends
+	frontendFaults []FaultRecord
 }
 
 // now returns the time since the run began. It adds 1 ns because histories use zero to mean "not set".
-func (w *simulation) now() time.Duration { return time.Since(w.began) + 1 }
+func (sim *simulation) now() time.Duration { return time.Since(sim.began) + 1 }
 
 // Run executes a plan and checks the results. It must be called inside a testing/synctest bubble.
 func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
-	w := &simulation{cluster: NewCluster(p, sabotage, logger), plan: p, recorder: &history.Recorder{}, began: time.Now()}
-	r := &Report{Plan: p, Began: w.began, Counters: map[string]int{}}
-	defer w.cluster.Close()
-	if err := w.openSale(); err != nil {
+	sim := &simulation{cluster: NewCluster(p, sabotage, logger), plan: p, recorder: &history.Recorder{}, began: time.Now()}
+	r := &Report{Plan: p, Began: sim.began, Counters: map[string]int{}}
+	defer sim.cluster.Close()
+	if err := sim.openSale(); err != nil {
 		r.violation("liveness", "the sale does not open: %v", err)
 		return r
 	}
-	defer w.closeWorkloads()
-	if err := w.startWorkloads(); err != nil {
+	defer sim.closeWorkloads()
+	if err := sim.startWorkloads(); err != nil {
 		r.violation("liveness", "the workloads do not start: %v", err)
 		return r
 	}
-	w.load(r)
-	w.check(r)
-	w.closeWorkloads()
-	w.cluster.Close()
-	w.verifyArchives(r)
-	r.Triggered = w.cluster.triggered
-	r.measure()
-	r.Virtual = w.now()
+	sim.runLoad(r)
+	sim.check(r)
+	sim.closeWorkloads()
+	sim.cluster.Close()
+	sim.verifyArchives(r)
+	r.Triggered = sim.cluster.triggered
+	r.measureGaps()
+	r.Virtual = sim.now()
 	return r
 }
 
-// measure computes for each fault how long no command was answered.
-func (r *Report) measure() {
+// measureGaps computes for each fault how long no command was answered.
+func (r *Report) measureGaps() {
 	answers := history.AnswerTimesOf(r.Operations)
 	for i := range r.Faults {
-		p := &r.Faults[i]
-		end := p.Began + p.For + gapWindow
-		p.Gap = answers.Gap(p.Began, end)
-		p.Alone = p.single()
+		fault := &r.Faults[i]
+		end := fault.Began + fault.For + gapWindow
+		fault.Gap = answers.LongestGap(fault.Began, end)
+		fault.Alone = fault.affectsOneMember()
 		for j := range r.Faults {
-			if o := &r.Faults[j]; i != j && o.Began < end && p.Began < o.Began+o.For+gapWindow {
-				p.Alone = false
+			if o := &r.Faults[j]; i != j && o.Began < end && fault.Began < o.Began+o.For+gapWindow {
+				fault.Alone = false
 			}
 		}
 	}
@@ -137,39 +137,39 @@ func (r *Report) violation(name, format string, args ...any) {
 	r.Violations = append(r.Violations, check.Violation{Check: name, Message: fmt.Sprintf(format, args...)})
 }
 
-// load runs the clients while the plan's faults are injected.
-func (w *simulation) load(r *Report) {
-	w.cluster.startLoad()
+// runLoad runs the clients while the plan's faults are injected.
+func (sim *simulation) runLoad(r *Report) {
+	sim.cluster.startLoad()
 	var working sync.WaitGroup
-	for i := range w.plan.Load.Clients {
-		cl := w.newClient(i + 1)
-		w.clients = append(w.clients, cl)
-		working.Go(func() { cl.work(w.plan.Length) })
+	for i := range sim.plan.Load.Clients {
+		cl := sim.newClient(i + 1)
+		sim.clients = append(sim.clients, cl)
+		working.Go(func() { cl.work(sim.plan.Length) })
 	}
-	if w.plan.Load.Pulse > 0 {
-		cl := w.newClient(w.plan.Load.Clients + 1)
-		w.clients = append(w.clients, cl)
-		working.Go(func() { cl.holdAndRelease(w.plan.Length) })
+	if sim.plan.Load.Pulse > 0 {
+		cl := sim.newClient(sim.plan.Load.Clients + 1)
+		sim.clients = append(sim.clients, cl)
+		working.Go(func() { cl.holdAndRelease(sim.plan.Length) })
 	}
-	for _, one := range w.workloads {
-		working.Go(one.job.Wait)
+	for _, run := range sim.workloads {
+		working.Go(run.job.Wait)
 	}
-	if len(w.workloads) > 0 {
-		working.Go(func() { w.frontFaults = w.playFaults(w.plan.FrontFaults, w.beginFrontFault) })
+	if len(sim.workloads) > 0 {
+		working.Go(func() { sim.frontendFaults = sim.playFaults(sim.plan.FrontFaults, sim.startFrontendFault) })
 	}
-	random := rand.New(rand.NewPCG(w.plan.Seed, 12))
-	r.Faults = w.playFaults(w.plan.Faults, func(f *Fault) (end func()) {
+	random := rand.New(rand.NewPCG(sim.plan.Seed, 12))
+	r.Faults = sim.playFaults(sim.plan.Faults, func(f *Fault) (end func()) {
 		if f.Node == Leader {
-			if f.Node = w.cluster.leader(); f.Node < 0 {
+			if f.Node = sim.cluster.leader(); f.Node < 0 {
 				f.Node = random.IntN(Members)
 			}
 		}
-		return w.cluster.startFault(*f)
+		return sim.cluster.startFault(*f)
 	})
 	working.Wait()
-	w.duplicates.Wait()
+	sim.duplicates.Wait()
 }
 
-func (w *simulation) newClient(number int) *rawClient {
-	return &rawClient{sim: w, number: number, random: rand.New(rand.NewPCG(w.plan.Seed, 100+uint64(number))), leader: number % Members, clock: w.opened}
+func (sim *simulation) newClient(number int) *rawClient {
+	return &rawClient{sim: sim, number: number, random: rand.New(rand.NewPCG(sim.plan.Seed, 100+uint64(number))), leader: number % Members, clock: sim.openedAt}
 }

@@ -84,33 +84,33 @@ func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 
 // acknowledgeEarly acknowledges commands that a leader has accepted but not committed.
 func acknowledgeEarly(c *Cluster, i int, b node.Batch) node.Reply {
-	l := c.process(i)
-	if l == nil || !l.node.IsLeader(Shard) {
+	proc := c.process(i)
+	if proc == nil || !proc.node.IsLeader(Shard) {
 		return c.Submit(i, b)
 	}
 	go c.Submit(i, b)
 	sleepNetworkDelay()
-	return successReply(l, b)
+	return successReply(proc, b)
 }
 
 // reportUnknownAsDone reports unknown outcomes as successes.
 func reportUnknownAsDone(c *Cluster, i int, b node.Batch) node.Reply {
-	l := c.process(i)
+	proc := c.process(i)
 	r := c.Submit(i, b)
-	if l != nil && (errors.Is(r.Err, holdfast.Unknown) || errors.Is(r.Err, errLost)) {
-		return successReply(l, b)
+	if proc != nil && (errors.Is(r.Err, holdfast.Unknown) || errors.Is(r.Err, errLost)) {
+		return successReply(proc, b)
 	}
 	return r
 }
 
 // successReply fabricates a reply in which every command of the batch succeeds.
-func successReply(l *nodeProcess, b node.Batch) (r node.Reply) {
+func successReply(proc *nodeProcess, b node.Batch) (r node.Reply) {
 	for rest := b.Commands; len(rest) > 0; {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
 		r.Results = (&command.Result{Outcome: holdfast.OK, Hold: holdfast.HoldID(command.IDOf(cmd))}).Append(r.Results)
 	}
-	s := l.node.Status().Shards[Shard]
+	s := proc.node.Status().Shards[Shard]
 	r.LogPosition = holdfast.LogPosition{Shard: Shard, Term: s.Term, Index: s.LastIndex + 1, Clock: s.Clock}
 	return r
 }

@@ -33,14 +33,14 @@ import (
 // shop runs real frontends on the simulated network, with the sandbox as their payment provider. The sandbox delays,
 // duplicates, reorders and loses webhooks.
 type shop struct {
-	sim       *simulation
-	provider  *sandbox.Server
-	secret    payment.Secret     // signs webhooks
-	webhooks  *http.Transport    // from the provider to frontends
-	visitors  *http.Transport    // from visitors to frontends
-	masters   *person.MasterKeys // master keys for personal data
-	frontends [frontendCount]*frontendHost
-	ended     sync.WaitGroup // frontend processes
+	sim        *simulation
+	provider   *sandbox.Server
+	secret     payment.Secret     // signs webhooks
+	webhooks   *http.Transport    // from the provider to frontends
+	visitors   *http.Transport    // from visitors to frontends
+	masterKeys *person.MasterKeys // for personal data
+	frontends  [frontendCount]*frontendHost
+	processes  sync.WaitGroup
 
 	mu       sync.Mutex
 	receipts map[holdfast.HoldID]bool // orders whose receipt was sent
@@ -55,11 +55,11 @@ const (
 	restartPause   = 100 * time.Millisecond
 )
 
-func (w *simulation) openShop() (err error) {
-	s := &shop{sim: w, secret: payment.NewSecret("whsec_sandboxsandboxsandbox"), receipts: map[holdfast.HoldID]bool{}, masters: person.RandomMasterKeys(),
-		webhooks: w.cluster.httpTransport(providerHost), visitors: w.cluster.httpTransport(hostName(clientsHost))}
+func (sim *simulation) openShop() (err error) {
+	s := &shop{sim: sim, secret: payment.NewSecret("whsec_sandboxsandboxsandbox"), receipts: map[holdfast.HoldID]bool{}, masterKeys: person.RandomMasterKeys(),
+		webhooks: sim.cluster.httpTransport(providerHost), visitors: sim.cluster.httpTransport(hostName(clientsHost))}
 	cfg := sandbox.Config{
-		Account: providerAccount, Seed: w.plan.Seed, Transport: s.webhooks, LateAfter: 4 * time.Second, RefundAfter: 5 * time.Second, HangFor: 20 * time.Second,
+		Account: providerAccount, Seed: sim.plan.Seed, Transport: s.webhooks, LateAfter: 4 * time.Second, RefundAfter: 5 * time.Second, HangFor: 20 * time.Second,
 		Latency:  sandbox.Latency{Base: 20 * time.Millisecond, Mean: 30 * time.Millisecond, Max: time.Second},
 		Webhooks: sandbox.Webhooks{Spread: 2 * time.Second, DuplicatesPerMille: 200, LostPerMille: 100},
 	}
@@ -69,9 +69,9 @@ func (w *simulation) openShop() (err error) {
 	if s.provider, err = sandbox.New(cfg); err != nil {
 		return err
 	}
-	w.shop = s
+	sim.shop = s
 	for i := range s.frontends {
-		s.frontends[i] = &frontendHost{shop: s, host: Members + i, down: 1}
+		s.frontends[i] = &frontendHost{shop: s, host: Members + i, stopCount: 1}
 		if err := s.frontends[i].start(); err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (s *shop) close() {
 			f.crash()
 		}
 	}
-	s.ended.Wait()
+	s.processes.Wait()
 	_ = s.provider.Close() // cannot fail, since this sandbox writes no journal file
 	s.webhooks.CloseIdleConnections()
 	s.visitors.CloseIdleConnections()
@@ -97,7 +97,7 @@ func (s *shop) close() {
 // httpTransport sends requests from a host over the simulated network.
 func (c *Cluster) httpTransport(host string) *http.Transport {
 	return &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
-		return c.network.Host(host).Dial(address, dialMax)
+		return c.network.Host(host).Dial(address, dialTimeout)
 	}}
 }
 
@@ -161,8 +161,8 @@ func (s *shop) receiptSent(order holdfast.OrderID) bool {
 	return s.receipts[order.Hold()]
 }
 
-// fail makes the payment provider misbehave as f describes, until the returned function is called.
-func (s *shop) fail(f Fault) (end func()) {
+// failProvider makes the payment provider misbehave as f describes, until the returned function is called.
+func (s *shop) failProvider(f Fault) (end func()) {
 	set := func(faults ...sandbox.Fault) {
 		if err := s.provider.SetFaults(faults...); err != nil {
 			panic(err) // happens only if providerFaults has a kind that the sandbox does not support
@@ -196,7 +196,7 @@ func (s *shop) attack(host int, request func() string) (end func()) {
 	for range hostileConns {
 		running.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(restartPause) {
-				conn, err := network.Dial(hostName(host)+frontendPort, dialMax)
+				conn, err := network.Dial(hostName(host)+frontendPort, dialTimeout)
 				if err != nil {
 					continue
 				}
@@ -219,10 +219,10 @@ type frontendHost struct {
 	shop *shop
 	host int
 
-	mu       sync.Mutex
-	kill     context.CancelFunc // stops the frontend process; nil while it is down
-	payments *settlement.Worker // the process's payment worker; nil until it is ready
-	down     int                // number of active faults that keep the frontend stopped
+	mu        sync.Mutex
+	kill      context.CancelFunc // stops the frontend process; nil while it is down
+	payments  *settlement.Worker // the process's payment worker; nil until it is ready
+	stopCount int                // number of active faults that keep the frontend stopped
 }
 
 func (f *frontendHost) worker() *settlement.Worker {
@@ -236,7 +236,7 @@ func (f *frontendHost) worker() *settlement.Worker {
 func (f *frontendHost) start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.down--; f.down > 0 {
+	if f.stopCount--; f.stopCount > 0 {
 		return nil
 	}
 	cluster := f.shop.sim.cluster
@@ -247,7 +247,7 @@ func (f *frontendHost) start() error {
 	ctx, kill := context.WithCancel(context.Background())
 	network := cluster.network.Host(hostName(f.host))
 	f.kill = kill
-	f.shop.ended.Go(func() {
+	f.shop.processes.Go(func() {
 		for ctx.Err() == nil {
 			if err := f.serve(ctx, c, network); err != nil && cluster.logger != nil {
 				cluster.logger.Warn("frontend process ended", "host", hostName(f.host), "error", err)
@@ -263,7 +263,7 @@ func (f *frontendHost) start() error {
 func (f *frontendHost) crash() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.down++
+	f.stopCount++
 	f.shop.sim.cluster.network.Crash(hostName(f.host))
 	if f.kill != nil {
 		f.kill()
@@ -297,7 +297,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	// All simulated visitors share one IP address, so the per-address rate limits must be disabled.
 	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
-		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masters, c), Logger: logger, FetchRound: fetchRound,
+		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, c), Logger: logger, FetchRound: fetchRound,
 		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: publishable.Reveal()}),
 		Limits: frontend.Limits{InFlightMax: inFlightMax, Frontends: frontendCount, AddressPerSecond: unlimited, AddressBurst: unlimited, AddressJoinsPerMinute: unlimited, AddressFailedPaymentsPerHour: unlimited,
 			SessionPerSecond: 100, SessionBurst: 200},

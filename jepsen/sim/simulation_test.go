@@ -58,8 +58,8 @@ func reportFailure(t *testing.T, r *Report) {
 		t.Error(v)
 	}
 	t.Logf("%v", r.Plan)
-	for _, p := range r.Faults {
-		t.Logf("at %.2fs: %v", p.Began.Seconds(), p.Fault)
+	for _, fault := range r.Faults {
+		t.Logf("at %.2fs: %v", fault.Began.Seconds(), fault.Fault)
 	}
 	if text, err := json.MarshalIndent(r, "", " "); err == nil {
 		path := filepath.Join(t.ArtifactDir(), "report.json")

@@ -6,14 +6,14 @@ import "time"
 // workload. They are never picked at random and must be requested by name.
 func targetedKinds() []planKind {
 	kinds := []planKind{
-		{name: "crashes", lengthFactor: 1, make: repeatFaults(CrashAll, Crash)},
-		{name: "partitions", lengthFactor: 1, make: repeatFaults(Isolate)},
-		{name: "clock-jumps", lengthFactor: 1, make: repeatFaults(AllWallClocksJump)},
+		{name: "crashes", lengthFactor: 1, build: repeatFaults(CrashAll, Crash)},
+		{name: "partitions", lengthFactor: 1, build: repeatFaults(Isolate)},
+		{name: "clock-jumps", lengthFactor: 1, build: repeatFaults(AllWallClocksJump)},
 	}
 	for _, o := range workloadWeights {
-		kinds = append(kinds, planKind{name: o.name, lengthFactor: 1, make: func(d *planBuilder) {
-			lan(d)
-			d.runOnly(o.name)
+		kinds = append(kinds, planKind{name: o.name, lengthFactor: 1, build: func(pb *planBuilder) {
+			lan(pb)
+			pb.runOnly(o.name)
 		}})
 	}
 	return kinds
@@ -21,16 +21,17 @@ func targetedKinds() []planKind {
 
 // repeatFaults returns a plan generator that injects only the given kinds of faults, and runs no workloads.
 func repeatFaults(kinds ...Kind) func(*planBuilder) {
-	return func(d *planBuilder) {
-		lan(d)
-		d.Workloads, d.FrontFaults, d.Snapshot = nil, nil, 50
-		d.Faults = cycleFaults(3*time.Second, d.Length-cycledFaultLength, Leader, kinds...)
+	return func(pb *planBuilder) {
+		lan(pb)
+		pb.Workloads, pb.FrontFaults, pb.Snapshot = nil, nil, 50
+		pb.Faults = cycleFaults(3*time.Second, pb.Length-cycledFaultLength, Leader, kinds...)
 	}
 }
 
 const cycledFaultLength = 1500 * time.Millisecond
 
-// cycleFaults returns a fault of one host for every three seconds between two times, cycling through the given kinds.
+// cycleFaults returns faults of one host that start every three seconds between from and until. Their kinds cycle
+// through the given list.
 func cycleFaults(from, until time.Duration, host int, kinds ...Kind) (faults []Fault) {
 	for at := from; at < until; at += 3 * time.Second {
 		f := Fault{At: at, For: cycledFaultLength, Kind: kinds[len(faults)%len(kinds)], Node: host}

@@ -108,18 +108,18 @@ func savePlan(dir string, seed uint64, found string, p Plan) error {
 	return os.WriteFile(PlanFile(dir, seed), text, 0o644)
 }
 
-func LoadPlan(path string) (k SavedPlan, err error) {
+func LoadPlan(path string) (saved SavedPlan, err error) {
 	text, err := os.ReadFile(path)
 	if err == nil {
-		err = json.Unmarshal(text, &k)
+		err = json.Unmarshal(text, &saved)
 	}
-	if err == nil && (k.Plan.Length <= 0 || k.Plan.Load.Seats == 0) {
+	if err == nil && (saved.Plan.Length <= 0 || saved.Plan.Load.Seats == 0) {
 		err = errors.New("the file has no plan")
 	}
 	if err != nil {
-		return k, fmt.Errorf("%s: %w", path, err)
+		return saved, fmt.Errorf("%s: %w", path, err)
 	}
-	return k, nil
+	return saved, nil
 }
 
 // save writes all histories, the plan and a readable summary to a folder.
@@ -127,8 +127,8 @@ func (r *Report) save(dir string) (path string, err error) {
 	name := outputPath(dir, r.Plan.Seed)
 	var text strings.Builder
 	fmt.Fprintf(&text, "%v\n%v\nfaults as played:\n", r, r.Plan)
-	for _, p := range r.Faults {
-		fmt.Fprintf(&text, "  at %.3fs: %v\n", p.Began.Seconds(), p.Fault)
+	for _, fault := range r.Faults {
+		fmt.Fprintf(&text, "  at %.3fs: %v\n", fault.Began.Seconds(), fault.Fault)
 	}
 	for _, v := range r.Violations {
 		fmt.Fprintf(&text, "%v\n", v)

@@ -38,16 +38,16 @@ var workloadWeights = []struct {
 
 // Faults of frontends and of the payment provider. For these, Fault.Node is a host number on the simulated network.
 const (
-	FrontCrash Kind = "front-crash" // the frontend crashes and restarts
-	FrontCut   Kind = "front-cut"   // the frontend cannot reach any member
-	FrontSlow  Kind = "front-slow"  // the frontend's links to members are slower by up to Size
-	FrontReset Kind = "front-reset" // the frontend's connections to members break
+	FrontendCrash Kind = "front-crash" // the frontend crashes and restarts
+	FrontendCut   Kind = "front-cut"   // the frontend cannot reach any member
+	FrontendSlow  Kind = "front-slow"  // the frontend's links to members are slower by up to Size
+	FrontendReset Kind = "front-reset" // the frontend's connections to members break
 
-	HostileBodies Kind = history.HostileFault + "bodies" // clients send requests whose bodies do not end
+	HostileBodies Kind = history.HostileFaultPrefix + "bodies" // clients send requests whose bodies do not end
 
 	// HostileSilence makes the payment provider accept requests but never answer, while hundreds of webhooks make the
 	// frontends call it.
-	HostileSilence Kind = history.HostileFault + "silent-provider"
+	HostileSilence Kind = history.HostileFaultPrefix + "silent-provider"
 
 	ProviderDown  Kind = "provider-down"  // the provider does not answer
 	ProviderLost  Kind = "provider-lost"  // requests are carried out, answers are lost
@@ -57,7 +57,7 @@ const (
 	ProviderBusy  Kind = "provider-busy"  // requests are refused because the payment is locked
 )
 
-var frontFaults = []Kind{FrontCrash, FrontCrash, FrontCut, FrontSlow, FrontReset}
+var frontendFaults = []Kind{FrontendCrash, FrontendCrash, FrontendCut, FrontendSlow, FrontendReset}
 
 var providerFaults = map[Kind]sandbox.FaultKind{ProviderDown: sandbox.Down, ProviderLost: sandbox.DropAfter, ProviderError: sandbox.ErrorAfter,
 	ProviderSlow: sandbox.Slow, ProviderLimit: sandbox.RateLimit, ProviderBusy: sandbox.Busy, HostileSilence: sandbox.Silent}
@@ -71,7 +71,7 @@ func (p *Plan) drawWorkloads() {
 			p.Workloads = append(p.Workloads, one)
 		}
 	}
-	p.drawFrontFaults()
+	p.drawFrontendFaults()
 }
 
 // runOnly makes the plan run one workload at its maximum intensity, with few raw clients.
@@ -82,31 +82,31 @@ func (p *Plan) runOnly(name string) {
 			p.Workloads = []WorkloadPlan{{Name: name, Intensity: o.intensity}}
 		}
 	}
-	p.drawFrontFaults()
+	p.drawFrontendFaults()
 }
 
-// drawFrontFaults randomly picks the faults of frontends and provider.
-func (p *Plan) drawFrontFaults() {
+// drawFrontendFaults randomly picks the faults of frontends and provider.
+func (p *Plan) drawFrontendFaults() {
 	r := rand.New(rand.NewPCG(p.Seed, 14))
 	p.FrontFaults = nil
 	if len(p.Workloads) == 0 {
 		return
 	}
 	providerKinds := []Kind{ProviderDown, ProviderLost, ProviderError, ProviderSlow, ProviderLimit, ProviderBusy}
-	for _, kinds := range [][]Kind{frontFaults, providerKinds} {
-		for at := within(r, time.Second, 10*time.Second); at < p.Length-time.Second; {
-			f := Fault{At: at, For: within(r, 100*time.Millisecond, 5*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: Members + r.IntN(frontendCount+1)}
+	for _, kinds := range [][]Kind{frontendFaults, providerKinds} {
+		for at := randomDuration(r, time.Second, 10*time.Second); at < p.Length-time.Second; {
+			f := Fault{At: at, For: randomDuration(r, 100*time.Millisecond, 5*time.Second), Kind: kinds[r.IntN(len(kinds))], Node: Members + r.IntN(frontendCount+1)}
 			switch f.Kind {
-			case FrontSlow:
-				f.Size = within(r, time.Millisecond, 100*time.Millisecond)
+			case FrontendSlow:
+				f.Size = randomDuration(r, time.Millisecond, 100*time.Millisecond)
 			case ProviderSlow:
-				f.Size = within(r, 100*time.Millisecond, 15*time.Second)
+				f.Size = randomDuration(r, 100*time.Millisecond, 15*time.Second)
 			}
 			if providerFaults[f.Kind] != "" {
 				f.Node = hostCount
 			}
 			p.FrontFaults = append(p.FrontFaults, f)
-			at += f.For + within(r, time.Second, 15*time.Second)
+			at += f.For + randomDuration(r, time.Second, 15*time.Second)
 		}
 	}
 	p.drawAttacks()
@@ -121,14 +121,14 @@ func (p *Plan) drawAttacks() {
 	}
 	r := rand.New(rand.NewPCG(p.Seed, 16))
 	attacks := []Kind{HostileBodies, HostileSilence}
-	for n, at := 0, within(r, time.Second, 5*time.Second); at < p.Length-time.Second; n++ {
-		f := Fault{At: at, For: within(r, 2*time.Second, 6*time.Second), Kind: attacks[n%len(attacks)], Node: Members + r.IntN(frontendCount)}
+	for n, at := 0, randomDuration(r, time.Second, 5*time.Second); at < p.Length-time.Second; n++ {
+		f := Fault{At: at, For: randomDuration(r, 2*time.Second, 6*time.Second), Kind: attacks[n%len(attacks)], Node: Members + r.IntN(frontendCount)}
 		p.FrontFaults = append(p.FrontFaults, f)
-		at += f.For + within(r, time.Second, 10*time.Second)
+		at += f.For + randomDuration(r, time.Second, 10*time.Second)
 	}
 }
 
-func within(r *rand.Rand, least, most time.Duration) time.Duration {
+func randomDuration(r *rand.Rand, least, most time.Duration) time.Duration {
 	return (least + time.Duration(r.Int64N(int64(most-least)))).Truncate(time.Millisecond)
 }
 
@@ -138,127 +138,127 @@ type workloadRun struct {
 }
 
 // startWorkloads creates the workloads' events and starts their clients.
-func (w *simulation) startWorkloads() (err error) {
-	if len(w.plan.Workloads) == 0 {
+func (sim *simulation) startWorkloads() (err error) {
+	if len(sim.plan.Workloads) == 0 {
 		return nil
 	}
-	if w.client, err = w.cluster.dial(hostName(clientsHost)); err != nil {
+	if sim.client, err = sim.cluster.dial(hostName(clientsHost)); err != nil {
 		return err
 	}
-	env := workload.Env{Client: w.client, Seed: w.plan.Seed, Began: w.began, Length: w.plan.Length, Members: map[string]string{},
-		DialOptions: []grpc.DialOption{w.cluster.dialOption(hostName(clientsHost))}}
+	env := workload.Env{Client: sim.client, Seed: sim.plan.Seed, Began: sim.began, Length: sim.plan.Length, Members: map[string]string{},
+		DialOptions: []grpc.DialOption{sim.cluster.dialOption(hostName(clientsHost))}}
 	for i := range Members {
 		env.Members[nodeName(i)] = clientAddress(i)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), w.plan.readyTimeout())
+	ctx, cancel := context.WithTimeout(context.Background(), sim.plan.readyTimeout())
 	defer cancel()
-	for _, p := range w.plan.Workloads {
+	for _, p := range sim.plan.Workloads {
 		i := slices.IndexFunc(workload.All(), func(one workload.Workload) bool { return one.Name == p.Name })
 		if i < 0 {
 			return fmt.Errorf("unknown workload %q", p.Name)
 		}
-		one := workloadRun{Workload: workload.All()[i]}
-		if one.NeedsShop && w.shop == nil {
-			if err := w.openShop(); err != nil {
+		run := workloadRun{Workload: workload.All()[i]}
+		if run.NeedsShop && sim.shop == nil {
+			if err := sim.openShop(); err != nil {
 				return err
 			}
-			env.Shop = w.shop.forWorkloads()
+			env.Shop = sim.shop.forWorkloads()
 		}
-		its := env
-		its.Intensity = p.Intensity
-		if one.job, err = one.Start(ctx, &its); err != nil {
-			return fmt.Errorf("workload %s: %w", one.Name, err)
+		workloadEnv := env
+		workloadEnv.Intensity = p.Intensity
+		if run.job, err = run.Start(ctx, &workloadEnv); err != nil {
+			return fmt.Errorf("workload %s: %w", run.Name, err)
 		}
-		w.workloads = append(w.workloads, one)
+		sim.workloads = append(sim.workloads, run)
 	}
 	return nil
 }
 
 // closeWorkloads stops the frontends and the payment provider, and closes the workloads' client. It is safe to call
 // twice.
-func (w *simulation) closeWorkloads() {
-	if w.shop != nil {
-		w.shop.close()
+func (sim *simulation) closeWorkloads() {
+	if sim.shop != nil {
+		sim.shop.close()
 	}
-	if w.client != nil {
-		_ = w.client.Close() // errors are expected, since faults may have broken its connections
+	if sim.client != nil {
+		_ = sim.client.Close() // errors are expected, since faults may have broken its connections
 		time.Sleep(lingerTime)
 	}
-	w.shop, w.client = nil, nil
+	sim.shop, sim.client = nil, nil
 }
 
 // lingerTime is how long closeWorkloads waits for leftover connection attempts and provider requests to time out.
 const lingerTime = 30 * time.Second
 
-// beginFrontFault starts a fault of a frontend or the provider, and returns a function that ends it. It returns nil if
-// the fault needs frontends and the plan has none.
-func (w *simulation) beginFrontFault(f *Fault) (end func()) {
+// startFrontendFault starts a fault of a frontend or the provider, and returns a function that ends it. It returns nil
+// if the fault needs frontends and the plan has none.
+func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 	toMembers := func(from, to int) bool { return from == f.Node && to < Members || to == f.Node && from < Members }
 	switch {
-	case f.Kind == FrontCut:
-		return w.cluster.impairHosts(noLink, toMembers)
-	case f.Kind == FrontSlow:
-		return w.cluster.impairHosts(slowLink(f.Size), toMembers)
-	case f.Kind == FrontReset || f.Node == clientsHost:
+	case f.Kind == FrontendCut:
+		return sim.cluster.impairHosts(cutLink, toMembers)
+	case f.Kind == FrontendSlow:
+		return sim.cluster.impairHosts(slowLink(f.Size), toMembers)
+	case f.Kind == FrontendReset || f.Node == clientsHost:
 		for i := range Members {
-			w.cluster.network.Reset(hostName(f.Node), nodeName(i))
+			sim.cluster.network.Reset(hostName(f.Node), nodeName(i))
 		}
 		return func() {}
-	case w.shop == nil:
+	case sim.shop == nil:
 		return nil
-	case f.Kind == FrontCrash:
-		frontend := w.shop.frontends[f.Node-Members]
+	case f.Kind == FrontendCrash:
+		frontend := sim.shop.frontends[f.Node-Members]
 		frontend.crash()
 		return func() {
 			if err := frontend.start(); err != nil {
-				w.cluster.addError("%s does not start: %v", hostName(f.Node), err)
+				sim.cluster.addError("%s does not start: %v", hostName(f.Node), err)
 			}
 		}
 	case f.Kind == HostileBodies:
-		return w.shop.attack(f.Node, func() string {
+		return sim.shop.attack(f.Node, func() string {
 			return "POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Length: 16000\r\n\r\n{"
 		})
 	case f.Kind == HostileSilence:
-		answer := w.shop.fail(*f)
-		end := w.shop.attack(f.Node, w.shop.webhook)
-		return func() { answer(); end() }
+		healProvider := sim.shop.failProvider(*f)
+		end := sim.shop.attack(f.Node, sim.shop.webhook)
+		return func() { healProvider(); end() }
 	}
-	return w.shop.fail(*f)
+	return sim.shop.failProvider(*f)
 }
 
 // checkWorkloads reads the final state of every workload, adds each command's log position to its history, and checks
 // the history.
-func (w *simulation) checkWorkloads(r *Report) {
-	r.Faults = append(r.Faults, w.frontFaults...)
+func (sim *simulation) checkWorkloads(r *Report) {
+	r.Faults = append(r.Faults, sim.frontendFaults...)
 	slices.SortStableFunc(r.Faults, func(a, b FaultRecord) int { return int(a.Began - b.Began) })
-	for _, one := range w.workloads {
-		ctx, cancel := context.WithTimeout(context.Background(), finishMax)
-		h, err := one.job.Finish(ctx)
+	for _, run := range sim.workloads {
+		ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
+		h, err := run.job.Finish(ctx)
 		cancel()
 		if err != nil {
-			r.violation("answers", "%s: %v", one.Name, err)
+			r.violation("answers", "%s: %v", run.Name, err)
 		}
-		positions, err := w.cluster.log.positions(Shard, h.Final.Position.Index)
+		positions, err := sim.cluster.log.positions(Shard, h.Final.Position.Index)
 		for i := range h.Operations {
 			h.Operations[i].Committed = positions[h.Operations[i].Command]
 		}
 		h.Final.Logged = err == nil && h.Final.Position.Index != 0
-		for _, p := range r.Faults {
-			h.Faults = append(h.Faults, p.forHistory(w.plan.Length))
+		for _, fault := range r.Faults {
+			h.Faults = append(h.Faults, fault.forHistory(sim.plan.Length))
 		}
 		r.WorkloadHistories = append(r.WorkloadHistories, h)
-		r.Counters[one.Name] += h.Count()
+		r.Counters[run.Name] += h.Count()
 		for _, v := range check.Check(h) {
-			r.violation(v.Check, "%s: %s", one.Name, v.Message)
+			r.violation(v.Check, "%s: %s", run.Name, v.Message)
 		}
 		for i := range h.Final.Orders {
 			id := h.Final.Orders[i].ID
-			if h.Final.Settled && w.await("the receipt is sent", func() bool { return w.shop.receiptSent(id) }) != nil {
-				r.violation("effects", "%s: no receipt was sent for %s", one.Name, id)
+			if h.Final.Settled && sim.await("the receipt is sent", func() bool { return sim.shop.receiptSent(id) }) != nil {
+				r.violation("effects", "%s: no receipt was sent for %s", run.Name, id)
 			}
 		}
 	}
 }
 
-// finishMax is the timeout for settling a workload's payments and reading its final state.
-const finishMax = 5 * time.Minute
+// finishTimeout is the timeout for settling a workload's payments and reading its final state.
+const finishTimeout = 5 * time.Minute

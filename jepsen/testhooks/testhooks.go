@@ -22,14 +22,15 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// Folder is the environment variable that holds the path of the hooks folder. If it is unset, no hooks are installed.
-const Folder = "HOLDFAST_TEST_HOOKS"
+// FolderEnvVar is the environment variable that holds the path of the hooks folder. If it is unset, no hooks are
+// installed.
+const FolderEnvVar = "HOLDFAST_TEST_HOOKS"
 
 const (
 	clockFile  = "clock.json"
 	routesFile = "routes.json"
-	// clockEvery is the interval at which the clock's file is read.
-	clockEvery = 5 * time.Millisecond
+	// clockReadInterval is the interval at which the clock's file is read.
+	clockReadInterval = 5 * time.Millisecond
 )
 
 // Skew describes how a process's clocks differ from the machine's.
@@ -40,7 +41,7 @@ type Skew struct {
 	RatePPM int64 `json:"rate_ppm"`
 }
 
-// Routes names the proxies of a node.
+// Routes lists the proxies through which a node's connections go.
 type Routes struct {
 	Peers   map[string]string `json:"peers"`   // maps a peer's address to the proxy that is dialled instead
 	Clients string            `json:"clients"` // proxy address that the node advertises to clients
@@ -48,7 +49,7 @@ type Routes struct {
 
 // Install adds the hooks to a node's configuration.
 func Install(c *node.Config) error {
-	dir := os.Getenv(Folder)
+	dir := os.Getenv(FolderEnvVar)
 	if dir == "" {
 		return nil
 	}
@@ -106,8 +107,8 @@ type routedNetwork struct {
 }
 
 func (r routedNetwork) Dial(address string, timeout time.Duration) (net.Conn, error) {
-	if by, ok := r.routes[address]; ok {
-		address = by
+	if proxy, ok := r.routes[address]; ok {
+		address = proxy
 	}
 	return r.Network.Dial(address, timeout)
 }
@@ -117,44 +118,44 @@ type clock struct {
 	path  string
 	start time.Time
 
-	mu     sync.Mutex
-	skew   Skew
-	looked time.Time
-	at     time.Time     // when skew became effective
-	gained time.Duration // drift accumulated before the current skew took effect
+	mu        sync.Mutex
+	skew      Skew
+	lastRead  time.Time
+	skewSince time.Time     // when skew became effective
+	drift     time.Duration // drift accumulated before the current skew took effect
 }
 
 func newClock(path string) *clock {
 	now := time.Now()
-	return &clock{path: path, start: now, at: now}
+	return &clock{path: path, start: now, skewSince: now}
 }
 
 func (c *clock) Now() time.Time {
-	now, gained, skew := c.read()
-	return now.Add(gained + time.Duration(skew.OffsetMs)*time.Millisecond)
+	now, drift, skew := c.read()
+	return now.Add(drift + time.Duration(skew.OffsetMs)*time.Millisecond)
 }
 
 func (c *clock) Monotonic() time.Duration {
-	now, gained, _ := c.read()
-	return now.Sub(c.start) + gained
+	now, drift, _ := c.read()
+	return now.Sub(c.start) + drift
 }
 
 // read returns the real time, the drift accumulated so far, and the current skew. If the clock file cannot be read, the
 // previous skew stays in effect.
-func (c *clock) read() (now time.Time, gained time.Duration, skew Skew) {
+func (c *clock) read() (now time.Time, drift time.Duration, skew Skew) {
 	now = time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if now.Sub(c.looked) > clockEvery {
+	if now.Sub(c.lastRead) > clockReadInterval {
 		next := c.skew
 		if err := read(c.path, &next); err == nil && next != c.skew {
-			c.gained, c.at, c.skew = c.gainedAt(now), now, next
+			c.drift, c.skewSince, c.skew = c.driftAt(now), now, next
 		}
-		c.looked = now
+		c.lastRead = now
 	}
-	return now, c.gainedAt(now), c.skew
+	return now, c.driftAt(now), c.skew
 }
 
-func (c *clock) gainedAt(now time.Time) time.Duration {
-	return c.gained + time.Duration(int64(now.Sub(c.at))/1_000_000*c.skew.RatePPM)
+func (c *clock) driftAt(now time.Time) time.Duration {
+	return c.drift + time.Duration(int64(now.Sub(c.skewSince))/1_000_000*c.skew.RatePPM)
 }

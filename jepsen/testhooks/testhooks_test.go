@@ -27,7 +27,7 @@ func TestClocksFollowTheirFile(t *testing.T) {
 			if err := SetSkew(dir, s); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(2 * clockEvery)
+			time.Sleep(2 * clockReadInterval)
 			c.Now() // makes the clock load the new skew now
 		}
 		differs(0, 0)
@@ -37,13 +37,13 @@ func TestClocksFollowTheirFile(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		differs(5*time.Second, 5*time.Second)
 		set(Skew{})
-		differs(5*time.Second+clockEvery, 5*time.Second+clockEvery) // resetting the skew keeps the drift so far
+		differs(5*time.Second+clockReadInterval, 5*time.Second+clockReadInterval) // the drift so far remains
 	})
 }
 
 func TestPeersAreDialledByTheirProxies(t *testing.T) {
 	dir := t.TempDir()
-	t.Setenv(Folder, dir)
+	t.Setenv(FolderEnvVar, dir)
 	proxy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestPeersAreDialledByTheirProxies(t *testing.T) {
 }
 
 func TestWithoutAFolderNothingIsDifferent(t *testing.T) {
-	t.Setenv(Folder, "")
+	t.Setenv(FolderEnvVar, "")
 	var c node.Config
 	if err := Install(&c); err != nil || c.Clock != nil || c.Network != nil {
 		t.Errorf("%v, %v, %v", c.Clock, c.Network, err)

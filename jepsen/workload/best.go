@@ -9,27 +9,27 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// best is a workload in which buyers ask for the best available seats, adjacent or not. The event sells out, and seats
-// come back as holds are released.
-var best = Workload{
+// bestAvailable is a workload in which buyers ask for the best available seats, adjacent or not. The event sells out,
+// and seats come back as holds are released.
+var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := 3 + int(e.Length.Seconds())/4
-		c, err := open(ctx, e, "best", command.EventSpec{Rules: rulesWithoutExpiry(), Tiers: []command.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
+		c, err := openEvent(ctx, e, "best", command.EventSpec{Rules: rulesWithoutExpiry(), Tiers: []command.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
 			Sections: []command.Section{{Name: "stalls", Rows: rows(n)}, {Name: "circle", Tier: 1, Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}
-		c.startClients(3, func(w *loadClient) {
-			w.holdBest(func() history.Selection {
-				b := history.Selection{Count: 1 + w.random.IntN(6), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: w.random.IntN(2) == 0}
-				switch w.random.IntN(3) {
+		c.startClients(3, func(lc *loadClient) {
+			lc.holdBest(func() history.Selection {
+				selection := history.Selection{Count: 1 + lc.random.IntN(6), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Adjacent: lc.random.IntN(2) == 0}
+				switch lc.random.IntN(3) {
 				case 0:
-					b.Section = holdfast.SectionIndex(w.random.IntN(2))
+					selection.Section = holdfast.SectionIndex(lc.random.IntN(2))
 				case 1:
-					b.Tier = holdfast.TierIndex(w.random.IntN(2))
+					selection.Tier = holdfast.TierIndex(lc.random.IntN(2))
 				}
-				return b
+				return selection
 			})
 		})
 		return c, nil
@@ -42,13 +42,13 @@ var generalAdmission = Workload{
 	Name: "general-admission",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := uint32(100 + int(e.Length.Seconds())*10)
-		c, err := open(ctx, e, "general-admission", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "pit", Capacity: n}, {Name: "hill", Capacity: n}}})
+		c, err := openEvent(ctx, e, "general-admission", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "pit", Capacity: n}, {Name: "hill", Capacity: n}}})
 		if err != nil {
 			return nil, err
 		}
-		c.startClients(3, func(w *loadClient) {
-			w.holdBest(func() history.Selection {
-				return history.Selection{Count: 1 + w.random.IntN(4), Section: holdfast.SectionIndex(w.random.IntN(2)), Tier: holdfast.AnyTier, General: true}
+		c.startClients(3, func(lc *loadClient) {
+			lc.holdBest(func() history.Selection {
+				return history.Selection{Count: 1 + lc.random.IntN(4), Section: holdfast.SectionIndex(lc.random.IntN(2)), Tier: holdfast.AnyTier, General: true}
 			})
 		})
 		return c, nil
@@ -56,17 +56,17 @@ var generalAdmission = Workload{
 }
 
 // holdBest holds seats for several buyers, and releases most of them. The shard chooses the seats.
-func (w *loadClient) holdBest(draw func() history.Selection) {
+func (lc *loadClient) holdBest(draw func() history.Selection) {
 	var next []request
-	for _, h := range w.hold(4, func() request { return holdSelected(w.buyer(), draw()) }) {
+	for _, h := range lc.hold(4, func() request { return holdSelected(lc.newBuyer(), draw()) }) {
 		switch {
-		case w.random.IntN(20) == 0:
+		case lc.random.IntN(20) == 0:
 			next = append(next, sellByInvoice(h))
-		case w.random.IntN(20) > 0:
+		case lc.random.IntN(20) > 0:
 			next = append(next, release(h))
 		}
 	}
-	w.pause(10 * time.Millisecond)
-	w.do(next...)
-	w.pause(10 * time.Millisecond)
+	lc.pause(10 * time.Millisecond)
+	lc.do(next...)
+	lc.pause(10 * time.Millisecond)
 }

@@ -95,9 +95,9 @@ const (
 // pay begins the checkout, pays at the provider, and returns to the frontend.
 func (v *visit) pay(hold visitor.Hold) {
 	if v.head.Workload == "checkout" && v.random.IntN(3) == 0 {
-		child := visitor.NewKey()
+		priceKey := visitor.NewKey()
 		_ = v.retry(func(ctx context.Context) error {
-			_, err := v.SetPriceType(ctx, child, hold.ID, hold.Seats[0].Index, "child")
+			_, err := v.SetPriceType(ctx, priceKey, hold.ID, hold.Seats[0].Index, "child")
 			return err
 		})
 	}
@@ -163,7 +163,7 @@ func (v *visit) confirm(hold visitor.Hold) bool {
 		case "declined":
 			return false
 		}
-		if v.over() || v.ctx.Err() != nil {
+		if v.shouldStop() || v.ctx.Err() != nil {
 			return true
 		}
 		time.Sleep(max(time.Duration(c.NextPollMs)*time.Millisecond, 100*time.Millisecond))

@@ -16,18 +16,18 @@ import (
 var directSale = Workload{
 	Name: "direct-sale", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		l, err := open(ctx, e, "direct-sale", command.EventSpec{Rules: command.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
+		l, err := openEvent(ctx, e, "direct-sale", command.EventSpec{Rules: command.Rules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
 			Sections: []command.Section{{Name: "floor", Rows: rows(10)}}})
 		if err != nil {
 			return nil, err
 		}
-		j := &directSaleLoad{eventLoad: l, http: &http.Client{Transport: e.Shop.Transport}}
-		if j.http.Transport == nil {
+		load := &directSaleLoad{eventLoad: l, http: &http.Client{Transport: e.Shop.Transport}}
+		if load.http.Transport == nil {
 			// Disable keep-alives so that visitors never share a connection, just as separate browsers would not.
-			j.http.Transport = &http.Transport{DisableKeepAlives: true}
+			load.http.Transport = &http.Transport{DisableKeepAlives: true}
 		}
-		l.startClients(directVisitors, j.visit)
-		return j, nil
+		l.startClients(directVisitors, load.visit)
+		return load, nil
 	},
 }
 
@@ -43,28 +43,28 @@ type directSaleLoad struct {
 }
 
 // visit simulates one visitor, who holds a seat and releases it.
-func (j *directSaleLoad) visit(w *loadClient) {
-	w.buyers++
-	v := j.newVisitor(j.http, int(w.buyers), fmt.Sprintf("10.%d.%d.%d", 100+w.number, w.buyers>>8&0xFF, w.buyers&0xFF))
+func (load *directSaleLoad) visit(lc *loadClient) {
+	lc.buyerCount++
+	v := load.newVisitor(load.http, int(lc.buyerCount), fmt.Sprintf("10.%d.%d.%d", 100+lc.number, lc.buyerCount>>8&0xFF, lc.buyerCount&0xFF))
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	one := history.WebHold{Call: w.now()}
+	one := history.WebHold{Call: lc.now()}
 	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
-	if one.Return = w.now(); err != nil {
+	if one.Return = lc.now(); err != nil {
 		one.Error = err.Error()
 	}
-	j.mu.Lock()
-	j.holds = append(j.holds, one)
-	j.mu.Unlock()
+	load.mu.Lock()
+	load.holds = append(load.holds, one)
+	load.mu.Unlock()
 	if err == nil {
 		_ = v.Release(ctx, h.ID) // if this fails, the hold expires
 	}
-	w.pause(50 * time.Millisecond)
+	lc.pause(50 * time.Millisecond)
 }
 
-func (j *directSaleLoad) Finish(ctx context.Context) (*history.History, error) {
-	defer j.http.CloseIdleConnections()
-	h, err := j.eventLoad.Finish(ctx)
-	h.WebHolds = j.holds
+func (load *directSaleLoad) Finish(ctx context.Context) (*history.History, error) {
+	defer load.http.CloseIdleConnections()
+	h, err := load.eventLoad.Finish(ctx)
+	h.WebHolds = load.holds
 	return h, err
 }

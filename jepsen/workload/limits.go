@@ -23,7 +23,7 @@ var limits = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = limitSeats, true
 		n := 10 + int(e.Length.Seconds())*4
-		c, err := open(ctx, e, "limits", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
+		c, err := openEvent(ctx, e, "limits", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
 		if err != nil {
 			return nil, err
 		}
@@ -33,14 +33,14 @@ var limits = Workload{
 }
 
 // exceedLimit tries to get more seats than the per-buyer limit allows, using a buyer id that other clients also use.
-func (w *loadClient) exceedLimit() {
+func (lc *loadClient) exceedLimit() {
 	var buyer holdfast.BuyerID
 	binary.BigEndian.PutUint64(buyer[:], 1)
-	binary.BigEndian.PutUint64(buyer[8:], uint64(w.now()/time.Second)*limitBuyers+w.random.Uint64N(limitBuyers))
-	held := w.hold(2, func() request {
-		b := history.Selection{Count: 1 + w.random.IntN(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-		return holdSelected(buyer, b)
+	binary.BigEndian.PutUint64(buyer[8:], uint64(lc.now()/time.Second)*limitBuyers+lc.random.Uint64N(limitBuyers))
+	held := lc.hold(2, func() request {
+		selection := history.Selection{Count: 1 + lc.random.IntN(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier}
+		return holdSelected(buyer, selection)
 	})
-	w.do(w.endHolds(held)...)
-	w.pause(10 * time.Millisecond)
+	lc.do(lc.endHolds(held)...)
+	lc.pause(10 * time.Millisecond)
 }

@@ -20,7 +20,7 @@ var organizer = Workload{
 		rules := rulesWithoutExpiry()
 		rules.SeatsPerBuyer, rules.ManyOpenHolds = 12, true
 		n := 4 + int(e.Length.Seconds())/2
-		c, err := open(ctx, e, "organizer", command.EventSpec{Rules: rules, Sections: []command.Section{
+		c, err := openEvent(ctx, e, "organizer", command.EventSpec{Rules: rules, Sections: []command.Section{
 			{Name: "floor", Rows: rows(n)},
 			{Name: "circle", Rows: rows(1)},           // small enough to sell out; putEvent adds rows to it
 			{Name: "pit", Capacity: uint32(60 + 4*n)}, // never resized, so sales can be checked against its capacity
@@ -32,15 +32,15 @@ var organizer = Workload{
 		if err := e.Client.PutUser(ctx, holdfast.User{Organization: "jepsen", Mail: fmt.Sprintf("user%d@example.org", e.Round), Role: holdfast.RoleViewer}); err != nil {
 			return nil, err
 		}
-		o := &organizerLoad{seatLoad{c, seatLoadOptions{batch: 6}, n * 100}}
-		j := newWatchJob(c, 2)
-		c.startClients(3, func(w *loadClient) {
-			w.changeAndBuy(w.hold(o.options.batch, func() request { return o.drawHold(w) }), o.drawOther)
-			w.sometimesReadAll()
-			w.pause(15 * time.Millisecond)
+		o := &organizerLoad{seatLoad{c, seatLoadOptions{batchSize: 6}, n * 100}}
+		load := startWatchers(c, 2)
+		c.startClients(3, func(lc *loadClient) {
+			lc.changeAndBuy(lc.hold(o.options.batchSize, func() request { return o.drawHold(lc) }), o.drawSwapTarget)
+			lc.sometimesReadAll()
+			lc.pause(15 * time.Millisecond)
 		})
 		c.startClients(2, o.step)
-		return j, nil
+		return load, nil
 	},
 }
 
@@ -55,14 +55,14 @@ const (
 type organizerLoad struct{ seatLoad }
 
 // drawHold builds a random hold request: for specific seats, best available seats, general admission, or a combination.
-func (c *organizerLoad) drawHold(w *loadClient) request {
-	buyer, seats := w.sharedBuyer(), c.drawSeats(w)
+func (c *organizerLoad) drawHold(lc *loadClient) request {
+	buyer, seats := lc.sharedBuyer(), c.drawSeats(lc)
 	named := history.Selection{Count: len(seats), Seats: seats}
 	general := func(s holdfast.SectionIndex) history.Selection {
-		return history.Selection{Count: 1 + w.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}
+		return history.Selection{Count: 1 + lc.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}
 	}
-	together := history.Selection{Count: 1 + w.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: w.random.IntN(2) == 0}
-	switch w.random.IntN(6) {
+	together := history.Selection{Count: 1 + lc.random.IntN(3), Section: circle, Tier: holdfast.AnyTier, Adjacent: lc.random.IntN(2) == 0}
+	switch lc.random.IntN(6) {
 	case 0:
 		return holdSelected(buyer, named, general(pit))
 	case 1:
@@ -75,54 +75,55 @@ func (c *organizerLoad) drawHold(w *loadClient) request {
 	return holdSeats(buyer, seats)
 }
 
-// drawOther randomly picks what a swap asks for: either specific seats, or a selection from which the shard chooses.
-func (c *organizerLoad) drawOther(w *loadClient) ([]holdfast.SeatIndex, *history.Selection) {
-	if w.random.IntN(3) > 0 {
-		return c.drawSeats(w), nil
+// drawSwapTarget randomly picks what a swap asks for: either specific seats, or a selection from which the shard
+// chooses.
+func (c *organizerLoad) drawSwapTarget(lc *loadClient) ([]holdfast.SeatIndex, *history.Selection) {
+	if lc.random.IntN(3) > 0 {
+		return c.drawSeats(lc), nil
 	}
 	sections := []holdfast.SectionIndex{circle, pit, hill}
-	b := history.Selection{Count: 1 + w.random.IntN(4), Section: sections[w.random.IntN(3)], Tier: holdfast.AnyTier}
-	b.General = b.Section != circle
-	b.Adjacent = !b.General && w.random.IntN(2) == 0
-	return nil, &b
+	selection := history.Selection{Count: 1 + lc.random.IntN(4), Section: sections[lc.random.IntN(3)], Tier: holdfast.AnyTier}
+	selection.General = selection.Section != circle
+	selection.Adjacent = !selection.General && lc.random.IntN(2) == 0
+	return nil, &selection
 }
 
 // step performs one random organizer action. Near the end of the run it closes the sale.
-func (c *organizerLoad) step(w *loadClient) {
-	switch n := w.random.IntN(20); {
-	case w.Length-w.now() < 500*time.Millisecond:
-		w.setSale(holdfast.SaleClosed)
+func (c *organizerLoad) step(lc *loadClient) {
+	switch n := lc.random.IntN(20); {
+	case lc.Length-lc.now() < 500*time.Millisecond:
+		lc.setSale(holdfast.SaleClosed)
 	case n < 3:
-		w.setSale(holdfast.SalePaused)
-		w.pause(50 * time.Millisecond)
-		w.setSale(holdfast.SaleOpen)
+		lc.setSale(holdfast.SalePaused)
+		lc.pause(50 * time.Millisecond)
+		lc.setSale(holdfast.SaleOpen)
 	case n < 6:
-		c.putEvent(w)
+		c.putEvent(lc)
 	default:
-		c.block(w)
+		c.block(lc)
 	}
-	w.pause(40 * time.Millisecond)
+	lc.pause(40 * time.Millisecond)
 }
 
-func (w *loadClient) setSale(to holdfast.SaleState) {
-	w.do(request{history.Operation{Kind: history.SetSale, Sale: to}, &command.SetSale{State: to}})
+func (lc *loadClient) setSale(to holdfast.SaleState) {
+	lc.do(request{history.Operation{Kind: history.SetSale, Sale: to}, &command.SetSale{State: to}})
 }
 
 // block takes some of the tickets that buyers are competing for off sale, and usually unblocks them later.
-func (c *organizerLoad) block(w *loadClient) {
-	units := c.drawSeats(w)
-	if w.random.IntN(3) == 0 {
+func (c *organizerLoad) block(lc *loadClient) {
+	units := c.drawSeats(lc)
+	if lc.random.IntN(3) == 0 {
 		for _, b := range c.head.Layout {
 			if b.Section == hill {
-				units = []holdfast.SeatIndex{b.First + holdfast.SeatIndex(w.random.IntN(b.Count))}
+				units = []holdfast.SeatIndex{b.First + holdfast.SeatIndex(lc.random.IntN(b.Count))}
 			}
 		}
 	}
-	got := w.do(request{history.Operation{Kind: history.Block, Seats: units}, &command.Block{Seats: units}})
-	w.pause(60 * time.Millisecond)
-	if len(got) == 1 && got[0].Outcome == holdfast.OK && w.random.IntN(4) > 0 {
+	got := lc.do(request{history.Operation{Kind: history.Block, Seats: units}, &command.Block{Seats: units}})
+	lc.pause(60 * time.Millisecond)
+	if len(got) == 1 && got[0].Outcome == holdfast.OK && lc.random.IntN(4) > 0 {
 		unblock := &command.Block{Unblock: true, Seats: units}
-		w.do(request{history.Operation{Kind: history.Unblock, Seats: units}, unblock})
+		lc.do(request{history.Operation{Kind: history.Unblock, Seats: units}, unblock})
 	}
 }
 
@@ -131,18 +132,18 @@ var prices = []int64{price, price + 500, price + 1000}
 
 // putEvent reads the event and writes it back with changed prices, rules and sections. If two organizers do so at once,
 // the version check refuses one of them.
-func (c *organizerLoad) putEvent(w *loadClient) {
+func (c *organizerLoad) putEvent(lc *loadClient) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	e, err := w.Client.Event(ctx, w.event)
+	e, err := lc.Client.Event(ctx, lc.event)
 	if err != nil {
 		return // the event cannot be read right now, so skip this change
 	}
 	spec := e.Spec
-	spec.Title = fmt.Sprintf("at %v by %d", w.now(), w.number)
+	spec.Title = fmt.Sprintf("at %v by %d", lc.now(), lc.number)
 	spec.Tiers = slices.Clone(spec.Tiers)
-	spec.Tiers[0].PriceMinor = prices[w.random.IntN(len(prices))]
-	spec.Rules.HoldTTLMs = command.TimeMsMax - uint32(w.random.IntN(3))*60_000
+	spec.Tiers[0].PriceMinor = prices[lc.random.IntN(len(prices))]
+	spec.Rules.HoldTTLMs = command.TimeMsMax - uint32(lc.random.IntN(3))*60_000
 	units := holdfast.SeatIndex(spec.Units())
 	var grown []history.UnitBlock
 	add := func(n int, section holdfast.SectionIndex) {
@@ -150,20 +151,20 @@ func (c *organizerLoad) putEvent(w *loadClient) {
 		units += holdfast.SeatIndex(n)
 	}
 	spec.Sections = slices.Clone(spec.Sections)
-	if w.random.IntN(3) == 0 && len(spec.Sections[circle].Rows) < 200 {
+	if lc.random.IntN(3) == 0 && len(spec.Sections[circle].Rows) < 200 {
 		s := &spec.Sections[circle]
 		s.Rows = append(slices.Clone(s.Rows), command.Row{Label: fmt.Sprint(len(s.Rows) + 1), First: 1, Seats: 10, Tier: holdfast.AnyTier})
 		add(10, circle)
 	}
-	if w.random.IntN(3) == 0 {
+	if lc.random.IntN(3) == 0 {
 		spec.Sections[hill].Capacity += 5
 		add(5, hill)
 	}
 	var change command.Command = &command.PutEvent{Expect: e.Version, Spec: spec}
-	if w.random.IntN(2) == 0 {
+	if lc.random.IntN(2) == 0 {
 		change = &command.CorrectEvent{Expect: e.Version, Spec: spec}
 	}
 	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
 		HoldTTL: milliseconds(spec.Rules.HoldTTLMs), Added: grown}
-	w.do(request{history.Operation{Kind: history.PutEvent, EventChange: recorded}, change})
+	lc.do(request{history.Operation{Kind: history.PutEvent, EventChange: recorded}, change})
 }

@@ -25,22 +25,22 @@ import (
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		c, err := open(ctx, e, "personal-data", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
+		c, err := openEvent(ctx, e, "personal-data", command.EventSpec{Rules: rulesWithoutExpiry(), Sections: []command.Section{{Name: "floor", Rows: rows(5 + int(e.Length.Seconds())/2)}}})
 		if err != nil {
 			return nil, err
 		}
-		j := &personalDataJob{eventLoad: c, conns: map[string]*grpc.ClientConn{}}
+		load := &personalDataLoad{eventLoad: c, conns: map[string]*grpc.ClientConn{}}
 		for name, address := range e.Members {
-			if j.conns[name], err = grpc.NewClient("passthrough:///"+address, append([]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, e.DialOptions...)...); err != nil {
-				return nil, errors.Join(err, j.close())
+			if load.conns[name], err = grpc.NewClient("passthrough:///"+address, append([]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, e.DialOptions...)...); err != nil {
+				return nil, errors.Join(err, load.close())
 			}
 		}
-		c.startClients(3, j.step)
-		return j, nil
+		c.startClients(3, load.step)
+		return load, nil
 	},
 }
 
-type personalDataJob struct {
+type personalDataLoad struct {
 	*eventLoad
 	conns map[string]*grpc.ClientConn
 
@@ -51,9 +51,9 @@ type personalDataJob struct {
 
 // person is a buyer who has a hold, and an encryption key for their personal data.
 type person struct {
-	hold   holdfast.HoldID
-	key    holdfast.PersonKey
-	erased bool // an erasure was requested
+	hold             holdfast.HoldID
+	key              holdfast.PersonKey
+	erasureRequested bool // an erasure was requested
 }
 
 const (
@@ -64,148 +64,148 @@ const (
 	eraseTimeout = 30 * time.Second
 )
 
-func (j *personalDataJob) step(w *loadClient) {
-	p := j.pick(w)
-	switch n := w.random.IntN(20); {
+func (load *personalDataLoad) step(lc *loadClient) {
+	p := load.pick(lc)
+	switch n := lc.random.IntN(20); {
 	case p == nil || n < 4:
-		j.addPerson(w)
+		load.addPerson(lc)
 	case n < 5:
-		j.erase(w, p)
+		load.erase(lc, p)
 	case n < 6:
-		j.put(w, p) // store the key again, possibly after its erasure
+		load.put(lc, p) // store the key again, possibly after its erasure
 	case n < 8:
-		j.write(w, p)
+		load.write(lc, p)
 	case n < 11:
-		j.read(w, p)
+		load.read(lc, p)
 	case n < 15:
-		j.getFromMember(w.number, p, j.member(w))
+		load.getFromMember(lc.number, p, load.member(lc))
 	default:
-		j.get(w.number, p)
+		load.get(lc.number, p)
 	}
-	w.pause(personalDataPause)
+	lc.pause(personalDataPause)
 }
 
 // pick returns one of the most recently added people, or nil if there are none.
-func (j *personalDataJob) pick(w *loadClient) *person {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if len(j.persons) == 0 {
+func (load *personalDataLoad) pick(lc *loadClient) *person {
+	load.mu.Lock()
+	defer load.mu.Unlock()
+	if len(load.persons) == 0 {
 		return nil
 	}
-	return j.persons[len(j.persons)-1-w.random.IntN(min(len(j.persons), 30))]
+	return load.persons[len(load.persons)-1-lc.random.IntN(min(len(load.persons), 30))]
 }
 
-func (j *personalDataJob) member(w *loadClient) string {
-	names := slices.Sorted(maps.Keys(j.conns))
-	return names[w.random.IntN(len(names))]
+func (load *personalDataLoad) member(lc *loadClient) string {
+	names := slices.Sorted(maps.Keys(load.conns))
+	return names[lc.random.IntN(len(names))]
 }
 
 // addPerson creates a buyer, holds a seat, and stores the buyer's encryption key and personal data.
-func (j *personalDataJob) addPerson(w *loadClient) {
+func (load *personalDataLoad) addPerson(lc *loadClient) {
 	anySeat := history.Selection{Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}
-	got := w.do(holdSelected(w.buyer(), anySeat))
+	got := lc.do(holdSelected(lc.newBuyer(), anySeat))
 	if len(got) == 0 || got[0].Outcome != holdfast.OK {
 		return
 	}
-	p := &person{hold: got[0].Hold, key: holdfast.PersonKey{Event: j.event.ID, Hold: got[0].Hold}}
+	p := &person{hold: got[0].Hold, key: holdfast.PersonKey{Event: load.event.ID, Hold: got[0].Hold}}
 	for i := range p.key.Salt {
-		p.key.Salt[i] = byte(w.random.Uint32())
+		p.key.Salt[i] = byte(lc.random.Uint32())
 	}
 	for i := range p.key.Wrapped {
-		p.key.Wrapped[i] = byte(w.random.Uint32())
+		p.key.Wrapped[i] = byte(lc.random.Uint32())
 	}
-	j.mu.Lock()
-	j.persons = append(j.persons, p)
-	j.mu.Unlock()
-	j.put(w, p)
-	j.write(w, p)
+	load.mu.Lock()
+	load.persons = append(load.persons, p)
+	load.mu.Unlock()
+	load.put(lc, p)
+	load.write(lc, p)
 }
 
 // record runs one personal data request and adds it to the history. If there is no answer, its result is recorded as
 // unknown.
-func (j *personalDataJob) record(client int, p *person, one history.PersonalDataOp, do func(ctx context.Context, one *history.PersonalDataOp) error) {
+func (load *personalDataLoad) record(client int, p *person, op history.PersonalDataOp, do func(ctx context.Context, op *history.PersonalDataOp) error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	one.Client, one.Hold, one.Key, one.Call = client, p.hold, hex.EncodeToString(p.key.Salt[:]), j.now()
-	err := do(ctx, &one)
+	op.Client, op.Hold, op.Key, op.Call = client, p.hold, hex.EncodeToString(p.key.Salt[:]), load.now()
+	err := do(ctx, &op)
 	if err == nil {
-		one.Return = j.now()
+		op.Return = load.now()
 	}
 	if kind := holdfast.KindOf(err); err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown && kind != holdfast.Overloaded {
-		j.addError(fmt.Errorf("%s: %w", one.Kind, err))
+		load.addError(fmt.Errorf("%s: %w", op.Kind, err))
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.records = append(j.records, one)
+	load.mu.Lock()
+	defer load.mu.Unlock()
+	load.records = append(load.records, op)
 }
 
 // keyPrefix returns the first eight bytes of an encrypted key in hex, which identify the key in the history.
 func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 8)]) }
 
 // applyKeyResult records the result of a client's key request.
-func applyKeyResult(one *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
+func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
 	switch {
 	case err == nil:
-		one.Answer, one.Value = history.AnswerOK, keyPrefix(key.Wrapped[:])
+		op.Answer, op.Value = history.AnswerOK, keyPrefix(key.Wrapped[:])
 	case errors.Is(err, holdfast.ErrErased):
-		one.Answer, err = history.AnswerErased, nil
+		op.Answer, err = history.AnswerErased, nil
 	case errors.Is(err, holdfast.NotFound):
-		one.Answer, err = history.AnswerNotFound, nil
+		op.Answer, err = history.AnswerNotFound, nil
 	}
 	return err
 }
 
-func (j *personalDataJob) put(w *loadClient, p *person) {
-	j.record(w.number, p, history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])}, func(ctx context.Context, one *history.PersonalDataOp) error {
-		return applyKeyResult(one, p.key, j.Client.PutPersonKey(ctx, p.key))
+func (load *personalDataLoad) put(lc *loadClient, p *person) {
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])}, func(ctx context.Context, op *history.PersonalDataOp) error {
+		return applyKeyResult(op, p.key, load.Client.PutPersonKey(ctx, p.key))
 	})
 }
 
-func (j *personalDataJob) get(client int, p *person) {
-	j.record(client, p, history.PersonalDataOp{Kind: history.GetKey}, func(ctx context.Context, one *history.PersonalDataOp) error {
-		key, err := j.Client.PersonKey(ctx, p.hold, p.key.Salt)
-		return applyKeyResult(one, key, err)
+func (load *personalDataLoad) get(client int, p *person) {
+	load.record(client, p, history.PersonalDataOp{Kind: history.GetKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
+		key, err := load.Client.PersonKey(ctx, p.hold, p.key.Salt)
+		return applyKeyResult(op, key, err)
 	})
 }
 
 // getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
-func (j *personalDataJob) getFromMember(client int, p *person, member string) {
-	j.record(client, p, history.PersonalDataOp{Kind: history.AskKey, Member: member}, func(ctx context.Context, one *history.PersonalDataOp) error {
+func (load *personalDataLoad) getFromMember(client int, p *person, member string) {
+	load.record(client, p, history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member}, func(ctx context.Context, op *history.PersonalDataOp) error {
 		ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 		defer cancel()
-		answer, err := api.NewPersonsClient(j.conns[member]).Get(ctx, &api.GetPersonKeyRequest{Hold: p.hold[:], Salt: p.key.Salt[:]})
+		answer, err := api.NewPersonsClient(load.conns[member]).Get(ctx, &api.GetPersonKeyRequest{Hold: p.hold[:], Salt: p.key.Salt[:]})
 		switch {
 		case err != nil:
 			return &holdfast.Error{Kind: holdfast.Unavailable, Message: "no answer from the member", Err: err}
 		case answer.GetErased():
-			one.Answer = history.AnswerErased
+			op.Answer = history.AnswerErased
 		case len(answer.GetWrapped()) == 0:
-			one.Answer = history.AnswerNotFound
+			op.Answer = history.AnswerNotFound
 		default:
-			one.Answer, one.Value = history.AnswerOK, keyPrefix(answer.GetWrapped())
+			op.Answer, op.Value = history.AnswerOK, keyPrefix(answer.GetWrapped())
 		}
 		return nil
 	})
 }
 
 // erase erases a person's keys and data.
-func (j *personalDataJob) erase(w *loadClient, p *person) {
-	j.mu.Lock()
-	p.erased = true
-	j.mu.Unlock()
-	j.eraseKey(w.number, p)
-	j.record(w.number, p, history.PersonalDataOp{Kind: history.WriteBlob}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return j.Client.ErasePerson(ctx, j.event, p.hold)
+func (load *personalDataLoad) erase(lc *loadClient, p *person) {
+	load.mu.Lock()
+	p.erasureRequested = true
+	load.mu.Unlock()
+	load.eraseKey(lc.number, p)
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob}, func(ctx context.Context, _ *history.PersonalDataOp) error {
+		return load.Client.ErasePerson(ctx, load.event, p.hold)
 	})
 }
 
-func (j *personalDataJob) eraseKey(number int, p *person) {
-	j.record(number, p, history.PersonalDataOp{Kind: history.EraseKey}, func(ctx context.Context, one *history.PersonalDataOp) error {
-		f, err := j.Client.ErasePersons(ctx, []holdfast.HoldID{p.hold})
-		one.Members = len(f.Members)
+func (load *personalDataLoad) eraseKey(number int, p *person) {
+	load.record(number, p, history.PersonalDataOp{Kind: history.EraseKey}, func(ctx context.Context, op *history.PersonalDataOp) error {
+		f, err := load.Client.ErasePersons(ctx, []holdfast.HoldID{p.hold})
+		op.Members = len(f.Members)
 		for _, m := range f.Members {
 			if m.Err == nil {
-				one.Confirmed = append(one.Confirmed, m.Name)
+				op.Confirmed = append(op.Confirmed, m.Name)
 			}
 		}
 		return err
@@ -213,68 +213,68 @@ func (j *personalDataJob) eraseKey(number int, p *person) {
 }
 
 // write replaces the personal data in the shard.
-func (j *personalDataJob) write(w *loadClient, p *person) {
-	value := fmt.Sprintf("%d-%d", w.number, w.random.Uint64())
-	j.record(w.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value}, func(ctx context.Context, _ *history.PersonalDataOp) error {
-		return j.Client.PutPerson(ctx, j.event, p.hold, []byte(value))
+func (load *personalDataLoad) write(lc *loadClient, p *person) {
+	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value}, func(ctx context.Context, _ *history.PersonalDataOp) error {
+		return load.Client.PutPerson(ctx, load.event, p.hold, []byte(value))
 	})
 }
 
-func (j *personalDataJob) read(w *loadClient, p *person) {
-	j.record(w.number, p, history.PersonalDataOp{Kind: history.ReadBlob}, func(ctx context.Context, one *history.PersonalDataOp) error {
-		blob, err := j.Client.Person(ctx, j.event, p.hold)
-		one.Value = string(blob)
+func (load *personalDataLoad) read(lc *loadClient, p *person) {
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.ReadBlob}, func(ctx context.Context, op *history.PersonalDataOp) error {
+		blob, err := load.Client.Person(ctx, load.event, p.hold)
+		op.Value = string(blob)
 		return err
 	})
 }
 
 // Finish completes all erasures, and reads every key through the client and from every member.
-func (j *personalDataJob) Finish(ctx context.Context) (*history.History, error) {
-	h, err := j.eventLoad.Finish(ctx)
+func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, error) {
+	h, err := load.eventLoad.Finish(ctx)
 	if err != nil {
-		return h, errors.Join(err, j.close())
+		return h, errors.Join(err, load.close())
 	}
 	waitCtx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
-	var gone []holdfast.HoldID
-	for _, p := range j.persons {
-		if p.erased {
-			gone = append(gone, p.hold)
+	var erased []holdfast.HoldID
+	for _, p := range load.persons {
+		if p.erasureRequested {
+			erased = append(erased, p.hold)
 		}
 	}
-	if len(gone) > 0 {
-		f, err := j.Client.AwaitErasure(waitCtx, gone)
+	if len(erased) > 0 {
+		f, err := load.Client.AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
 			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v", eraseTimeout, f)
 		}
 		if err != nil {
-			return h, errors.Join(err, j.close())
+			return h, errors.Join(err, load.close())
 		}
-		for _, p := range j.persons {
-			if p.erased {
+		for _, p := range load.persons {
+			if p.erasureRequested {
 				// Repeat the completed erasure, so that the history records which members have confirmed it.
-				j.eraseKey(0, p)
+				load.eraseKey(0, p)
 			}
 		}
 	}
-	err = j.awaitSameKeys(waitCtx)
-	for _, p := range j.persons {
-		j.get(0, p)
-		for name := range j.conns {
-			j.getFromMember(0, p, name)
+	err = load.awaitSameKeys(waitCtx)
+	for _, p := range load.persons {
+		load.get(0, p)
+		for name := range load.conns {
+			load.getFromMember(0, p, name)
 		}
 	}
-	h.PersonalData = j.records
-	if len(j.clientErrors) > 0 {
-		err = errors.Join(append(j.clientErrors, err)...)
+	h.PersonalData = load.records
+	if len(load.clientErrors) > 0 {
+		err = errors.Join(append(load.clientErrors, err)...)
 	}
-	return h, errors.Join(err, j.close())
+	return h, errors.Join(err, load.close())
 }
 
 // awaitSameKeys waits until all members have the same keys and erasures.
-func (j *personalDataJob) awaitSameKeys(ctx context.Context) error {
+func (load *personalDataLoad) awaitSameKeys(ctx context.Context) error {
 	for {
-		all, err := j.Client.PersonsSummaries(ctx)
+		all, err := load.Client.PersonsSummaries(ctx)
 		same := err == nil
 		for _, one := range all {
 			same = same && one.Err == nil && one.Digest == all[0].Digest
@@ -290,8 +290,8 @@ func (j *personalDataJob) awaitSameKeys(ctx context.Context) error {
 	}
 }
 
-func (j *personalDataJob) close() (err error) {
-	for _, conn := range j.conns {
+func (load *personalDataLoad) close() (err error) {
+	for _, conn := range load.conns {
 		if conn != nil {
 			err = errors.Join(err, conn.Close())
 		}

@@ -40,9 +40,9 @@ func sellByInvoice(h history.Operation) request {
 }
 
 // endHolds randomly picks what the buyer of each hold does: buy by invoice, pay online, release it, or nothing.
-func (w *loadClient) endHolds(held []history.Operation) (next []request) {
+func (lc *loadClient) endHolds(held []history.Operation) (next []request) {
 	for _, h := range held {
-		switch n := w.random.IntN(10); {
+		switch n := lc.random.IntN(10); {
 		case n < 4:
 			next = append(next, sellByInvoice(h))
 		case n < 7:

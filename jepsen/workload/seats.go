@@ -9,11 +9,11 @@ import (
 )
 
 // seats is a workload in which buyers compete for specific seats within a small range, and then buy or release them.
-// Holds do not expire, so each seat can be checked as a linearizable register.
+// Holds do not expire, so only recorded operations change a seat, which makes the linearizability check strict.
 var seats = Workload{
 	Name: "seats",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		return startSeats(ctx, e, "seats", rulesWithoutExpiry(), seatLoadOptions{perSecond: 2500, batch: 64, workers: 6, rest: 8 * time.Millisecond})
+		return startSeats(ctx, e, "seats", rulesWithoutExpiry(), seatLoadOptions{seatsPerSecond: 2500, batchSize: 64, clients: 6, meanPause: 8 * time.Millisecond})
 	},
 }
 
@@ -23,16 +23,16 @@ var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := command.Rules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
-		return startSeats(ctx, e, "expiry", rules, seatLoadOptions{perSecond: 60, batch: 4, workers: 3, rest: 10 * time.Millisecond, expiry: true})
+		return startSeats(ctx, e, "expiry", rules, seatLoadOptions{seatsPerSecond: 60, batchSize: 4, clients: 3, meanPause: 10 * time.Millisecond, holdsExpire: true})
 	},
 }
 
 type seatLoadOptions struct {
-	perSecond int // the event gets this many seats per second of the run
-	batch     int // holds that a client sends in one batch
-	workers   int
-	rest      time.Duration
-	expiry    bool
+	seatsPerSecond int // the event gets this many seats per second of the run
+	batchSize      int // holds that a client sends in one batch
+	clients        int
+	meanPause      time.Duration
+	holdsExpire    bool
 }
 
 const contendedSeats = 300 // at any moment, all buyers choose from a range of this many seats
@@ -45,31 +45,31 @@ type seatLoad struct {
 }
 
 func startSeats(ctx context.Context, e *Env, name string, rules command.Rules, o seatLoadOptions) (Job, error) {
-	n := 10 + int(e.Length.Seconds()*float64(o.perSecond))/100
-	c, err := open(ctx, e, name, command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
+	n := 10 + int(e.Length.Seconds()*float64(o.seatsPerSecond))/100
+	c, err := openEvent(ctx, e, name, command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(n)}}})
 	if err != nil {
 		return nil, err
 	}
 	s := &seatLoad{c, o, n * 100}
-	c.startClients(o.workers, s.step)
+	c.startClients(o.clients, s.step)
 	return c, nil
 }
 
-func (s *seatLoad) step(w *loadClient) {
-	if w.random.IntN(20) == 0 {
-		w.read(s.drawSeats(w))
+func (s *seatLoad) step(lc *loadClient) {
+	if lc.random.IntN(20) == 0 {
+		lc.read(s.drawSeats(lc))
 	} else {
-		s.holdAndBuy(w)
+		s.holdAndBuy(lc)
 	}
-	w.pause(s.options.rest)
+	lc.pause(s.options.meanPause)
 }
 
 // drawSeats picks one to three adjacent seats. They come from a small range that moves across the event during the run,
 // so that buyers always compete for the same seats.
-func (s *seatLoad) drawSeats(w *loadClient) (wanted []holdfast.SeatIndex) {
+func (s *seatLoad) drawSeats(lc *loadClient) (wanted []holdfast.SeatIndex) {
 	room := s.units - contendedSeats
-	at := min(int(float64(w.now())/float64(w.Length)*float64(room)), room) + w.random.IntN(contendedSeats-4)
-	for range 1 + w.random.IntN(3) {
+	at := min(int(float64(lc.now())/float64(lc.Length)*float64(room)), room) + lc.random.IntN(contendedSeats-4)
+	for range 1 + lc.random.IntN(3) {
 		wanted = append(wanted, holdfast.SeatIndex(at))
 		at++
 	}
@@ -77,20 +77,20 @@ func (s *seatLoad) drawSeats(w *loadClient) (wanted []holdfast.SeatIndex) {
 }
 
 // holdAndBuy sends a batch of holds for different buyers. It then buys, releases or abandons each successful hold.
-func (s *seatLoad) holdAndBuy(w *loadClient) {
-	held := w.hold(s.options.batch, func() request {
-		buyer, wanted := w.buyer(), s.drawSeats(w)
+func (s *seatLoad) holdAndBuy(lc *loadClient) {
+	held := lc.hold(s.options.batchSize, func() request {
+		buyer, wanted := lc.newBuyer(), s.drawSeats(lc)
 		// Sometimes rewind the buyer counter to reuse earlier buyers. This exercises the cool-down after an expired
 		// hold.
-		if s.options.expiry && w.random.IntN(4) == 0 {
-			w.buyers -= min(w.buyers, 1+w.random.Uint64N(20))
+		if s.options.holdsExpire && lc.random.IntN(4) == 0 {
+			lc.buyerCount -= min(lc.buyerCount, 1+lc.random.Uint64N(20))
 		}
 		return holdSeats(buyer, wanted)
 	})
-	next := w.endHolds(held)
+	next := lc.endHolds(held)
 	// Wait for a random time, so that some holds expire before their next command arrives.
-	if s.options.expiry && len(next) > 0 {
-		w.pause(time.Duration(w.random.IntN(1000)) * time.Millisecond)
+	if s.options.holdsExpire && len(next) > 0 {
+		lc.pause(time.Duration(lc.random.IntN(1000)) * time.Millisecond)
 	}
-	w.do(next...)
+	lc.do(next...)
 }

@@ -26,8 +26,9 @@ type Shop struct {
 	Provider  string            // base URL
 	Account   string            // id of the merchant's account at the provider
 	Transport http.RoundTripper // if nil, the workload creates its own
-	// Beacon supplies public randomness for the waiting room's lottery, which is then drawn at a set time. If Beacon is
-	// nil or the seed is odd, the workload requests the draw itself.
+	// Beacon supplies public randomness for the waiting room's lottery, which is then drawn at a set time. To cover
+	// both kinds of draw, only runs with an even seed use it. In other runs, or if Beacon is nil, the workload requests
+	// the draw itself.
 	Beacon *Beacon
 	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
 	Act func(payment, act string) error
@@ -82,19 +83,19 @@ type visitLoad struct {
 
 // startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. The given function
 // is called for each visitor who is admitted.
-func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, inside func(*visit)) (*visitLoad, error) {
+func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, onAdmitted func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := command.QueueRules{Enabled: true, CeilingMax: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
-	j := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
-	if j.http.Transport == nil {
-		j.http.Transport = &http.Transport{MaxIdleConnsPerHost: 2 * visitorsMax}
+	load := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
+	if load.http.Transport == nil {
+		load.http.Transport = &http.Transport{MaxIdleConnsPerHost: 2 * visitorsMax}
 	}
 	if e.Shop.Beacon != nil && e.Seed%2 == 0 {
-		j.beacon = e.Shop.Beacon
-		rules.Beacon, rules.DrawMs, rules.FallbackMs = j.beacon.Beacon, time.Now().Add(3*time.Second).UnixMilli(), 30_000
+		load.beacon = e.Shop.Beacon
+		rules.Beacon, rules.DrawMs, rules.FallbackMs = load.beacon.Beacon, time.Now().Add(3*time.Second).UnixMilli(), 30_000
 	}
 	var err error
-	j.eventLoad, err = open(ctx, e, name, command.EventSpec{
+	load.eventLoad, err = openEvent(ctx, e, name, command.EventSpec{
 		Rules:        command.Rules{HoldTTLMs: ms(holdTTL), PayWindowMs: ms(payWindow), SkipCoolDown: true},
 		Queue:        rules,
 		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: e.Shop.Account},
@@ -105,38 +106,38 @@ func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Ro
 		return nil, err
 	}
 	// QueueConflict is not a failure here: the shard's leader also opens the queue, and may have done so first.
-	if err := e.Client.OpenQueue(ctx, j.event); err != nil && !errors.Is(err, holdfast.QueueConflict) {
+	if err := e.Client.OpenQueue(ctx, load.event); err != nil && !errors.Is(err, holdfast.QueueConflict) {
 		return nil, err
 	}
-	before, err := e.Client.DrawRecord(ctx, j.event)
+	before, err := e.Client.DrawRecord(ctx, load.event)
 	if err != nil {
 		return nil, err
 	}
-	j.commitment = hex.EncodeToString(before.Commitment[:])
-	if j.beacon == nil {
-		j.working.Go(j.draw)
+	load.commitment = hex.EncodeToString(before.Commitment[:])
+	if load.beacon == nil {
+		load.clients.Go(load.requestDraw)
 	}
 	visitors := min(max(int(visitorsMax*e.Intensity), 4), visitorsMax)
 	for i := range visitors {
-		j.working.Go(func() {
-			for n := 0; !j.over(); n++ {
-				j.visit(i+n*visitors, inside)
+		load.clients.Go(func() {
+			for n := 0; !load.shouldStop(); n++ {
+				load.visit(i+n*visitors, onAdmitted)
 			}
 		})
 	}
-	return j, nil
+	return load, nil
 }
 
-// draw starts the waiting room's lottery one second after the first visitor has joined. It retries, because the cluster
-// may be unavailable.
-func (j *visitLoad) draw() {
-	for !j.over() && !j.anyJoined() {
+// requestDraw starts the waiting room's lottery one second after the first visitor has joined. It retries, because the
+// cluster may be unavailable.
+func (load *visitLoad) requestDraw() {
+	for !load.shouldStop() && !load.anyJoined() {
 		time.Sleep(50 * time.Millisecond)
 	}
 	time.Sleep(time.Second)
-	for !j.over() {
+	for !load.shouldStop() {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		err := j.Client.Draw(ctx, j.event, holdfast.BeaconRound{})
+		err := load.Client.Draw(ctx, load.event, holdfast.BeaconRound{})
 		cancel()
 		if err == nil || errors.Is(err, holdfast.QueueConflict) {
 			return
@@ -145,10 +146,10 @@ func (j *visitLoad) draw() {
 	}
 }
 
-func (j *visitLoad) anyJoined() bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return len(j.polls) > 0
+func (load *visitLoad) anyJoined() bool {
+	load.mu.Lock()
+	defer load.mu.Unlock()
+	return len(load.polls) > 0
 }
 
 // visit is the state of one simulated visitor, from joining the queue until leaving.
@@ -160,20 +161,20 @@ type visit struct {
 	ctx    context.Context
 }
 
-func (j *visitLoad) visit(number int, inside func(*visit)) {
+func (load *visitLoad) visit(number int, onAdmitted func(*visit)) {
 	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
 	defer cancel()
-	v := &visit{visitLoad: j, ctx: ctx, random: rand.New(rand.NewPCG(j.Seed, uint64(j.Round)<<40|uint64(number)<<8|7)),
-		record: history.Visit{Number: number, QueueNumber: -1, Began: j.now()}}
+	v := &visit{visitLoad: load, ctx: ctx, random: rand.New(rand.NewPCG(load.Seed, uint64(load.Round)<<40|uint64(number)<<8|7)),
+		record: history.Visit{Number: number, QueueNumber: -1, Began: load.now()}}
 	address := fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)
-	v.Visitor = j.newVisitor(j.http, number, address)
+	v.Visitor = load.newVisitor(load.http, number, address)
 	if v.joinAndWait() {
-		inside(v)
+		onAdmitted(v)
 	}
-	v.record.Ended = j.now()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.visits = append(j.visits, v.record)
+	v.record.Ended = load.now()
+	load.mu.Lock()
+	defer load.mu.Unlock()
+	load.visits = append(load.visits, v.record)
 }
 
 // newVisitor returns a visitor of the event. Visitors with even and odd numbers prefer different frontends.
@@ -192,7 +193,7 @@ func (v *visit) retry(f func(context.Context) error) error {
 		var refused *visitor.APIError
 		temporary := !errors.As(err, &refused) || refused.Status >= 500 || refused.Status == http.StatusTooManyRequests ||
 			refused.Status == http.StatusNotFound && v.record.QueueNumber < 0 // the frontend may not know the event yet
-		if err == nil || !temporary || v.ctx.Err() != nil || v.over() {
+		if err == nil || !temporary || v.ctx.Err() != nil || v.shouldStop() {
 			if err != nil {
 				v.record.LastAnswer = err.Error()
 			}
@@ -216,7 +217,7 @@ func (v *visit) joinAndWait() bool {
 	}
 	entry, err := poll(v.Join)
 	for err == nil && visitor.IsWaiting(entry.State) {
-		if v.over() {
+		if v.shouldStop() {
 			return false
 		}
 		switch v.random.IntN(200) {
@@ -279,31 +280,31 @@ func (v *visit) leave(why string) {
 }
 
 // Finish waits until all payments are settled, and then reads the queue, the orders and the provider's payment records.
-func (j *visitLoad) Finish(ctx context.Context) (*history.History, error) {
-	defer j.http.CloseIdleConnections()
-	for _, q := range j.openDisputes {
-		if err := j.runDispute(ctx, q); err != nil {
-			return &history.History{Head: j.head}, err
+func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
+	defer load.http.CloseIdleConnections()
+	for _, script := range load.openDisputes {
+		if err := load.runDispute(ctx, script); err != nil {
+			return &history.History{Head: load.head}, err
 		}
 	}
-	if err := errors.Join(j.checkEntries(ctx), j.admitLatecomer(ctx)); err != nil {
-		j.addError(err)
+	if err := errors.Join(load.checkEntries(ctx), load.checkLateAdmission(ctx)); err != nil {
+		load.addError(err)
 	}
-	settled := j.awaitSettled(ctx)
-	h, err := j.eventLoad.Finish(ctx)
-	h.Visits, h.Polls, h.Refunds, h.Final.Settled, h.AwaitedSettlement = j.visits, j.polls, j.refunds, settled, true
+	settled := load.awaitSettled(ctx)
+	h, err := load.eventLoad.Finish(ctx)
+	h.Visits, h.Polls, h.Refunds, h.Final.Settled, h.AwaitedSettlement = load.visits, load.polls, load.refunds, settled, true
 	if err != nil {
 		return h, err
 	}
-	if h.Differences, err = j.Shop.Reconcile(ctx, j.event.Name); err != nil {
+	if h.Differences, err = load.Shop.Reconcile(ctx, load.event.Name); err != nil {
 		return h, err
 	}
-	if h.Draw, err = j.drawRecord(ctx); err != nil {
+	if h.Draw, err = load.drawRecord(ctx); err != nil {
 		return h, err
 	}
-	charges, err := j.Shop.Payments()
+	charges, err := load.Shop.Payments()
 	for _, one := range charges {
-		if one.Event == j.event.ID {
+		if one.Event == load.event.ID {
 			h.Charges = append(h.Charges, one)
 		}
 	}
@@ -311,39 +312,39 @@ func (j *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 }
 
 // checkEntries verifies that the cluster still has every queue entry that was issued to a visitor.
-func (j *visitLoad) checkEntries(ctx context.Context) error {
-	for _, ref := range j.entries {
-		if _, err := j.Client.QueueEntry(ctx, ref); err != nil {
+func (load *visitLoad) checkEntries(ctx context.Context) error {
+	for _, ref := range load.entries {
+		if _, err := load.Client.QueueEntry(ctx, ref); err != nil {
 			return fmt.Errorf("queue entry %d, which a visitor was given: %w", ref.Number, err)
 		}
 	}
 	return nil
 }
 
-// admitLatecomer checks that the waiting room still works after all faults are healed. It adds one more visitor, who
-// must be admitted unless the event is sold out or the sale is over.
-func (j *visitLoad) admitLatecomer(ctx context.Context) error {
+// checkLateAdmission checks that the waiting room still works after all faults are healed. It adds one more visitor,
+// who must be admitted unless the event is sold out or the sale is over.
+func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 	defer cancel()
 	// An organizer may have paused the queue, and have failed to resume it because of a fault.
-	var no *client.Refusal
-	if err := j.Client.SetQueue(ctx, j.event, command.QueueResume, 0); err != nil && !errors.As(err, &no) {
+	var refusal *client.Refusal
+	if err := load.Client.SetQueue(ctx, load.event, command.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
-	key := draw.Leaf(j.event.ID, holdfast.QueueKey{1})
-	base, _, err := j.Client.JoinBatch(ctx, client.JoinBatchRequest{Event: j.event, Count: 1, Root: draw.Leaf(j.event.ID, key)})
+	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
+	base, _, err := load.Client.JoinBatch(ctx, client.JoinBatchRequest{Event: load.event, Count: 1, Root: draw.Leaf(load.event.ID, key)})
 	if errors.Is(err, holdfast.QueueEnded) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("join after all faults were healed: %w", err)
 	}
-	ref := client.QueueEntryRef{Event: j.event, Number: base, Key: key}
+	ref := client.QueueEntryRef{Event: load.event, Number: base, Key: key}
 	for {
-		turn, err := j.Client.StartSession(ctx, ref)
+		turn, err := load.Client.StartSession(ctx, ref)
 		if err == nil {
-			return j.Client.LeaveQueue(ctx, ref)
+			return load.Client.LeaveQueue(ctx, ref)
 		}
-		q, failed := j.Client.Queue(ctx, j.event)
+		q, failed := load.Client.Queue(ctx, load.event)
 		if failed == nil && (q.Units.Free == 0 || q.State < holdfast.QueueDrawn) {
 			return nil // no admission is expected if the event is sold out or the draw never took place
 		}
@@ -355,26 +356,26 @@ func (j *visitLoad) admitLatecomer(ctx context.Context) error {
 }
 
 // drawRecord reads the public record of the queue lottery. It returns nil if no draw took place.
-func (j *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
-	r, err := j.Client.DrawRecord(ctx, j.event)
+func (load *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
+	r, err := load.Client.DrawRecord(ctx, load.event)
 	if err != nil || !r.Drawn {
 		return nil, err
 	}
 	hash := func(b [32]byte) string { return hex.EncodeToString(b[:]) }
-	d := &history.Draw{Event: r.Event, PublishedCommitment: j.commitment, Commitment: hash(r.Commitment), Secret: hash(r.Secret), Chain: hash(r.Chain), Seed: hash(r.Seed), Cohort: r.Cohort}
+	d := &history.Draw{Event: r.Event, PublishedCommitment: load.commitment, Commitment: hash(r.Commitment), Secret: hash(r.Secret), Chain: hash(r.Chain), Seed: hash(r.Seed), Cohort: r.Cohort}
 	if r.Round != nil {
-		d.Beacon = j.beacon.Signature(r.Round.Round)
+		d.Beacon = load.beacon.Signature(r.Round.Round)
 	}
 	return d, draw.Verify(r)
 }
 
 // awaitSettled waits until no seat is held and no payment work is pending. It reports false after settleTimeout.
-func (j *visitLoad) awaitSettled(ctx context.Context) bool {
+func (load *visitLoad) awaitSettled(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	for ctx.Err() == nil {
-		e, err := j.Client.Event(ctx, j.event)
-		if err == nil && e.Total.Held+e.Total.Paying == 0 && !j.hasPendingEffects(ctx) {
+		e, err := load.Client.Event(ctx, load.event)
+		if err == nil && e.Total.Held+e.Total.Paying == 0 && !load.hasPendingEffects(ctx) {
 			return true
 		}
 		time.Sleep(200 * time.Millisecond)
@@ -382,10 +383,10 @@ func (j *visitLoad) awaitSettled(ctx context.Context) bool {
 	return false
 }
 
-func (j *visitLoad) hasPendingEffects(ctx context.Context) bool {
-	for e, err := range j.Client.Effects(ctx, j.event.Shard) {
+func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
+	for e, err := range load.Client.Effects(ctx, load.event.Shard) {
 		isMail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
-		if err != nil || e.Event.ID == j.event.ID && !isMail {
+		if err != nil || e.Event.ID == load.event.ID && !isMail {
 			return true
 		}
 	}

@@ -18,26 +18,26 @@ var watch = Workload{
 	Name: "watch",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
-		c, err := open(ctx, e, "watch", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(4)}}})
+		c, err := openEvent(ctx, e, "watch", command.EventSpec{Rules: rules, Sections: []command.Section{{Name: "floor", Rows: rows(4)}}})
 		if err != nil {
 			return nil, err
 		}
-		j := newWatchJob(c, 3)
+		load := startWatchers(c, 3)
 		c.startClients(2, (*loadClient).churn)
-		return j, nil
+		return load, nil
 	},
 }
 
-// newWatchJob starts watchers of an event.
-func newWatchJob(c *eventLoad, watchers int) *watchLoad {
-	j := &watchLoad{eventLoad: c}
-	j.ctx, j.stop = context.WithCancel(context.Background())
+// startWatchers starts watchers of an event.
+func startWatchers(c *eventLoad, watchers int) *watchLoad {
+	load := &watchLoad{eventLoad: c}
+	load.ctx, load.stop = context.WithCancel(context.Background())
 	for i := range watchers {
-		w := &watcher{job: j, number: i + 1, random: rand.New(rand.NewPCG(c.Seed, 1000+uint64(i)))}
-		j.watchers = append(j.watchers, w)
-		j.watching.Go(w.run)
+		w := &watcher{load: load, number: i + 1, random: rand.New(rand.NewPCG(c.Seed, 1000+uint64(i)))}
+		load.watchers = append(load.watchers, w)
+		load.watching.Go(w.run)
 	}
-	return j
+	return load
 }
 
 type watchLoad struct {
@@ -49,14 +49,14 @@ type watchLoad struct {
 }
 
 // Finish waits until the watchers have seen the final state.
-func (j *watchLoad) Finish(ctx context.Context) (*history.History, error) {
-	h, err := j.eventLoad.Finish(ctx)
+func (load *watchLoad) Finish(ctx context.Context) (*history.History, error) {
+	h, err := load.eventLoad.Finish(ctx)
 	if err == nil {
-		err = j.await(ctx, h)
+		err = load.await(ctx, h)
 	}
-	j.stop()
-	j.watching.Wait()
-	for _, w := range j.watchers {
+	load.stop()
+	load.watching.Wait()
+	for _, w := range load.watchers {
 		h.Changes = append(h.Changes, w.changes...)
 	}
 	slices.SortStableFunc(h.Changes, func(a, b history.Change) int { return int(a.At - b.At) })
@@ -65,10 +65,10 @@ func (j *watchLoad) Finish(ctx context.Context) (*history.History, error) {
 
 // await waits up to 15 s for every watcher to see the event's final revision. A watcher that is still behind is
 // reported later, by check.Feeds.
-func (j *watchLoad) await(ctx context.Context, h *history.History) error {
+func (load *watchLoad) await(ctx context.Context, h *history.History) error {
 	waitCtx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	for _, w := range j.watchers {
+	for _, w := range load.watchers {
 		for w.seenRevision() < h.Final.Revision && waitCtx.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -78,7 +78,7 @@ func (j *watchLoad) await(ctx context.Context, h *history.History) error {
 
 // watcher follows an event's seat changes. It reconnects every few seconds to exercise resuming.
 type watcher struct {
-	job    *watchLoad
+	load   *watchLoad
 	number int
 	random *rand.Rand
 
@@ -94,18 +94,18 @@ func (w *watcher) seenRevision() holdfast.Revision {
 }
 
 func (w *watcher) run() {
-	for w.job.ctx.Err() == nil {
+	for w.load.ctx.Err() == nil {
 		from := holdfast.Revision(0)
 		// Usually resume after the last revision seen. One time in five, start from scratch instead.
 		if r := w.seenRevision(); r > 0 && w.random.IntN(5) > 0 {
 			from = r + 1
 		}
-		ctx, cancel := context.WithTimeout(w.job.ctx, time.Duration(1+w.random.IntN(5))*time.Second)
-		for c, err := range w.job.Client.Watch(ctx, w.job.event, from) {
+		ctx, cancel := context.WithTimeout(w.load.ctx, time.Duration(1+w.random.IntN(5))*time.Second)
+		for c, err := range w.load.Client.Watch(ctx, w.load.event, from) {
 			if err != nil {
 				break
 			}
-			change := history.Change{Watcher: w.number, First: from == 0, At: w.job.now(), Revision: c.Revision, Full: c.Full, Seats: clone(c.Seats), States: slices.Clone(c.SeatStates)}
+			change := history.Change{Watcher: w.number, First: from == 0, At: w.load.now(), Revision: c.Revision, Full: c.Full, Seats: clone(c.Seats), States: slices.Clone(c.SeatStates)}
 			if c.Full {
 				change.Seats, change.States = nil, slices.Clone(c.States)
 			}
@@ -121,26 +121,26 @@ func (w *watcher) run() {
 }
 
 // churn holds a few seats and usually releases them again.
-func (w *loadClient) churn() {
-	first, buyer := w.random.IntN(400-4), w.buyer()
+func (lc *loadClient) churn() {
+	first, buyer := lc.random.IntN(400-4), lc.newBuyer()
 	var some []holdfast.SeatIndex
-	for i := range 1 + w.random.IntN(4) {
+	for i := range 1 + lc.random.IntN(4) {
 		some = append(some, holdfast.SeatIndex(first+i))
 	}
-	got := w.do(holdSeats(buyer, some))
-	if len(got) == 1 && got[0].Outcome == holdfast.OK && w.random.IntN(3) > 0 {
-		w.do(release(got[0]))
+	got := lc.do(holdSeats(buyer, some))
+	if len(got) == 1 && got[0].Outcome == holdfast.OK && lc.random.IntN(3) > 0 {
+		lc.do(release(got[0]))
 	}
-	w.sometimesReadAll()
-	w.pause(15 * time.Millisecond)
+	lc.sometimesReadAll()
+	lc.pause(15 * time.Millisecond)
 }
 
 // sometimesReadAll reads all seats on one call in three, using either a linearizable or a stale read.
-func (w *loadClient) sometimesReadAll() {
-	switch w.random.IntN(6) {
+func (lc *loadClient) sometimesReadAll() {
+	switch lc.random.IntN(6) {
 	case 0:
-		w.readAll(false)
+		lc.readAll(false)
 	case 1:
-		w.readAll(true)
+		lc.readAll(true)
 	}
 }

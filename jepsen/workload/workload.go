@@ -26,9 +26,9 @@ import (
 // Workload is one pattern of client behaviour, such as buyers competing for the same seats.
 type Workload struct {
 	Name string
-	// Start creates the event and starts the clients. They run for e.Length, or until e.Over is closed.
+	// Start creates the event and starts the clients. They run for e.Length, or until e.Stop is closed.
 	Start     func(ctx context.Context, e *Env) (Job, error)
-	NeedsShop bool
+	NeedsShop bool // the workload needs frontends and a payment provider
 }
 
 // Job is a running workload.
@@ -41,14 +41,14 @@ type Job interface {
 }
 
 func All() []Workload {
-	return []Workload{seats, expiry, best, generalAdmission, limits, swaps, organizer, watch, personalData, queue, checkout, boxOffice, directSale}
+	return []Workload{seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queue, checkout, boxOffice, directSale}
 }
 
 // Env holds the connections and settings that a workload needs to run.
 type Env struct {
 	Client      *client.Client
 	Seed        uint64
-	Round       int           // number of the round; makes event names unique
+	Round       int           // counts the runs of a workload on one cluster; makes event names unique
 	Began       time.Time     // all instants in the history count from here
 	Length      time.Duration // how long the clients send requests
 	Intensity   float64       // scales the request rate; 1 is the workload's normal rate
@@ -57,14 +57,14 @@ type Env struct {
 	// Members maps each member's name to its client address, for requests to one specific member.
 	Members     map[string]string
 	DialOptions []grpc.DialOption // for connections to Members
-	// Closing Over stops the clients early. It may be nil.
-	Over <-chan struct{}
+	// Closing Stop stops the clients early. It may be nil.
+	Stop <-chan struct{}
 }
 
-// over reports whether the clients should stop sending requests.
-func (e *Env) over() bool {
+// shouldStop reports whether the clients should stop sending requests.
+func (e *Env) shouldStop() bool {
 	select {
-	case <-e.Over:
+	case <-e.Stop:
 		return true
 	default:
 		return e.now() >= e.Length
@@ -101,7 +101,7 @@ type eventLoad struct {
 	head     history.Head
 	event    client.EventRef
 	recorder history.Recorder
-	working  sync.WaitGroup
+	clients  sync.WaitGroup
 
 	mu           sync.Mutex
 	clientErrors []error // answers that are wrong in any state, such as success for an invalid command
@@ -111,13 +111,13 @@ type eventLoad struct {
 const (
 	price    = 5000
 	currency = "eur"
-	// attemptsMax bounds how often a command with an unknown outcome is repeated. Each attempt takes up to the client's
+	// retriesMax bounds how often a command with an unknown outcome is repeated. Each try takes up to the client's
 	// timeout.
-	attemptsMax = 3
+	retriesMax = 3
 )
 
-// open creates an event and opens its sale.
-func open(ctx context.Context, e *Env, name string, spec command.EventSpec) (*eventLoad, error) {
+// openEvent creates an event and opens its sale.
+func openEvent(ctx context.Context, e *Env, name string, spec command.EventSpec) (*eventLoad, error) {
 	spec.Name, spec.Title, spec.Currency = fmt.Sprintf("%s-%d-%d", name, e.Seed, e.Round), name, currency
 	if len(spec.Tiers) == 0 {
 		spec.Tiers = []command.Tier{{Name: "all", PriceMinor: price}}
@@ -183,40 +183,40 @@ type loadClient struct {
 	*eventLoad
 	number     int
 	random     *rand.Rand
-	buyers     uint64
+	buyerCount uint64
 	results    []client.Result
 	unresolved []request // requests with an unknown outcome
 }
 
 func (c *eventLoad) startClients(n int, act func(*loadClient)) {
 	for i := range n {
-		w := &loadClient{eventLoad: c, number: i + 1, random: rand.New(rand.NewPCG(c.Seed, uint64(c.Round)<<32|uint64(i)))}
-		c.working.Go(func() {
-			for !w.over() {
-				act(w)
+		lc := &loadClient{eventLoad: c, number: i + 1, random: rand.New(rand.NewPCG(c.Seed, uint64(c.Round)<<32|uint64(i)))}
+		c.clients.Go(func() {
+			for !lc.shouldStop() {
+				act(lc)
 			}
-			w.resolve()
+			lc.resolve()
 		})
 	}
 }
 
-func (c *eventLoad) Wait() { c.working.Wait() }
+func (c *eventLoad) Wait() { c.clients.Wait() }
 
 // pause sleeps for a random time. It returns early if the workload ends.
-func (w *loadClient) pause(mean time.Duration) {
-	wait := min(time.Duration(w.random.ExpFloat64()*float64(mean)/max(w.Intensity, 0.01)), w.Length-w.now())
+func (lc *loadClient) pause(mean time.Duration) {
+	wait := min(time.Duration(lc.random.ExpFloat64()*float64(mean)/max(lc.Intensity, 0.01)), lc.Length-lc.now())
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-w.Over:
+	case <-lc.Stop:
 	}
 }
 
-func (w *loadClient) buyer() (id holdfast.BuyerID) {
-	w.buyers++
-	binary.BigEndian.PutUint64(id[:], uint64(w.number))
-	binary.BigEndian.PutUint64(id[8:], w.buyers)
+func (lc *loadClient) newBuyer() (id holdfast.BuyerID) {
+	lc.buyerCount++
+	binary.BigEndian.PutUint64(id[:], uint64(lc.number))
+	binary.BigEndian.PutUint64(id[8:], lc.buyerCount)
 	return id
 }
 
@@ -225,19 +225,19 @@ func amount(h *history.Operation) holdfast.Money {
 	return holdfast.Money{AmountMinor: h.Amount, Currency: currency}
 }
 
-// hold draws n hold requests and sends them in one batch. It returns those that succeeded.
-func (w *loadClient) hold(n int, draw func() request) []history.Operation {
+// hold calls draw for n random hold requests and sends them in one batch. It returns those that succeeded.
+func (lc *loadClient) hold(n int, draw func() request) []history.Operation {
 	requests := make([]request, n)
 	for i := range requests {
 		requests[i] = draw()
 	}
-	return slices.DeleteFunc(w.do(requests...), func(h history.Operation) bool { return h.Outcome != holdfast.OK })
+	return slices.DeleteFunc(lc.do(requests...), func(h history.Operation) bool { return h.Outcome != holdfast.OK })
 }
 
 // do sends requests in one batch and records their outcomes. Requests that were not attempted are not recorded. Those
 // with unknown outcomes are retried under the same ids. Occasionally it resends an answered batch, to check
 // deduplication.
-func (w *loadClient) do(requests ...request) []history.Operation {
+func (lc *loadClient) do(requests ...request) []history.Operation {
 	if len(requests) == 0 {
 		return nil
 	}
@@ -245,42 +245,42 @@ func (w *loadClient) do(requests ...request) []history.Operation {
 	for i, r := range requests {
 		operations[i], cmds[i] = r.Operation, r.cmd
 	}
-	call, reached := w.now(), false
+	call, maybeExecuted := lc.now(), false
 	for try := 0; ; try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		results, err := w.Client.Do(ctx, w.event, cmds, w.results)
+		results, err := lc.Client.Do(ctx, lc.event, cmds, lc.results)
 		cancel()
 		switch {
-		case err == nil && reached && results[0].Outcome == holdfast.CommandExpired:
+		case err == nil && maybeExecuted && results[0].Outcome == holdfast.CommandExpired:
 			// This does not say whether the earlier try took effect, so the outcome stays unknown.
 		case err == nil:
-			w.results = results
+			lc.results = results
 			for i := range operations {
-				w.setIdentity(&operations[i], cmds[i], call)
-				w.applyResult(&operations[i], &results[i])
-				w.recorder.Add(operations[i])
+				lc.setIdentity(&operations[i], cmds[i], call)
+				lc.applyResult(&operations[i], &results[i])
+				lc.recorder.Add(operations[i])
 			}
-			w.AnswerTimes.add(w.now())
-			if w.random.IntN(100) == 0 {
-				w.resend(operations, cmds)
+			lc.AnswerTimes.add(lc.now())
+			if lc.random.IntN(100) == 0 {
+				lc.resend(operations, cmds)
 			}
-			if h := &operations[0]; h.Kind == history.Hold && h.Outcome == holdfast.OK && w.random.IntN(4) == 0 {
-				w.sendInvalid(h)
+			if h := &operations[0]; h.Kind == history.Hold && h.Outcome == holdfast.OK && lc.random.IntN(4) == 0 {
+				lc.sendInvalid(h)
 			}
 			return operations
 		case errors.Is(err, holdfast.Unknown):
-			reached = true
+			maybeExecuted = true
 		case !errors.Is(err, holdfast.Unavailable) && !errors.Is(err, holdfast.Overloaded):
-			w.addError(fmt.Errorf("client %d: %w", w.number, err))
+			lc.addError(fmt.Errorf("client %d: %w", lc.number, err))
 		}
-		if !reached {
-			w.pause(20 * time.Millisecond)
+		if !maybeExecuted {
+			lc.pause(20 * time.Millisecond)
 			return nil
 		}
-		if try == attemptsMax {
+		if try == retriesMax {
 			for i := range operations {
-				w.setIdentity(&operations[i], cmds[i], call)
-				w.unresolved = append(w.unresolved, request{operations[i], cmds[i]})
+				lc.setIdentity(&operations[i], cmds[i], call)
+				lc.unresolved = append(lc.unresolved, request{operations[i], cmds[i]})
 			}
 			return nil
 		}
@@ -288,23 +288,23 @@ func (w *loadClient) do(requests ...request) []history.Operation {
 }
 
 // resend sends an already answered batch again, and checks that it gets the same outcomes.
-func (w *loadClient) resend(operations []history.Operation, cmds []command.Command) {
+func (lc *loadClient) resend(operations []history.Operation, cmds []command.Command) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	results, err := w.Client.Do(ctx, w.event, cmds, nil)
+	results, err := lc.Client.Do(ctx, lc.event, cmds, nil)
 	if err != nil {
 		return // without an answer there is nothing to compare
 	}
 	for i := range results {
 		if r := &results[i]; r.Outcome != operations[i].Outcome && r.Outcome != holdfast.CommandExpired || r.Outcome == operations[i].Outcome && !r.Repeated {
-			w.addError(fmt.Errorf("client %d: %s was answered %s, and when repeated %s (marked as repeated: %v)",
-				w.number, operations[i].Command, operations[i].Outcome, r.Outcome, r.Repeated))
+			lc.addError(fmt.Errorf("client %d: %s was answered %s, and when repeated %s (marked as repeated: %v)",
+				lc.number, operations[i].Command, operations[i].Outcome, r.Outcome, r.Repeated))
 		}
 	}
 }
 
-func (w *loadClient) applyResult(o *history.Operation, r *client.Result) {
-	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = w.now(), r.Outcome, r.Repeated, clone(r.Unavailable), r.Deadline, r.LogPosition
+func (lc *loadClient) applyResult(o *history.Operation, r *client.Result) {
+	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = lc.now(), r.Outcome, r.Repeated, clone(r.Unavailable), r.Deadline, r.LogPosition
 	o.Amount = r.Amount.AmountMinor
 	if o.Selection != nil && r.Outcome == holdfast.OK {
 		o.Seats = clone(r.Seats)
@@ -318,8 +318,8 @@ func clone(seats []holdfast.SeatIndex) []holdfast.SeatIndex {
 
 // setIdentity fills in the operation's client number, call time and command id. A new hold has the same id as the
 // command that creates it.
-func (w *loadClient) setIdentity(o *history.Operation, cmd command.Command, call time.Duration) {
-	o.Client, o.Call, o.Command = w.number, call, cmd.Head().ID
+func (lc *loadClient) setIdentity(o *history.Operation, cmd command.Command, call time.Duration) {
+	o.Client, o.Call, o.Command = lc.number, call, cmd.Head().ID
 	if o.Kind == history.Hold {
 		o.Hold = holdfast.HoldID(o.Command)
 	}
@@ -329,18 +329,18 @@ func (w *loadClient) setIdentity(o *history.Operation, cmd command.Command, call
 const resolveTimeout = 15 * time.Second
 
 // resolve repeats the operations with unknown outcomes one by one. Those that stay unknown are recorded as such.
-func (w *loadClient) resolve() {
+func (lc *loadClient) resolve() {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
-	for _, d := range w.unresolved {
-		results, err := w.Client.Do(ctx, w.event, []command.Command{d.cmd}, nil)
-		// CommandExpired does not reveal whether an earlier attempt took effect, so the outcome then stays unknown.
+	for _, d := range lc.unresolved {
+		results, err := lc.Client.Do(ctx, lc.event, []command.Command{d.cmd}, nil)
+		// CommandExpired does not reveal whether an earlier try took effect, so the outcome then stays unknown.
 		if err == nil && results[0].Outcome != holdfast.CommandExpired {
-			w.applyResult(&d.Operation, &results[0])
+			lc.applyResult(&d.Operation, &results[0])
 		}
-		w.recorder.Add(d.Operation)
+		lc.recorder.Add(d.Operation)
 	}
-	w.unresolved = nil
+	lc.unresolved = nil
 }
 
 func (c *eventLoad) addError(err error) {
@@ -350,38 +350,38 @@ func (c *eventLoad) addError(err error) {
 }
 
 // read does a linearizable read of the given seats and records it in the history.
-func (w *loadClient) read(seats []holdfast.SeatIndex) {
-	o := history.Operation{Client: w.number, Kind: history.Read, Seats: seats, Call: w.now()}
+func (lc *loadClient) read(seats []holdfast.SeatIndex) {
+	o := history.Operation{Client: lc.number, Kind: history.Read, Seats: seats, Call: lc.now()}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	m, err := w.Client.Seats(ctx, w.event)
+	m, err := lc.Client.Seats(ctx, lc.event)
 	if err != nil {
 		return // a failed read has no effect, so it is left out of the history
 	}
-	o.Return, o.Outcome, o.LogPosition = w.now(), holdfast.OK, m.LogPosition
+	o.Return, o.Outcome, o.LogPosition = lc.now(), holdfast.OK, m.LogPosition
 	for _, s := range o.Seats {
 		o.States = append(o.States, m.States[s])
 	}
-	w.recorder.Add(o)
+	lc.recorder.Add(o)
 }
 
 // readAll reads all seats. If stale is set, a member that is behind may answer.
-func (w *loadClient) readAll(stale bool) {
-	s := history.FullRead{Client: w.number, Call: w.now(), Stale: stale}
+func (lc *loadClient) readAll(stale bool) {
+	s := history.FullRead{Client: lc.number, Call: lc.now(), Stale: stale}
 	var opts []client.ReadOption
 	if stale {
 		opts = append(opts, client.AllowStale())
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	m, err := w.Client.Seats(ctx, w.event, opts...)
+	m, err := lc.Client.Seats(ctx, lc.event, opts...)
 	if err != nil {
 		return
 	}
-	s.Return, s.Revision, s.LogPosition, s.States = w.now(), m.Revision, m.LogPosition, m.States
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.fullReads = append(w.fullReads, s)
+	s.Return, s.Revision, s.LogPosition, s.States = lc.now(), m.Revision, m.LogPosition, m.States
+	lc.mu.Lock()
+	defer lc.mu.Unlock()
+	lc.fullReads = append(lc.fullReads, s)
 }
 
 // Finish reads the final seat states and orders, and returns the complete history.
@@ -406,9 +406,9 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, c.resolveSeats(ctx, h)
 }
 
-// resolveSeats fills in the seats of best-available holds and swaps for which the client never learned them. It reads
-// each hold's current seats from the shard. That is valid because a client stops using a hold once a command for it
-// goes unanswered. If a hold still has its old seats, the swap did not take effect.
+// resolveSeats completes the holds and swaps whose seats the shard chose, if the client never learned which seats it
+// got. It reads each hold's current seats from the shard. That is valid because a client stops using a hold once a
+// command for it goes unanswered. If a hold still has its old seats, the swap did not take effect.
 func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error {
 	for i := range h.Operations {
 		o := &h.Operations[i]
@@ -416,12 +416,12 @@ func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error 
 			continue
 		}
 		hold, err := c.Client.GetHold(ctx, c.event, o.Hold)
-		var no *client.Refusal
+		var refusal *client.Refusal
 		switch {
 		case err == nil && (o.Kind == history.Hold || !history.SameSeats(hold.Seats, o.PreviousSeats)):
 			o.Seats = hold.Seats
 		case err == nil:
-		case !errors.Is(err, holdfast.NotFound) && !errors.As(err, &no):
+		case !errors.Is(err, holdfast.NotFound) && !errors.As(err, &refusal):
 			return err
 		}
 	}

@@ -1,7 +1,7 @@
-// Package sim simulates disks and networks in memory, so that tests can run whole clusters in one process. In a
-// testing/synctest bubble, hours pass in seconds. The disk loses data that was not synced, tears unfinished writes,
-// fills up, fails, and responds late. The network cuts links in one or both directions, delays and loses data, and
-// resets connections.
+// Package sim simulates disks and networks in memory, so that tests can run whole clusters in one process. Under the
+// virtual clock of testing/synctest, hours pass in seconds. A Disk can lose unsynced data, tear unfinished writes, fill
+// up, fail, and respond late. A Network can cut links in one or both directions, delay and lose data, and reset
+// connections.
 //
-// Both use a seed. The seed determines the faults, but not the order in which goroutines run.
+// Each takes a seed, which determines the faults, but not the order in which goroutines run.
 package sim

@@ -15,14 +15,14 @@ type conn struct {
 	local   string // host at this end
 	peer    *conn
 
-	arriving []segment // sent by the other end, and not read yet
-	bytes    int       // total size of the arriving segments
-	closed   bool      // closed by this end
-	reset    bool
-	changed  chan struct{} // closed to wake blocked readers and writers; nil if none is waiting
-	arrival  *time.Timer   // wakes a reader at the next arrival or deadline; nil until a read blocks
+	arriving      []segment // sent by the other end, and not read yet
+	arrivingBytes int
+	closed        bool          // closed by this end
+	reset         bool          // a fault has reset the connection
+	changed       chan struct{} // closed to wake blocked readers and writers; nil if none is waiting
+	timer         *time.Timer   // wakes a reader at the next arrival or deadline; nil until a read blocks
 
-	readBy, writeBy time.Time // read and write deadlines
+	readDeadline, writeDeadline time.Time
 }
 
 // segment is the data of one Write. A segment without data marks the end of the stream.
@@ -57,21 +57,21 @@ func (c *conn) wait() <-chan struct{} {
 	return c.changed
 }
 
-// usable returns an error if this end is closed or reset, or if the given deadline has passed. The caller holds the
-// lock.
-func (c *conn) usable(by time.Time) error {
+// checkUsable returns an error if this end is closed or reset, or if the given deadline has passed. The caller holds
+// the lock.
+func (c *conn) checkUsable(deadline time.Time) error {
 	switch {
 	case c.closed:
 		return net.ErrClosed
 	case c.reset:
 		return syscall.ECONNRESET
-	case !by.IsZero() && !time.Now().Before(by):
+	case !deadline.IsZero() && !time.Now().Before(deadline):
 		return os.ErrDeadlineExceeded
 	}
 	return nil
 }
 
-func (c *conn) failed(op string, err error) error {
+func (c *conn) opError(op string, err error) error {
 	return &net.OpError{Op: op, Net: "sim", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 }
 
@@ -94,10 +94,10 @@ func (c *conn) Read(b []byte) (n int, err error) {
 func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
-	if err := c.usable(c.readBy); err != nil {
-		return 0, nil, nil, c.failed("read", err)
+	if err := c.checkUsable(c.readDeadline); err != nil {
+		return 0, nil, nil, c.opError("read", err)
 	}
-	if len(c.arriving) > 0 && !c.cut() {
+	if len(c.arriving) > 0 && !c.isCut() {
 		first := &c.arriving[0]
 		switch {
 		case time.Until(first.at) > 0:
@@ -105,88 +105,89 @@ func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan ti
 			return 0, nil, nil, io.EOF
 		default:
 			n = copy(b, first.data)
-			if c.bytes >= windowBytes { // the buffer was full, so a writer at the other end may be blocked
+			if c.arrivingBytes >= windowBytes { // the buffer was full, so a writer at the other end may be blocked
 				c.wake()
 			}
-			c.bytes -= n
+			c.arrivingBytes -= n
 			if first.data = first.data[n:]; len(first.data) == 0 {
 				c.arriving = c.arriving[1:]
 			}
 			return n, nil, nil, nil
 		}
 	}
-	if c.arrival == nil {
-		c.arrival = time.NewTimer(time.Hour)
+	if c.timer == nil {
+		c.timer = time.NewTimer(time.Hour)
 	}
 	c.armTimer()
-	return 0, c.wait(), c.arrival.C, nil
+	return 0, c.wait(), c.timer.C, nil
 }
 
-// ended reports whether the peer's end-of-stream marker has arrived. Writes must not fail before then: if writes failed
-// while reads still saw an open connection, gRPC would retry in a busy loop, and virtual time would never advance.
-func (c *conn) ended() bool {
+// peerEnded reports whether the peer's end-of-stream marker has arrived. Writes must not fail before then: if writes
+// failed while reads still saw an open connection, gRPC would retry in a busy loop, and virtual time would never
+// advance.
+func (c *conn) peerEnded() bool {
 	n := len(c.arriving)
-	return n > 0 && c.arriving[n-1].data == nil && time.Until(c.arriving[n-1].at) <= 0 && !c.cut()
+	return n > 0 && c.arriving[n-1].data == nil && time.Until(c.arriving[n-1].at) <= 0 && !c.isCut()
 }
 
-// cut reports whether the link to this end is cut.
-func (c *conn) cut() bool { return c.network.links[[2]string{c.peer.local, c.local}].Cut }
+// isCut reports whether the link to this end is cut.
+func (c *conn) isCut() bool { return c.network.links[[2]string{c.peer.local, c.local}].Cut }
 
 // armTimer sets the timer for the next arrival or deadline. The caller holds the lock.
 func (c *conn) armTimer() {
-	if c.arrival == nil {
+	if c.timer == nil {
 		return
 	}
-	at := c.readBy
-	if len(c.arriving) > 0 && !c.cut() && (at.IsZero() || c.arriving[0].at.Before(at)) {
+	at := c.readDeadline
+	if len(c.arriving) > 0 && !c.isCut() && (at.IsZero() || c.arriving[0].at.Before(at)) {
 		at = c.arriving[0].at
 	}
 	if at.IsZero() {
-		c.arrival.Stop() // there is no arrival or deadline to wait for
+		c.timer.Stop() // there is no arrival or deadline to wait for
 		return
 	}
-	c.arrival.Reset(time.Until(at))
+	c.timer.Reset(time.Until(at))
 }
 
 func (c *conn) Write(b []byte) (n int, err error) {
-	sent, changed, by, err := c.write(b)
+	sent, changed, deadline, err := c.write(b)
 	for n = sent; n < len(b) && err == nil; n += sent {
 		if sent == 0 {
-			if !by.IsZero() {
-				late := time.AfterFunc(time.Until(by), c.wakeWaiters)
+			if !deadline.IsZero() {
+				late := time.AfterFunc(time.Until(deadline), c.wakeWaiters)
 				<-changed
 				late.Stop()
 			} else {
 				<-changed
 			}
 		}
-		sent, changed, by, err = c.write(b[n:])
+		sent, changed, deadline, err = c.write(b[n:])
 	}
 	return n, err
 }
 
 // write sends as much of b as fits into the peer's buffer. If the buffer is full, it returns a channel to wait on and
 // the write deadline.
-func (c *conn) write(b []byte) (n int, changed <-chan struct{}, by time.Time, err error) {
+func (c *conn) write(b []byte) (n int, changed <-chan struct{}, deadline time.Time, err error) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
-	err = c.usable(c.writeBy)
-	if err == nil && c.ended() {
+	err = c.checkUsable(c.writeDeadline)
+	if err == nil && c.peerEnded() {
 		err = syscall.EPIPE
 	}
 	switch {
 	case err != nil:
-		return 0, nil, by, c.failed("write", err)
+		return 0, nil, deadline, c.opError("write", err)
 	case c.peer.closed:
-		return len(b), nil, by, nil // as in TCP, the write succeeds although the peer will never read it
+		return len(b), nil, deadline, nil // as in TCP, the write succeeds although the peer will never read it
 	}
-	room := windowBytes - c.peer.bytes
+	room := windowBytes - c.peer.arrivingBytes
 	if room <= 0 {
-		return 0, c.wait(), c.writeBy, nil
+		return 0, c.wait(), c.writeDeadline, nil
 	}
 	n = min(len(b), room)
 	c.send(slices.Clone(b[:n]))
-	return n, nil, by, nil
+	return n, nil, deadline, nil
 }
 
 // reschedule recomputes the arrival of data in transit after a change of the link. The order stays the same. The caller
@@ -196,7 +197,7 @@ func (c *conn) reschedule() {
 	for i := range c.arriving {
 		s := &c.arriving[i]
 		if time.Until(s.at) > 0 {
-			if at := c.network.arrival(c.peer.local, c.local, len(s.data)); at.Before(s.at) {
+			if at := c.network.arrivalTime(c.peer.local, c.local, len(s.data)); at.Before(s.at) {
 				s.at = at
 			}
 		}
@@ -216,18 +217,18 @@ func (c *conn) wakeWaiters() {
 
 // send appends a segment to the data in transit.
 func (c *conn) send(data []byte) {
-	s := segment{data: data, at: c.network.arrival(c.local, c.peer.local, len(data))}
+	s := segment{data: data, at: c.network.arrivalTime(c.local, c.peer.local, len(data))}
 	if n := len(c.peer.arriving); n > 0 && c.peer.arriving[n-1].at.After(s.at) {
 		s.at = c.peer.arriving[n-1].at
 	}
 	c.peer.arriving = append(c.peer.arriving, s)
-	c.peer.bytes += len(data)
+	c.peer.arrivingBytes += len(data)
 	if len(c.peer.arriving) == 1 {
 		c.peer.armTimer()
 	}
 }
 
-// Close signals the end of the stream after all data that was sent before.
+// Close closes this end. The peer reads the data that is still in transit, and then the end of the stream.
 func (c *conn) Close() error {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
@@ -238,7 +239,7 @@ func (c *conn) Close() error {
 		c.send(nil)
 	}
 	c.closed = true
-	c.arriving, c.bytes = nil, 0
+	c.arriving, c.arrivingBytes = nil, 0
 	delete(c.network.conns, c)
 	c.wake()
 	return nil
@@ -248,12 +249,12 @@ func (c *conn) LocalAddr() net.Addr  { return addr(c.local) }
 func (c *conn) RemoteAddr() net.Addr { return addr(c.peer.local) }
 
 func (c *conn) SetDeadline(t time.Time) error {
-	return c.set(func() { c.readBy, c.writeBy = t, t })
+	return c.set(func() { c.readDeadline, c.writeDeadline = t, t })
 }
 
-func (c *conn) SetReadDeadline(t time.Time) error { return c.set(func() { c.readBy = t }) }
+func (c *conn) SetReadDeadline(t time.Time) error { return c.set(func() { c.readDeadline = t }) }
 
-func (c *conn) SetWriteDeadline(t time.Time) error { return c.set(func() { c.writeBy = t }) }
+func (c *conn) SetWriteDeadline(t time.Time) error { return c.set(func() { c.writeDeadline = t }) }
 
 func (c *conn) set(deadlines func()) error {
 	c.network.mu.Lock()

@@ -17,18 +17,18 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// Disk is a simulated disk that outlives the processes that use it. Each process mounts it, and a crash ends all
-// mounts. It is safe for concurrent use.
+// Disk is a simulated disk that outlives the processes that use it. Each process gets access by calling Mount, and
+// loses it in a crash. It is safe for concurrent use.
 type Disk struct {
-	mu       sync.Mutex
-	random   *rand.Rand
-	faults   Faults
-	hook     func(Step)
-	capacity uint64
-	reserved uint64
-	dirs     map[string]*dir
-	rafts    map[string]*raftLog
-	mounted  int // number of the current mount; older mounts have crashed
+	mu           sync.Mutex
+	random       *rand.Rand
+	faults       Faults
+	hook         func(Step)
+	capacity     uint64
+	reserved     uint64 // bytes set aside by Reserve
+	dirs         map[string]*dir
+	raftLogs     map[string]*raftLog
+	currentMount int // number of the current mount; older mounts have crashed
 }
 
 // Faults are the current faults of a disk. The zero value is a working disk.
@@ -45,15 +45,15 @@ type Faults struct {
 type Step struct {
 	Name string // name of the folder, the file, or the folder of the Raft log
 	Op   Op
-	Done bool // the operation has finished
+	Done bool // false in the hook's call before the operation, true in the call after it
 }
 
 // Op is the kind of a step.
 type Op uint8
 
 const (
-	SyncFile Op = iota + 1
-	SyncNames
+	SyncFile  Op = iota + 1
+	SyncNames    // sync a folder
 	Rename
 	Append   // append to a Raft log
 	SetValue // write a value, such as a vote, to Raft's stable store
@@ -73,7 +73,7 @@ var errCrashed = errors.New("sim: this process has crashed")
 
 // NewDisk returns an empty disk with this capacity in bytes.
 func NewDisk(seed, capacity uint64) *Disk {
-	return &Disk{random: rand.New(rand.NewPCG(seed, 1)), capacity: capacity, dirs: map[string]*dir{}, rafts: map[string]*raftLog{}}
+	return &Disk{random: rand.New(rand.NewPCG(seed, 1)), capacity: capacity, dirs: map[string]*dir{}, raftLogs: map[string]*raftLog{}}
 }
 
 // SetFaults replaces the current faults.
@@ -89,15 +89,15 @@ func (d *Disk) Mount() disk.Disk {
 	d.Crash()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return &mount{d, d.mounted}
+	return &mount{d, d.currentMount}
 }
 
 // Crash discards unsynced data and makes all existing mounts of the disk fail.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.mounted++
-	d.dirs, d.rafts = d.afterCrash()
+	d.currentMount++
+	d.dirs, d.raftLogs = d.afterCrash()
 }
 
 // PowerOff returns a copy of the disk with the data that would survive a power failure now. The running node keeps the
@@ -105,10 +105,10 @@ func (d *Disk) Crash() {
 func (d *Disk) PowerOff() *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	found := &Disk{random: d.random, faults: d.faults, hook: d.hook, capacity: d.capacity, reserved: d.reserved}
-	found.dirs, found.rafts = d.afterCrash()
+	survivor := &Disk{random: d.random, faults: d.faults, hook: d.hook, capacity: d.capacity, reserved: d.reserved}
+	survivor.dirs, survivor.raftLogs = d.afterCrash()
 	d.random, d.hook, d.faults = rand.New(rand.NewPCG(d.random.Uint64(), 1)), nil, Faults{}
-	return found
+	return survivor
 }
 
 // afterCrash returns what survives a crash, as a copy.
@@ -117,8 +117,8 @@ func (d *Disk) afterCrash() (dirs map[string]*dir, rafts map[string]*raftLog) {
 	for _, name := range slices.Sorted(maps.Keys(d.dirs)) {
 		dirs[name] = d.dirs[name].afterCrash(d)
 	}
-	for _, name := range slices.Sorted(maps.Keys(d.rafts)) {
-		rafts[name] = d.rafts[name].afterCrash(d)
+	for _, name := range slices.Sorted(maps.Keys(d.raftLogs)) {
+		rafts[name] = d.raftLogs[name].afterCrash(d)
 	}
 	return dirs, rafts
 }
@@ -128,7 +128,7 @@ func (d *Disk) Wipe() {
 	d.Crash()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.dirs, d.rafts, d.reserved = map[string]*dir{}, map[string]*raftLog{}, 0
+	d.dirs, d.raftLogs, d.reserved = map[string]*dir{}, map[string]*raftLog{}, 0
 }
 
 // Fill adjusts the disk's capacity so that exactly the given number of bytes is free.
@@ -142,10 +142,10 @@ func (d *Disk) Fill(free uint64) {
 func (d *Disk) Remove(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	delete(d.rafts, name)
+	delete(d.raftLogs, name)
 	dir, file := path.Split(name)
 	if folder := d.dirs[strings.TrimSuffix(dir, "/")]; folder != nil {
-		delete(folder.seen, file)
+		delete(folder.visible, file)
 		delete(folder.durable, file)
 	}
 }
@@ -156,7 +156,7 @@ func (d *Disk) Files(folder string) map[string]int {
 	defer d.mu.Unlock()
 	sizes := map[string]int{}
 	if f := d.dirs[folder]; f != nil {
-		for name, file := range f.seen {
+		for name, file := range f.visible {
 			sizes[name] = len(file.data)
 		}
 	}
@@ -168,7 +168,7 @@ func (d *Disk) Damage(name string, at int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	dir, name := path.Split(name)
-	f := d.dirs[strings.TrimSuffix(dir, "/")].seen[name]
+	f := d.dirs[strings.TrimSuffix(dir, "/")].visible[name]
 	f.data = slices.Clone(f.data)
 	f.data[at] ^= 1
 	f.synced = f.data
@@ -178,7 +178,7 @@ func (d *Disk) Damage(name string, at int) {
 func (d *Disk) DamageLog(name string, index uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, s := range []*raftState{d.rafts[name].seen, d.rafts[name].durable} {
+	for _, s := range []*raftState{d.raftLogs[name].visible, d.raftLogs[name].durable} {
 		e := s.entries[index]
 		e.Data = slices.Clone(e.Data)
 		e.Data[len(e.Data)/2] ^= 1
@@ -190,8 +190,8 @@ func (d *Disk) DamageLog(name string, index uint64) {
 func (d *Disk) Entries(name string) (indexes []uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if l := d.rafts[name]; l != nil {
-		for index, e := range l.seen.entries {
+	if l := d.raftLogs[name]; l != nil {
+		for index, e := range l.visible.entries {
 			if e.Type == raft.LogCommand && len(e.Data) > 0 {
 				indexes = append(indexes, index)
 			}
@@ -204,18 +204,18 @@ func (d *Disk) Entries(name string) (indexes []uint64) {
 func (d *Disk) used() uint64 {
 	used := d.reserved
 	for _, folder := range d.dirs {
-		for _, f := range folder.seen {
+		for _, f := range folder.visible {
 			used += uint64(len(f.data))
 		}
 	}
-	for _, l := range d.rafts {
-		used += l.seen.bytes
+	for _, l := range d.raftLogs {
+		used += l.visible.bytes
 	}
 	return used
 }
 
-// write returns the injected write error, if any, or ENOSPC if the bytes do not fit. The caller holds the lock.
-func (d *Disk) write(bytes int) error {
+// checkWrite returns the injected write error, if any, or ENOSPC if the bytes do not fit. The caller holds the lock.
+func (d *Disk) checkWrite(bytes int) error {
 	if d.faults.WriteError != nil {
 		return d.faults.WriteError
 	}
@@ -235,15 +235,15 @@ type mount struct {
 func (m *mount) locked(f func(d *Disk) error) error {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
-	if m.number != m.disk.mounted {
+	if m.number != m.disk.currentMount {
 		return errCrashed
 	}
 	return f(m.disk)
 }
 
-// wait sleeps for the simulated duration of a sync. Data becomes durable only afterwards, so a crash during the wait
-// loses it.
-func (m *mount) wait() error {
+// awaitSync sleeps for the simulated duration of a sync. Data becomes durable only afterwards, so a crash during the
+// wait loses it.
+func (m *mount) awaitSync() error {
 	var pause time.Duration
 	err := m.locked(func(d *Disk) error {
 		pause = d.faults.SyncTime
@@ -258,9 +258,10 @@ func (m *mount) wait() error {
 	return err
 }
 
-// sync waits for the disk, and then calls f unless the disk fails or ignores syncs.
+// sync simulates one sync. It waits for the disk and then calls f, which makes the data durable. It skips f if the disk
+// fails or ignores syncs.
 func (m *mount) sync(step Step, f func(d *Disk)) error {
-	if err := m.wait(); err != nil {
+	if err := m.awaitSync(); err != nil {
 		return err
 	}
 	m.callHook(step)
@@ -288,7 +289,7 @@ func (m *mount) callHook(step Step) {
 func (m *mount) Dir(name string) (disk.Dir, error) {
 	err := m.locked(func(d *Disk) error {
 		if d.dirs[name] == nil {
-			d.dirs[name] = &dir{seen: map[string]*file{}, durable: map[string]*file{}}
+			d.dirs[name] = &dir{visible: map[string]*file{}, durable: map[string]*file{}}
 		}
 		return nil
 	})
@@ -298,13 +299,13 @@ func (m *mount) Dir(name string) (disk.Dir, error) {
 func (m *mount) Raft(name string, create bool) (disk.RaftStore, error) {
 	h := &raftHandle{mount: m, name: name}
 	err := m.locked(func(d *Disk) error {
-		if d.rafts[name] == nil {
+		if d.raftLogs[name] == nil {
 			if !create {
 				return &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 			}
-			d.rafts[name] = newRaftLog(emptyRaft())
+			d.raftLogs[name] = newRaftLog(emptyRaft())
 		}
-		h.log = d.rafts[name]
+		h.log = d.raftLogs[name]
 		return nil
 	})
 	return h, err
@@ -321,7 +322,7 @@ func (m *mount) Free() (free uint64, err error) {
 func (m *mount) Reserve(bytes uint64) error {
 	return m.locked(func(d *Disk) error {
 		d.reserved = 0
-		if err := d.write(int(bytes)); err != nil {
+		if err := d.checkWrite(int(bytes)); err != nil {
 			return err
 		}
 		d.reserved = bytes
@@ -330,4 +331,4 @@ func (m *mount) Reserve(bytes uint64) error {
 }
 
 // Close ends the mount. It does not sync, and the next Mount discards unsynced data as a crash would.
-func (m *mount) Close() error { return m.locked(func(d *Disk) error { d.mounted++; return nil }) }
+func (m *mount) Close() error { return m.locked(func(d *Disk) error { d.currentMount++; return nil }) }

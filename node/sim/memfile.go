@@ -12,13 +12,13 @@ import (
 // dir is a simulated folder. Creating, renaming or removing a file becomes durable when the folder is synced. A crash
 // keeps a random prefix of the unsynced operations, as a journaling file system does.
 type dir struct {
-	seen, durable map[string]*file
-	journal       []func(names map[string]*file) // directory operations since the last sync
+	visible, durable map[string]*file
+	journal          []func(names map[string]*file) // directory operations since the last sync
 }
 
 // change applies a directory operation and records it in the journal.
 func (f *dir) change(do func(names map[string]*file)) {
-	do(f.seen)
+	do(f.visible)
 	f.journal = append(f.journal, do)
 }
 
@@ -33,7 +33,7 @@ func (f *dir) afterCrash(d *Disk) *dir {
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		names[name] = names[name].afterCrash(d)
 	}
-	return &dir{seen: names, durable: maps.Clone(names)}
+	return &dir{visible: names, durable: maps.Clone(names)}
 }
 
 // file is a simulated file: data is its visible content, and synced is its durable content. The two slices share
@@ -64,20 +64,20 @@ func (h *dirHandle) locked(f func(folder *dir, d *Disk) error) error {
 	return h.mount.locked(func(d *Disk) error { return f(d.dirs[h.name], d) })
 }
 
-func (h *dirHandle) missing(op, name string) error {
+func (h *dirHandle) notExistError(op, name string) error {
 	return &fs.PathError{Op: op, Path: h.name + "/" + name, Err: fs.ErrNotExist}
 }
 
 func (h *dirHandle) Names() (names []string, err error) {
-	err = h.locked(func(folder *dir, _ *Disk) error { names = slices.Sorted(maps.Keys(folder.seen)); return nil })
+	err = h.locked(func(folder *dir, _ *Disk) error { names = slices.Sorted(maps.Keys(folder.visible)); return nil })
 	return names, err
 }
 
 func (h *dirHandle) Open(name string) (disk.File, error) {
 	out := &fileHandle{mount: h.mount, name: h.name + "/" + name, readOnly: true}
 	err := h.locked(func(folder *dir, _ *Disk) error {
-		if out.file = folder.seen[name]; out.file == nil {
-			return h.missing("open", name)
+		if out.file = folder.visible[name]; out.file == nil {
+			return h.notExistError("open", name)
 		}
 		return nil
 	})
@@ -87,28 +87,28 @@ func (h *dirHandle) Open(name string) (disk.File, error) {
 func (h *dirHandle) Append(name string) (disk.File, error) {
 	out := &fileHandle{mount: h.mount, name: h.name + "/" + name}
 	err := h.locked(func(folder *dir, d *Disk) error {
-		if out.file = folder.seen[name]; out.file != nil {
+		if out.file = folder.visible[name]; out.file != nil {
 			return nil
 		}
 		f := &file{}
 		out.file = f
 		folder.change(func(names map[string]*file) { names[name] = f })
-		return d.write(0)
+		return d.checkWrite(0)
 	})
 	return out, err
 }
 
 func (h *dirHandle) Rename(from, to string) error {
 	err := h.locked(func(folder *dir, d *Disk) error {
-		f := folder.seen[from]
+		f := folder.visible[from]
 		if f == nil {
-			return h.missing("rename", from)
+			return h.notExistError("rename", from)
 		}
 		folder.change(func(names map[string]*file) {
 			delete(names, from)
 			names[to] = f
 		})
-		return d.write(0)
+		return d.checkWrite(0)
 	})
 	h.mount.callHook(Step{Name: h.name + "/" + to, Op: Rename, Done: true})
 	return err
@@ -116,8 +116,8 @@ func (h *dirHandle) Rename(from, to string) error {
 
 func (h *dirHandle) Remove(name string) error {
 	return h.locked(func(folder *dir, _ *Disk) error {
-		if folder.seen[name] == nil {
-			return h.missing("remove", name)
+		if folder.visible[name] == nil {
+			return h.notExistError("remove", name)
 		}
 		folder.change(func(names map[string]*file) { delete(names, name) })
 		return nil
@@ -127,7 +127,7 @@ func (h *dirHandle) Remove(name string) error {
 func (h *dirHandle) Sync() error {
 	return h.mount.sync(Step{Name: h.name, Op: SyncNames}, func(d *Disk) {
 		folder := d.dirs[h.name]
-		folder.durable, folder.journal = maps.Clone(folder.seen), nil
+		folder.durable, folder.journal = maps.Clone(folder.visible), nil
 	})
 }
 
@@ -157,7 +157,7 @@ func (h *fileHandle) Write(b []byte) (n int, err error) {
 		if h.readOnly {
 			return fs.ErrPermission
 		}
-		if err := d.write(len(b)); err != nil {
+		if err := d.checkWrite(len(b)); err != nil {
 			return err
 		}
 		h.file.data = append(h.file.data, b...)
@@ -175,7 +175,7 @@ func (h *fileHandle) Size() (size int64, err error) {
 func (h *fileHandle) Truncate(size int64) error {
 	return h.mount.locked(func(d *Disk) error {
 		h.file.data = slices.Clone(h.file.data[:size])
-		return d.write(0)
+		return d.checkWrite(0)
 	})
 }
 

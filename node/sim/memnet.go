@@ -21,7 +21,7 @@ type Network struct {
 	random    *rand.Rand
 	listeners map[string]*listener
 	links     map[[2]string]Link
-	busy      map[[2]string]time.Time // when each bandwidth-limited link finishes sending its queued data
+	busyUntil map[[2]string]time.Time // when each bandwidth-limited link finishes sending its queued data
 	conns     map[*conn]struct{}
 	crashes   map[string]int // number of crashes, by host
 }
@@ -45,7 +45,7 @@ const (
 // NewNetwork returns a network without hosts.
 func NewNetwork(seed uint64) *Network {
 	return &Network{
-		random: rand.New(rand.NewPCG(seed, 2)), listeners: map[string]*listener{}, links: map[[2]string]Link{}, busy: map[[2]string]time.Time{},
+		random: rand.New(rand.NewPCG(seed, 2)), listeners: map[string]*listener{}, links: map[[2]string]Link{}, busyUntil: map[[2]string]time.Time{},
 		conns: map[*conn]struct{}{}, crashes: map[string]int{},
 	}
 }
@@ -66,7 +66,7 @@ func (n *Network) Set(from, to string, l Link) {
 		return
 	}
 	n.links[link] = l
-	delete(n.busy, link)
+	delete(n.busyUntil, link)
 	for c := range n.conns {
 		if c.local == to && c.peer.local == from {
 			c.reschedule()
@@ -84,7 +84,7 @@ func (n *Network) HealAll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	clear(n.links)
-	clear(n.busy)
+	clear(n.busyUntil)
 	for c := range n.conns {
 		c.reschedule()
 	}
@@ -130,16 +130,16 @@ func (n *Network) wakeAll() {
 	}
 }
 
-// arrival returns when data that is sent now arrives, if the link is not cut.
-func (n *Network) arrival(from, to string, bytes int) time.Time {
+// arrivalTime returns when data that is sent now arrives, if the link is not cut.
+func (n *Network) arrivalTime(from, to string, bytes int) time.Time {
 	link := [2]string{from, to}
 	l, at := n.links[link], time.Now()
 	if l.PerKiB > 0 { // with limited bandwidth, new data queues behind earlier data
-		if n.busy[link].After(at) {
-			at = n.busy[link]
+		if n.busyUntil[link].After(at) {
+			at = n.busyUntil[link]
 		}
 		at = at.Add(time.Duration(bytes) * l.PerKiB / 1024)
-		n.busy[link] = at
+		n.busyUntil[link] = at
 	}
 	at = at.Add(l.Delay)
 	if l.Jitter > 0 {
@@ -192,7 +192,7 @@ func (h host) Dial(address string, timeout time.Duration) (net.Conn, error) {
 	n, to, began := h.network, hostOf(address), time.Now()
 	n.mu.Lock()
 	cut := h.dead() || n.links[[2]string{h.name, to}].Cut || n.links[[2]string{to, h.name}].Cut
-	trip := n.arrival(h.name, to, handshakeBytes).Sub(began) + n.arrival(to, h.name, handshakeBytes).Sub(began)
+	trip := n.arrivalTime(h.name, to, handshakeBytes).Sub(began) + n.arrivalTime(to, h.name, handshakeBytes).Sub(began)
 	n.mu.Unlock()
 	fail := func(err error) (net.Conn, error) {
 		return nil, &net.OpError{Op: "dial", Net: "sim", Addr: addr(address), Err: err}

@@ -9,14 +9,14 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// raftLog simulates a shard's Raft log and stable store. seen is what the process reads, and durable is what survives a
-// crash.
+// raftLog simulates a shard's Raft log and stable store. visible is what the process reads, and durable is what
+// survives a crash.
 type raftLog struct {
-	seen, durable *raftState
-	pending       func(*raftState) // the change that is being written; nil: none
-	// writing is a semaphore that allows one writer at a time, as in bbolt. It is not a mutex, because virtual time
+	visible, durable *raftState
+	pending          func(*raftState) // the change that is being written; nil: none
+	// writeLock is a semaphore that allows one writer at a time, as in bbolt. It is not a mutex, because virtual time
 	// stops while a goroutine waits for a mutex, and the writer may sleep.
-	writing chan struct{}
+	writeLock chan struct{}
 }
 
 // raftState holds the entries and stable values of a Raft log. It tracks their size, because every write checks the
@@ -33,19 +33,19 @@ func emptyRaft() *raftState {
 
 // newRaftLog returns a log with a copy of the durable state.
 func newRaftLog(durable *raftState) *raftLog {
-	l := &raftLog{seen: durable.clone(), durable: durable.clone(), writing: make(chan struct{}, 1)}
-	l.writing <- struct{}{}
+	l := &raftLog{visible: durable.clone(), durable: durable.clone(), writeLock: make(chan struct{}, 1)}
+	l.writeLock <- struct{}{}
 	return l
 }
 
 // afterCrash returns what survives a crash. A change that was being written survives completely or not at all.
 func (l *raftLog) afterCrash(d *Disk) *raftLog {
-	found := newRaftLog(l.durable)
+	survivor := newRaftLog(l.durable)
 	if l.pending != nil && d.faults.TearTails && d.random.IntN(2) == 0 {
-		l.pending(found.seen)
-		l.pending(found.durable)
+		l.pending(survivor.visible)
+		l.pending(survivor.durable)
 	}
-	return found
+	return survivor
 }
 
 // clone returns a copy of s. The entries' data is shared, because it never changes.
@@ -77,13 +77,13 @@ type raftHandle struct {
 
 // change makes one durable change. Like a transaction of bbolt, it survives a crash completely or not at all.
 func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
-	<-h.log.writing
-	defer func() { h.log.writing <- struct{}{} }()
+	<-h.log.writeLock
+	defer func() { h.log.writeLock <- struct{}{} }()
 	err := h.mount.locked(func(d *Disk) error {
-		if err := d.write(bytes); err != nil {
+		if err := d.checkWrite(bytes); err != nil {
 			return err
 		}
-		do(h.log.seen)
+		do(h.log.visible)
 		h.log.pending = do
 		return nil
 	})
@@ -96,7 +96,7 @@ func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 }
 
 func (h *raftHandle) read(do func(*raftState) error) error {
-	return h.mount.locked(func(*Disk) error { return do(h.log.seen) })
+	return h.mount.locked(func(*Disk) error { return do(h.log.visible) })
 }
 
 func (h *raftHandle) FirstIndex() (first uint64, err error) {

@@ -26,9 +26,9 @@ type curve struct {
 }
 
 type panel struct {
-	title  string
-	mark   float64 // value at which a horizontal target line is drawn; 0 for no line
-	curves []curve
+	title      string
+	targetLine float64 // value at which a horizontal target line is drawn; 0 for no line
+	curves     []curve
 }
 
 var panels = []panel{
@@ -41,7 +41,7 @@ var panels = []panel{
 	{"p99 of holds, ms (target 50)", 50, []curve{{"hold p99", "#b5432a", true, func(s Sample) float64 { return min(s.HoldP99, holdPlotMax) }}}},
 	{"people inside", 0, []curve{
 		{"sessions", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Active) }},
-		{"without a hold", "#3b9a57", false, func(s Sample) float64 { return float64(s.Looking) }},
+		{"without a hold", "#3b9a57", false, func(s Sample) float64 { return float64(s.Browsing) }},
 		{"their target", "#999999", false, func(s Sample) float64 { return s.Target }},
 	}},
 	{"stock, units", 0, []curve{
@@ -84,7 +84,7 @@ func (p *plot) x(second float64) float64 {
 }
 
 func (p *plot) panel(panel panel, top float64, faults []Fault) {
-	bottom, most := top+panelHeight, panel.mark*1.2
+	bottom, most := top+panelHeight, panel.targetLine*1.2
 	lines := make([][]float64, len(panel.curves))
 	for i, c := range panel.curves {
 		lines[i] = p.points(c)
@@ -109,8 +109,8 @@ func (p *plot) panel(panel panel, top float64, faults []Fault) {
 		second := float64(p.seconds) * float64(i) / 4
 		fmt.Fprintf(&p.b, `<text x="%.0f" y="%.0f" text-anchor="middle" fill="#777">%.0f s</text>`+"\n", p.x(second), bottom+15, second)
 	}
-	if panel.mark > 0 {
-		fmt.Fprintf(&p.b, `<path d="M%d %.1fH%.0f" stroke="#999" stroke-dasharray="4 4"/>`+"\n", plotLeft, y(panel.mark), right)
+	if panel.targetLine > 0 {
+		fmt.Fprintf(&p.b, `<path d="M%d %.1fH%.0f" stroke="#999" stroke-dasharray="4 4"/>`+"\n", plotLeft, y(panel.targetLine), right)
 	}
 	for i, c := range panel.curves {
 		p.b.WriteString(`<polyline fill="none" stroke-width="1.4" stroke="` + c.colour + `" points="`)

@@ -13,59 +13,59 @@ type Report struct {
 
 // Figures summarize a simulation.
 type Figures struct {
-	Scenario     string  `json:"scenario"`
-	Seconds      int     `json:"seconds"`
-	People       int     `json:"people"`
-	Called       int     `json:"called"`
-	Arrived      int     `json:"came"`
-	NeverCame    int     `json:"never_came"`
-	FoundNothing int     `json:"found_nothing"` // visitors who opened a session but got no hold
-	StillWaiting int     `json:"still_waiting"`
-	Units        int     `json:"units"`
-	Sold         int     `json:"sold"`
-	SoldHalfS    int     `json:"sold_half_s"` // seconds until half of the tickets were sold
-	Sold99S      int     `json:"sold_99_s"`
-	HoldP50      float64 `json:"hold_p50_ms"` // median hold latency outside of faults
-	HoldP99      float64 `json:"hold_p99_ms"`
-	HoldMax      float64 `json:"hold_max_ms"`
-	ActiveMax    int     `json:"active_max"`
-	OverRule     float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockRule allows
-	OrdersMax    float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
-	Swing        float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
-	IdleS        int     `json:"idle_s"`              // longest needless pause in admission: see run.idle
-	RecoveryS    int     `json:"recovery_s"`          // seconds to recover from the last fault
-	CalledMax    int     `json:"called_max_in_second"`
-	Burst        float64 `json:"burst"` // spike in admissions after a fault: see run.burst
-	OutOfOrder   int     `json:"out_of_order"`
+	Scenario           string  `json:"scenario"`
+	Seconds            int     `json:"seconds"`
+	Visitors           int     `json:"people"`
+	Called             int     `json:"called"`
+	Arrived            int     `json:"came"`
+	MissedTurns        int     `json:"never_came"`
+	FoundNothing       int     `json:"found_nothing"` // visitors who opened a session but got no hold
+	StillWaiting       int     `json:"still_waiting"`
+	Units              int     `json:"units"`
+	Sold               int     `json:"sold"`
+	SoldHalfS          int     `json:"sold_half_s"` // seconds until half of the tickets were sold
+	Sold99S            int     `json:"sold_99_s"`   // the same for 99% of the tickets
+	HoldP50            float64 `json:"hold_p50_ms"` // median hold latency outside of faults
+	HoldP99            float64 `json:"hold_p99_ms"`
+	HoldMax            float64 `json:"hold_max_ms"`
+	ActiveMax          int     `json:"active_max"`
+	OverStockLimitMax  float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockRule allows
+	OrdersPerSecondMax float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
+	Swing              float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
+	IdleS              int     `json:"idle_s"`              // longest needless pause in admission: see run.longestIdle
+	RecoveryS          int     `json:"recovery_s"`          // seconds to recover from the last fault
+	CalledMax          int     `json:"called_max_in_second"`
+	Burst              float64 `json:"burst"`        // spike in admissions after a fault: see run.burst
+	OutOfOrder         int     `json:"out_of_order"` // visitors admitted after someone who had joined later
 }
 
 func (r *run) report() Report {
-	f := Figures{Scenario: r.Name, Seconds: int(r.now), People: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), NeverCame: r.missed,
-		FoundNothing: r.foundNothing, StillWaiting: len(r.queue) + len(r.deferred), Units: r.Units, Sold: r.sold,
-		SoldHalfS: r.soldAfter(0.5), Sold99S: r.soldAfter(0.99), Swing: r.swing(), IdleS: r.idle(), RecoveryS: r.recovery(), Burst: r.burst()}
-	var calm []float64
+	f := Figures{Scenario: r.Name, Seconds: int(r.now), Visitors: r.joined, Called: int(r.calledTotal), Arrived: int(r.arrivedTotal), MissedTurns: r.missedTurns,
+		FoundNothing: r.foundNothing, StillWaiting: len(r.queue) + len(r.requeued), Units: r.Units, Sold: r.sold,
+		SoldHalfS: r.soldAfter(0.5), Sold99S: r.soldAfter(0.99), Swing: r.swing(), IdleS: r.longestIdle(), RecoveryS: r.recovery(), Burst: r.burst()}
+	var latencies []float64
 	for _, h := range r.holds {
 		if !r.duringFault(h.at) {
-			calm = append(calm, h.ms)
+			latencies = append(latencies, h.ms)
 		}
 	}
-	f.HoldP50, f.HoldP99, f.HoldMax = quantile(calm, 0.5), quantile(calm, 0.99), quantile(calm, 1)
+	f.HoldP50, f.HoldP99, f.HoldMax = quantile(latencies, 0.5), quantile(latencies, 0.99), quantile(latencies, 1)
 	for i, s := range r.samples {
 		f.ActiveMax = max(f.ActiveMax, s.Active)
 		f.CalledMax = max(f.CalledMax, s.Called)
 		if s.Called > 0 {
-			f.OverRule = max(f.OverRule, float64(s.Looking)+s.Expected-max(s.Rule, 1))
+			f.OverStockLimitMax = max(f.OverStockLimitMax, float64(s.Browsing)+s.Expected-max(s.StockLimit, 1))
 		}
 		if i >= 9 {
 			sum := 0
 			for _, t := range r.samples[i-9 : i+1] {
 				sum += t.Orders
 			}
-			f.OrdersMax = max(f.OrdersMax, float64(sum)/10)
+			f.OrdersPerSecondMax = max(f.OrdersPerSecondMax, float64(sum)/10)
 		}
 	}
-	for i := 1; i < len(r.calls); i++ {
-		if r.calls[i] < r.calls[i-1] {
+	for i := 1; i < len(r.callOrder); i++ {
+		if r.callOrder[i] < r.callOrder[i-1] {
 			f.OutOfOrder++
 		}
 	}
@@ -96,29 +96,29 @@ func (r *run) soldAfter(share float64) int {
 // returns 0.
 func (r *run) swing() float64 {
 	const half, from = 60, 240
-	var off []float64
+	var deviations []float64
 	for i := from; i+half < len(r.samples); i++ {
 		sum, steady := 0, true
 		for _, s := range r.samples[i-half : i+half+1] {
-			sum += s.Looking
-			steady = steady && s.controllerRan && s.Why != "stock" && s.Why != "queue" && !r.duringFault(float64(s.Second))
+			sum += s.Browsing
+			steady = steady && s.controllerRan && s.LimitedBy != "stock" && s.LimitedBy != "queue" && !r.duringFault(float64(s.Second))
 		}
 		if mean := float64(sum) / (2*half + 1); steady && mean > 0 {
-			off = append(off, float64(r.samples[i].Looking)/mean-1)
+			deviations = append(deviations, float64(r.samples[i].Browsing)/mean-1)
 		}
 	}
-	if len(off) < half {
+	if len(deviations) < half {
 		return 0
 	}
-	return (quantile(off, 0.95) - quantile(off, 0.05)) / 2
+	return (quantile(deviations, 0.95) - quantile(deviations, 0.05)) / 2
 }
 
-// idle returns the longest period, in seconds, in which no visitor was browsing or about to arrive, although tickets
-// were available and visitors were waiting.
-func (r *run) idle() (longest int) {
+// longestIdle returns the longest period, in seconds, in which no visitor was browsing or about to arrive, although
+// tickets were available and visitors were waiting.
+func (r *run) longestIdle() (longest int) {
 	stretch := 0
 	for _, s := range r.samples {
-		if s.controllerRan && s.couldAdmit && s.Looking == 0 && s.Expected < 0.5 && s.Called == 0 {
+		if s.controllerRan && s.couldAdmit && s.Browsing == 0 && s.Expected < 0.5 && s.Called == 0 {
 			stretch++
 		} else {
 			stretch = 0

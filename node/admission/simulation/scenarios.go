@@ -8,10 +8,10 @@ import (
 // Its shard is a thousand times slower than a real one, so that this number of visitors can overload it.
 func baseScenario() Scenario {
 	return Scenario{
-		Seed: 1, Units: 24000, Ceiling: 2000, OrdersPerSecondMax: 25, Early: 60000,
-		ShowUp: 0.9, Return: 0.3, ShowDelay: 4 * time.Second, Window: 120 * time.Second,
-		BrowseTime: 25 * time.Second, Pay: 60 * time.Second, PayShare: 0.85, ReleaseShare: 0.6, TTL: 480 * time.Second,
-		Entry: 3 * time.Millisecond, Command: 2 * time.Millisecond, AssumedLatency: 2 * time.Millisecond,
+		Seed: 1, Units: 24000, Ceiling: 2000, OrdersPerSecondMax: 25, WaitingAtStart: 60000,
+		ShowUpShare: 0.9, ReturnShare: 0.3, ShowDelay: 4 * time.Second, TurnLength: 120 * time.Second,
+		BrowseTime: 25 * time.Second, PayTime: 60 * time.Second, PayShare: 0.85, ReleaseShare: 0.6, HoldTTL: 480 * time.Second,
+		EntryLatency: 3 * time.Millisecond, CommandLatency: 2 * time.Millisecond, AssumedLatency: 2 * time.Millisecond,
 		SecondsMax: 7200,
 	}
 }
@@ -19,45 +19,45 @@ func baseScenario() Scenario {
 // Scenarios returns the scenarios in the order of docs/admission.md.
 func Scenarios() []Scenario {
 	named := func(name, title string, change func(*Scenario)) Scenario {
-		w := baseScenario()
-		w.Name, w.Title = name, title
-		change(&w)
-		return w
+		sc := baseScenario()
+		sc.Name, sc.Title = name, title
+		change(&sc)
+		return sc
 	}
 	return []Scenario{
-		named("step", "a few people a second, and from second 120 on many", func(w *Scenario) {
-			w.Early, w.Units, w.Arrivals = 200, 12000, []Flow{{0, 120, 3, 3}, {120, 1200, 30, 30}}
+		named("step", "a few people a second, and from second 120 on many", func(sc *Scenario) {
+			sc.WaitingAtStart, sc.Units, sc.Arrivals = 200, 12000, []Flow{{0, 120, 3, 3}, {120, 1200, 30, 30}}
 		}),
-		named("ramp", "arrivals grow evenly from one to sixty a second", func(w *Scenario) {
-			w.Early, w.Units, w.Arrivals = 0, 12000, []Flow{{0, 600, 1, 60}}
+		named("ramp", "arrivals grow evenly from one to sixty a second", func(sc *Scenario) {
+			sc.WaitingAtStart, sc.Units, sc.Arrivals = 0, 12000, []Flow{{0, 600, 1, 60}}
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
-		named("weak", "a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling", func(w *Scenario) {
-			w.Early, w.Units, w.Ceiling, w.OrdersPerSecondMax = 120000, 60000, 8000, 0
-			w.Command, w.AssumedLatency = 2500*time.Microsecond, time.Millisecond
+		named("weak", "a herd, a provider without limits, and a shard that is slower than expected and cannot serve the ceiling", func(sc *Scenario) {
+			sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 120000, 60000, 8000, 0
+			sc.CommandLatency, sc.AssumedLatency = 2500*time.Microsecond, time.Millisecond
 		}),
-		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(w *Scenario) {
-			w.Frontends = 400
+		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(sc *Scenario) {
+			sc.FrontendCapacity = 400
 		}),
-		named("slow", "a herd, and the commit path becomes ten times slower for a minute", func(w *Scenario) {
-			w.Faults = []Fault{{From: 300, To: 360, Slower: 10}}
+		named("slow", "a herd, and the commit path becomes ten times slower for a minute", func(sc *Scenario) {
+			sc.Faults = []Fault{{From: 300, To: 360, LatencyFactor: 10}}
 		}),
-		named("failover", "a herd; the leader is lost for two seconds, and the next one is told what the last one knew", func(w *Scenario) {
-			w.Faults = []Fault{{From: 300, To: 302}}
+		named("failover", "a herd; the leader is lost for two seconds, and the next one is told what the last one knew", func(sc *Scenario) {
+			sc.Faults = []Fault{{From: 300, To: 302}}
 		}),
-		named("amnesia", "the same with seven in ten who do not come, and the next leader knows nothing but the state", func(w *Scenario) {
-			w.ShowUp = 0.3
-			w.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
+		named("amnesia", "the same with seven in ten who do not come, and the next leader knows nothing but the state", func(sc *Scenario) {
+			sc.ShowUpShare = 0.3
+			sc.Faults = []Fault{{From: 300, To: 302, LosesState: true}}
 		}),
-		named("noshow", "a herd; seven in ten of those who are called do not come", func(w *Scenario) { w.ShowUp = 0.3 }),
-		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid", func(w *Scenario) {
-			w.Pay, w.PayShare, w.Units = 180*time.Second, 0.67, 12000
+		named("noshow", "a herd; seven in ten of those who are called do not come", func(sc *Scenario) { sc.ShowUpShare = 0.3 }),
+		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid", func(sc *Scenario) {
+			sc.PayTime, sc.PayShare, sc.Units = 180*time.Second, 0.67, 12000
 		}),
-		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(w *Scenario) {
-			w.PayShare, w.ReleaseShare, w.Units = 0.5, 0.3, 12000
+		named("returns", "a herd; every second hold is released or expires, so that most of the stock comes back at least once", func(sc *Scenario) {
+			sc.PayShare, sc.ReleaseShare, sc.Units = 0.5, 0.3, 12000
 			// Allow more time, because the last ticket may be held and abandoned many times, for eight minutes each,
 			// before it is sold.
-			w.SecondsMax *= 2
+			sc.SecondsMax *= 2
 		}),
 	}
 }

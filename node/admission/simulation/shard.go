@@ -10,13 +10,13 @@ import (
 type shard struct {
 	run     *run
 	waiting []pendingCommand
-	busyNow bool
+	blocked bool // an entry is being committed, or there is no leader
 
 	gauge      admission.Gauge
 	commands   int     // commands completed since the busy method was last called
 	latencySum float64 // sum of their latencies in seconds
-	since      float64 // when the busy method was last called
-	last       float64
+	lastReadAt float64 // when the busy method was last called
+	lastBusy   float64
 }
 
 type pendingCommand struct {
@@ -27,42 +27,42 @@ type pendingCommand struct {
 // submit queues a command. done is called with its latency.
 func (s *shard) submit(done func(ms float64)) {
 	s.waiting = append(s.waiting, pendingCommand{s.run.now, done})
-	s.next()
+	s.commitNext()
 }
 
-func (s *shard) next() {
-	if s.busyNow || len(s.waiting) == 0 {
+func (s *shard) commitNext() {
+	if s.blocked || len(s.waiting) == 0 {
 		return
 	}
 	slower := 1.0
-	if f, ok := s.run.fault(); ok {
-		if f.Slower == 0 {
-			s.busyNow = true
-			s.run.at(f.To, func() { s.busyNow = false; s.next() })
+	if f, ok := s.run.currentFault(); ok {
+		if f.LatencyFactor == 0 {
+			s.blocked = true
+			s.run.at(f.To, func() { s.blocked = false; s.commitNext() })
 			return
 		}
-		slower = f.Slower
+		slower = f.LatencyFactor
 	}
 	batch := s.waiting
 	s.waiting = nil
-	s.busyNow = true
-	took := slower * (s.run.Entry + time.Duration(len(batch))*s.run.Command).Seconds()
+	s.blocked = true
+	took := slower * (s.run.EntryLatency + time.Duration(len(batch))*s.run.CommandLatency).Seconds()
 	s.run.after(took, func() {
-		s.busyNow = false
+		s.blocked = false
 		for _, c := range batch {
 			s.commands++
 			s.latencySum += s.run.now - c.at
 			c.done((s.run.now - c.at) * 1000)
 		}
-		s.next()
+		s.commitNext()
 	})
 }
 
 // busy returns the utilization since the last reading, measured the same way as on a real leader.
 func (s *shard) busy() float64 {
-	elapsed := s.run.now - s.since
+	elapsed := s.run.now - s.lastReadAt
 	if elapsed <= 0 {
-		return s.last
+		return s.lastBusy
 	}
 	turnaround := 0.0
 	if s.commands > 0 {
@@ -72,7 +72,7 @@ func (s *shard) busy() float64 {
 	if len(s.waiting) > 0 {
 		turnaround = max(turnaround, s.run.now-s.waiting[0].at)
 	}
-	s.last = s.gauge.Read(time.Duration(elapsed*float64(time.Second)), s.commands, time.Duration(turnaround*float64(time.Second)))
-	s.commands, s.latencySum, s.since = 0, 0, s.run.now
-	return s.last
+	s.lastBusy = s.gauge.Read(time.Duration(elapsed*float64(time.Second)), s.commands, time.Duration(turnaround*float64(time.Second)))
+	s.commands, s.latencySum, s.lastReadAt = 0, 0, s.run.now
+	return s.lastBusy
 }

@@ -21,24 +21,24 @@ type Scenario struct {
 	Units              int     // number of tickets for sale
 	Ceiling            int     // maximum number of sessions
 	OrdersPerSecondMax float64 // orders per second that the payment provider accepts; 0: no limit
-	Early              int     // visitors who wait when the sale opens, at second 0
+	WaitingAtStart     int     // visitors who wait when the sale opens, at second 0
 	Arrivals           []Flow  // visitors who arrive later
 
-	ShowUp         float64       // share of admitted visitors who open a session in time
-	Return         float64       // share of no-shows who come back later and are requeued
-	ShowDelay      time.Duration // mean time from a visitor's admission until they open a session
-	Window         time.Duration // how long an admitted visitor has to open a session
-	BrowseTime     time.Duration // mean time from the start of the session to the hold
-	Pay            time.Duration // mean time from the hold to the payment
-	PayShare       float64       // share of holds that are paid
-	ReleaseShare   float64       // share of the unpaid holds that are released early; the others expire
-	TTL            time.Duration // lifetime of a hold
-	Entry          time.Duration // fixed time to commit one log entry
-	Command        time.Duration // additional latency per command
-	AssumedLatency time.Duration // latency per command that the leader assumes
-	Frontends      int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
-	Faults         []Fault
-	SecondsMax     int // maximum simulated time
+	ShowUpShare      float64       // share of admitted visitors who open a session in time
+	ReturnShare      float64       // share of no-shows who come back later and are requeued
+	ShowDelay        time.Duration // mean time from a visitor's admission until they open a session
+	TurnLength       time.Duration // how long an admitted visitor has to open a session
+	BrowseTime       time.Duration // mean time from the start of the session to the hold
+	PayTime          time.Duration // mean time from the hold to the payment
+	PayShare         float64       // share of holds that are paid
+	ReleaseShare     float64       // share of the unpaid holds that are released early; the others expire
+	HoldTTL          time.Duration // lifetime of a hold
+	EntryLatency     time.Duration // fixed time to commit one log entry
+	CommandLatency   time.Duration // additional latency per command
+	AssumedLatency   time.Duration // latency per command that the leader assumes
+	FrontendCapacity int           // number of browsing visitors that saturates the frontends' CPU; 0: no limit
+	Faults           []Fault
+	SecondsMax       int // maximum simulated time
 
 	// step replaces Controller.Step if it is not nil. Tests use it to try deliberately worse controllers.
 	step func(*admission.Controller, admission.Inputs) (int, holdfast.LimitedBy)
@@ -52,31 +52,31 @@ type Flow struct {
 
 // Fault is a period in which the simulated shard is slow or has no leader.
 type Fault struct {
-	From, To float64 // start and end, in seconds since the sale opened
-	Slower   float64 // multiplier for the commit latency; 0 means that the shard has no leader
+	From, To      float64 // start and end, in seconds since the sale opened
+	LatencyFactor float64 // multiplier for the commit latency; 0 means that the shard has no leader
 	// LosesState discards the controller's state, so the next leader resumes from the replicated state alone.
 	LosesState bool
 }
 
 // Sample records the state of the simulation at the end of one second.
 type Sample struct {
-	Second   int     `json:"second"`
-	Busy     float64 `json:"busy"`
-	Called   int     `json:"called"`
-	Arrived  int     `json:"came"`
-	Target   float64 `json:"target"`
-	Active   int     `json:"active"`
-	Looking  int     `json:"looking"`
-	Expected float64 `json:"expected"` // admitted visitors who are still expected to open a session
-	Waiting  int     `json:"waiting"`
-	Free     int     `json:"free"`
-	Held     int     `json:"held"`
-	Sold     int     `json:"sold"`
-	Orders   int     `json:"orders"` // orders in this second
-	HoldP99  float64 `json:"hold_p99_ms"`
-	Why      string  `json:"why"`
-	Faulty   bool    `json:"faulty"`
-	Rule     float64 `json:"rule"` // browsing visitors allowed by Controller.StockRule
+	Second      int     `json:"second"`
+	Busy        float64 `json:"busy"`     // utilization of the shard, from 0 to 1
+	Called      int     `json:"called"`   // visitors admitted in this second
+	Arrived     int     `json:"came"`     // sessions opened in this second
+	Target      float64 `json:"target"`   // the controller's target for Browsing
+	Active      int     `json:"active"`   // open sessions
+	Browsing    int     `json:"looking"`  // open sessions without a hold
+	Expected    float64 `json:"expected"` // admitted visitors who are still expected to open a session
+	Waiting     int     `json:"waiting"`
+	Free        int     `json:"free"` // Free, Held and Sold count tickets
+	Held        int     `json:"held"`
+	Sold        int     `json:"sold"`
+	Orders      int     `json:"orders"` // orders in this second
+	HoldP99     float64 `json:"hold_p99_ms"`
+	LimitedBy   string  `json:"why"` // what limited admission; see holdfast.LimitedBy
+	DuringFault bool    `json:"faulty"`
+	StockLimit  float64 `json:"rule"` // browsing visitors allowed by Controller.StockRule
 
 	controllerRan bool
 	couldAdmit    bool // visitors were waiting and tickets were available
@@ -107,64 +107,65 @@ func (a *eventQueue) Pop() any {
 type run struct {
 	Scenario
 	rng        *rand.Rand
-	now        float64
+	now        float64 // seconds since the sale opened
 	seq        int
 	events     eventQueue
 	shard      shard
 	controller admission.Controller
 	limit      machineLimit
 
-	joined   int        // number of visitors who joined
-	queue    []int      // queue numbers of waiting visitors, in order
-	deferred []requeued // visitors who missed their turn and came back, in order
-	served   int        // number of visitors taken from the queue so far
-	calls    []int      // queue numbers of visitors, in the order in which they were first admitted
+	joined    int               // number of visitors who joined
+	queue     []int             // queue numbers of waiting visitors, in order
+	requeued  []requeuedVisitor // visitors who missed their turn and came back, in order
+	served    int               // number of visitors taken from the queue so far
+	callOrder []int             // queue numbers of visitors, in the order in which they were first admitted
 
-	called, active, browsing int
+	called, active, browsing int // visitors whose turn is running; open sessions; sessions without a hold
 	// outstanding[s] is the number of visitors admitted in second s who may still open a session.
 	outstanding               []int
-	arrivalMs                 uint64
-	target                    float64
-	sessionS                  float64 // mean duration of a session, computed as in the state machine
+	arrivalMs                 uint64  // total time that visitors took to open a session
+	target                    float64 // the controller's target, as saved for the next leader
+	sessionMeanS              float64 // mean duration of a session, computed as in the state machine
 	free, held, sold          int
 	calledTotal, arrivedTotal uint64
 	arrivedBefore             uint64 // arrivedTotal at the previous sample
 	heldTotal, unitsTotal     uint64
 	soldTotal                 uint64
-	missed, foundNothing      int
-	paidAt                    []float64
+	missedTurns, foundNothing int
+	paidAt                    []float64 // time of each order
 
-	second  []float64 // latency of each hold in the current second, in ms
-	holds   []timedHold
-	samples []Sample
+	latenciesThisSecond []float64 // latency of each hold in the current second, in ms
+	holds               []timedHold
+	samples             []Sample
 }
 
-// requeued is a visitor who missed their turn. They get another turn once run.served reaches requeued.served.
-type requeued struct{ number, served int }
+// requeuedVisitor is a visitor who missed their turn. They get another turn once run.served reaches dueAt.
+type requeuedVisitor struct{ number, dueAt int }
 
+// timedHold is the time of a hold request and its latency in milliseconds.
 type timedHold struct{ at, ms float64 }
 
 // requeueAfter is how many others are admitted before a visitor who missed their turn gets another.
 const requeueAfter = 200
 
 // Run simulates a scenario until everything is sold, no visitor is left, or SecondsMax is reached.
-func Run(w Scenario) Report {
-	r := &run{Scenario: w, rng: rand.New(rand.NewPCG(w.Seed, 0x51)), free: w.Units}
+func Run(sc Scenario) Report {
+	r := &run{Scenario: sc, rng: rand.New(rand.NewPCG(sc.Seed, 0x51)), free: sc.Units}
 	r.limit = newMachineLimit()
-	r.shard = shard{run: r, gauge: admission.Gauge{Command: w.AssumedLatency}}
-	for range w.Early {
+	r.shard = shard{run: r, gauge: admission.Gauge{Command: sc.AssumedLatency}}
+	for range sc.WaitingAtStart {
 		r.queue = append(r.queue, r.joined)
 		r.joined++
 	}
-	for _, f := range w.Arrivals {
-		r.arrive(f, f.From)
+	for _, f := range sc.Arrivals {
+		r.scheduleArrival(f, f.From)
 	}
 	r.at(1, r.tick)
 	for len(r.events) > 0 {
 		e := heap.Pop(&r.events).(timedEvent)
 		r.now = e.at
 		e.do()
-		if r.now > float64(w.SecondsMax) || r.isOver() {
+		if r.now > float64(sc.SecondsMax) || r.isOver() {
 			break
 		}
 	}
@@ -178,7 +179,7 @@ func (r *run) isOver() bool {
 		last = max(last, f.To)
 	}
 	quiet := r.active == 0 && r.called == 0
-	return quiet && (r.free == 0 && r.held == 0 || r.now > last && len(r.queue) == 0 && len(r.deferred) == 0)
+	return quiet && (r.free == 0 && r.held == 0 || r.now > last && len(r.queue) == 0 && len(r.requeued) == 0)
 }
 
 func (r *run) at(when float64, do func()) {
@@ -188,8 +189,8 @@ func (r *run) at(when float64, do func()) {
 
 func (r *run) after(seconds float64, do func()) { r.at(r.now+seconds, do) }
 
-// arrive schedules the time at which the next visitor of flow f joins the waiting room.
-func (r *run) arrive(f Flow, from float64) {
+// scheduleArrival schedules the time at which the next visitor of flow f joins the waiting room.
+func (r *run) scheduleArrival(f Flow, from float64) {
 	rate := f.Rate + (f.RateAtTheEnd-f.Rate)*(from-f.From)/(f.To-f.From)
 	next := from + r.rng.ExpFloat64()/max(rate, 0.01)
 	if next >= f.To {
@@ -198,12 +199,12 @@ func (r *run) arrive(f Flow, from float64) {
 	r.at(next, func() {
 		r.queue = append(r.queue, r.joined)
 		r.joined++
-		r.arrive(f, next)
+		r.scheduleArrival(f, next)
 	})
 }
 
-// fault returns the current fault, if there is one.
-func (r *run) fault() (f Fault, ok bool) {
+// currentFault returns the current fault, if there is one.
+func (r *run) currentFault() (f Fault, ok bool) {
 	i := slices.IndexFunc(r.Faults, func(f Fault) bool { return r.now >= f.From && r.now < f.To })
 	if i < 0 {
 		return f, false
@@ -212,23 +213,24 @@ func (r *run) fault() (f Fault, ok bool) {
 }
 
 func (r *run) leaderless() bool {
-	f, ok := r.fault()
-	return ok && f.Slower == 0
+	f, ok := r.currentFault()
+	return ok && f.LatencyFactor == 0
 }
 
 func (r *run) inputs() admission.Inputs {
 	return admission.Inputs{
-		Waiting: len(r.queue) + len(r.deferred), Called: r.called, Recent: r.calledRecently(), ArrivalMs: r.arrivalMs, Active: r.active, Browsing: r.browsing,
+		Waiting: len(r.queue) + len(r.requeued), Called: r.called, Recent: r.calledRecently(), ArrivalMs: r.arrivalMs, Active: r.active, Browsing: r.browsing,
 		Free: r.free, Capacity: r.Units,
 		CalledTotal: r.calledTotal, ArrivedTotal: r.arrivedTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
-		Busy: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, Window: r.Window,
-		HoldLatency: time.Duration(quantile(r.second, 0.9) * float64(time.Millisecond)),
+		Busy: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, Window: r.TurnLength,
+		HoldLatency: time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
 	}
 }
 
-// calledRecently returns how many visitors were admitted within the last r.Window/8 and have not opened a session yet.
+// calledRecently returns how many visitors were admitted within the last eighth of TurnLength and have not opened a
+// session yet.
 func (r *run) calledRecently() (n int) {
-	from := max(0, int(r.now-r.Window.Seconds()/8))
+	from := max(0, int(r.now-r.TurnLength.Seconds()/8))
 	for second := from; second < len(r.outstanding); second++ {
 		n += r.outstanding[second]
 	}
@@ -238,17 +240,17 @@ func (r *run) calledRecently() (n int) {
 // tick simulates the leader's admission step and records a Sample. It reschedules itself every second.
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
-	facts := r.inputs()
-	s := Sample{Second: int(r.now), Busy: facts.Busy, couldAdmit: facts.Waiting > 0 && facts.Free > 0}
-	if f, ok := r.fault(); ok {
-		s.Faulty = true
+	inputs := r.inputs()
+	s := Sample{Second: int(r.now), Busy: inputs.Busy, couldAdmit: inputs.Waiting > 0 && inputs.Free > 0}
+	if f, ok := r.currentFault(); ok {
+		s.DuringFault = true
 		if f.LosesState {
 			r.controller = admission.Controller{}
 		}
 	}
 	if !r.leaderless() {
 		if r.calledTotal > 0 && !r.controller.Primed {
-			r.controller = admission.Resume(facts, admission.Handover{Target: r.target, Busy: facts.Busy, Session: time.Duration(r.sessionS * float64(time.Second))})
+			r.controller = admission.Resume(inputs, admission.Handover{Target: r.target, Busy: inputs.Busy, Session: time.Duration(r.sessionMeanS * float64(time.Second))})
 		}
 		step := r.step
 		if step == nil {
@@ -256,20 +258,20 @@ func (r *run) tick() {
 				return m.Step(f, time.Second)
 			}
 		}
-		count, why := step(&r.controller, facts)
-		s.Called, s.Why, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
+		count, why := step(&r.controller, inputs)
+		s.Called, s.LimitedBy, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
 		// Save the rounded target for the next leader, as a real leader does in its AdvanceQueue command.
 		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()
-	s.Target, s.Expected, s.Rule = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&facts)
-	s.Active, s.Looking, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.deferred)
+	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&inputs)
+	s.Active, s.Browsing, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.requeued)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
 	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal
 	s.Orders = r.ordersSince(r.now - 1)
-	s.HoldP99 = quantile(r.second, 0.99)
-	r.second = r.second[:0]
+	s.HoldP99 = quantile(r.latenciesThisSecond, 0.99)
+	r.latenciesThisSecond = r.latenciesThisSecond[:0]
 	r.samples = append(r.samples, s)
 }
 
@@ -280,18 +282,18 @@ func (r *run) ordersSince(from float64) (n int) {
 	return n
 }
 
-// call admits up to count waiting visitors and returns how many it admitted. Visitors who missed their turn and are due
-// for another go first.
+// call admits up to count waiting visitors and returns how many it admitted. Requeued visitors whose new turn is due
+// are admitted first.
 func (r *run) call(count int) (called int) {
 	for ; called < count; called++ {
 		var number int
 		switch {
-		case len(r.deferred) > 0 && (r.deferred[0].served <= r.served || len(r.queue) == 0):
-			number, r.deferred = r.deferred[0].number, r.deferred[1:]
+		case len(r.requeued) > 0 && (r.requeued[0].dueAt <= r.served || len(r.queue) == 0):
+			number, r.requeued = r.requeued[0].number, r.requeued[1:]
 		case len(r.queue) > 0:
 			number, r.queue = r.queue[0], r.queue[1:]
 			r.served++
-			r.calls = append(r.calls, number)
+			r.callOrder = append(r.callOrder, number)
 		default:
 			return called
 		}

@@ -17,8 +17,8 @@ import (
 const (
 	swingMax    = 0.35 // oscillation of the number of browsing visitors, relative to its mean
 	holdMsMax   = 50.  // 99th-percentile hold latency in ms, outside of faults
-	idleMax     = 16   // limit on Figures.IdleS, in seconds: Scenario.Window/8 plus one
-	overRuleMax = 1.5  // limit on Figures.OverRule; not zero, because admissions are rounded to whole visitors
+	idleMax     = 16   // limit on Figures.IdleS, in seconds: Scenario.TurnLength/8 plus one
+	overRuleMax = 1.5  // limit on Figures.OverStockLimitMax; not zero, because admissions are rounded
 	recoveryMax = 60   // seconds until the arrival rate has recovered from a fault
 	burstMax    = 1.5  // admission rate after a fault, relative to the rate before it
 	ordersOver  = 1.15 // orders per second, averaged over ten seconds, relative to the provider's limit
@@ -26,14 +26,14 @@ const (
 
 var seeds = []uint64{1, 2, 3}
 
-// each runs every scenario with every seed.
-func each(t *testing.T, check func(t *testing.T, r Report)) {
-	for _, w := range Scenarios() {
-		t.Run(w.Name, func(t *testing.T) {
+// eachScenario runs every scenario with every seed.
+func eachScenario(t *testing.T, check func(t *testing.T, r Report)) {
+	for _, sc := range Scenarios() {
+		t.Run(sc.Name, func(t *testing.T) {
 			t.Parallel()
 			for _, seed := range seeds {
-				w.Seed = seed
-				if check(t, Run(w)); testing.Short() {
+				sc.Seed = seed
+				if check(t, Run(sc)); testing.Short() {
 					return
 				}
 			}
@@ -41,17 +41,17 @@ func each(t *testing.T, check func(t *testing.T, r Report)) {
 	}
 }
 
-// world returns the scenario with the given name, which must exist.
-func world(name string) Scenario {
+// scenarioNamed returns the scenario with the given name, which must exist.
+func scenarioNamed(name string) Scenario {
 	all := Scenarios()
-	return all[slices.IndexFunc(all, func(w Scenario) bool { return w.Name == name })]
+	return all[slices.IndexFunc(all, func(sc Scenario) bool { return sc.Name == name })]
 }
 
 func TestEverySurgeKeepsTheBounds(t *testing.T) {
-	each(t, func(t *testing.T, r Report) {
-		f, w := r.Figures, r.Scenario
+	eachScenario(t, func(t *testing.T, r Report) {
+		f, sc := r.Figures, r.Scenario
 		if f.Sold != f.Units || f.StillWaiting == 0 {
-			t.Errorf("seed %d: %d of %d units were sold while %d visitors waited", w.Seed, f.Sold, f.Units, f.StillWaiting)
+			t.Errorf("seed %d: %d of %d units were sold while %d visitors waited", sc.Seed, f.Sold, f.Units, f.StillWaiting)
 		}
 		for _, c := range []struct {
 			what       string
@@ -60,41 +60,41 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 			{"swing", f.Swing, swingMax},
 			{"p99 of holds, ms", f.HoldP99, holdMsMax},
 			{"seconds with free units while no visitor looks for seats", float64(f.IdleS), idleMax},
-			{"visitors above the stock limit", f.OverRule, overRuleMax},
+			{"visitors above the stock limit", f.OverStockLimitMax, overRuleMax},
 			{"seconds to recover", float64(f.RecoveryS), recoveryMax},
 			{"burst after the fault", f.Burst, burstMax},
-			{"sessions", float64(f.ActiveMax), float64(w.Ceiling)},
+			{"sessions", float64(f.ActiveMax), float64(sc.Ceiling)},
 			{"calls out of order", float64(f.OutOfOrder), 0},
 		} {
 			if c.got > c.bound {
-				t.Errorf("seed %d: %s: %.2f, at most %.2f", w.Seed, c.what, c.got, c.bound)
+				t.Errorf("seed %d: %s: %.2f, at most %.2f", sc.Seed, c.what, c.got, c.bound)
 			}
 		}
-		if w.OrdersPerSecondMax > 0 && f.OrdersMax > w.OrdersPerSecondMax*ordersOver {
-			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f", w.Seed, f.OrdersMax, w.OrdersPerSecondMax)
+		if sc.OrdersPerSecondMax > 0 && f.OrdersPerSecondMax > sc.OrdersPerSecondMax*ordersOver {
+			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f", sc.Seed, f.OrdersPerSecondMax, sc.OrdersPerSecondMax)
 		}
 		if f.RecoveryS < 0 {
-			t.Errorf("seed %d: the flow did not recover after the fault", w.Seed)
+			t.Errorf("seed %d: the flow did not recover after the fault", sc.Seed)
 		}
 		if f.FoundNothing > f.Arrived/50 {
-			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", w.Seed, f.FoundNothing, f.Arrived)
+			t.Errorf("seed %d: %d of %d admitted visitors found no free seats", sc.Seed, f.FoundNothing, f.Arrived)
 		}
 	})
 }
 
 // While many visitors wait, at least 85 % of the allowed sessions are in use.
 func TestNothingIsLeftUnused(t *testing.T) {
-	for _, w := range []Scenario{world("herd"), world("noshow")} {
-		r := Run(w)
+	for _, sc := range []Scenario{scenarioNamed("herd"), scenarioNamed("noshow")} {
+		r := Run(sc)
 		used, n := 0.0, 0
 		for _, s := range r.Samples {
-			if s.Second >= 120 && s.Sold < w.Units/2 {
-				used += float64(s.Active) / float64(w.Ceiling)
+			if s.Second >= 120 && s.Sold < sc.Units/2 {
+				used += float64(s.Active) / float64(sc.Ceiling)
 				n++
 			}
 		}
 		if used/float64(n) < 0.85 {
-			t.Errorf("%s: only %.0f%% of the ceiling is used although many visitors wait", w.Name, 100*used/float64(n))
+			t.Errorf("%s: only %.0f%% of the ceiling is used although many visitors wait", sc.Name, 100*used/float64(n))
 		}
 	}
 }
@@ -117,19 +117,19 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 		broken         func(f Figures) bool
 	}{
 		{"fill the ceiling: a slow shard is overloaded", "weak", full, func(f Figures) bool { return f.HoldP99 > holdMsMax }},
-		{"fill the ceiling: more visitors look than seats are left", "weak", full, func(f Figures) bool { return f.OverRule > overRuleMax }},
+		{"fill the ceiling: more visitors look than seats are left", "weak", full, func(f Figures) bool { return f.OverStockLimitMax > overRuleMax }},
 		{"fill the ceiling: visitors who do not arrive keep it empty", "noshow", full, func(f Figures) bool { return f.SoldHalfS > 600 }},
 		{"fill the ceiling: visitors arrive in waves", "weak", full, func(f Figures) bool { return f.Swing > swingMax }},
 		{"forty per second at all times: the state machine's limit admits them in bursts", "herd", even, func(f Figures) bool { return f.Swing > swingMax }},
 		{"admit none: the state machine admits one at a time, and seats remain unsold", "herd", nobody, func(f Figures) bool { return f.Sold < f.Units && f.IdleS <= idleMax }},
 	} {
-		w := world(c.scenario)
-		w.step = c.law
-		if f := Run(w).Figures; !c.broken(f) {
+		sc := scenarioNamed(c.scenario)
+		sc.step = c.law
+		if f := Run(sc).Figures; !c.broken(f) {
 			t.Errorf("%s: %+v", c.what, f)
 		}
 	}
-	dark := world("failover")
+	dark := scenarioNamed("failover")
 	dark.Faults = []Fault{{From: 100, To: 8000}}
 	if f := Run(dark).Figures; f.RecoveryS != -1 {
 		t.Errorf("a shard without a leader recovered after %d s", f.RecoveryS)
@@ -137,21 +137,21 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 }
 
 func TestSimulationIsDeterministic(t *testing.T) {
-	w := Scenarios()[0]
-	one, two := Run(w), Run(w)
+	sc := Scenarios()[0]
+	one, two := Run(sc), Run(sc)
 	if !reflect.DeepEqual(one.Samples, two.Samples) {
 		t.Error("two runs with the same seed differ")
 	}
-	w.Seed++
-	if other := Run(w); reflect.DeepEqual(one.Samples, other.Samples) {
+	sc.Seed++
+	if other := Run(sc); reflect.DeepEqual(one.Samples, other.Samples) {
 		t.Error("another seed gives the same result")
 	}
 }
 
 func TestThePlotIsAnXMLDocumentWithEveryCurve(t *testing.T) {
-	for _, w := range Scenarios()[:1] {
+	for _, sc := range Scenarios()[:1] {
 		var b bytes.Buffer
-		if err := Plot(&b, Run(w)); err != nil {
+		if err := Plot(&b, Run(sc)); err != nil {
 			t.Fatal(err)
 		}
 		lines := 0

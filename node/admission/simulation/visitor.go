@@ -5,47 +5,47 @@ package simulation
 
 // callVisitor tells a visitor that their turn has come. The visitor may or may not open a session in time.
 func (r *run) callVisitor(number int) {
-	window := r.Window.Seconds()
+	window := r.TurnLength.Seconds()
 	delay := r.exponential(r.ShowDelay)
-	if r.rng.Float64() < r.ShowUp && delay < window {
-		called := r.now
-		r.after(delay, func() { r.startSession(called) })
+	if r.rng.Float64() < r.ShowUpShare && delay < window {
+		calledAt := r.now
+		r.after(delay, func() { r.startSession(calledAt) })
 		return
 	}
 	called := int(r.now)
 	r.after(window, func() {
 		r.called--
 		r.outstanding[called]--
-		r.missed++
-		if r.rng.Float64() < r.Return {
+		r.missedTurns++
+		if r.rng.Float64() < r.ReturnShare {
 			r.after(60+120*r.rng.Float64(), func() {
-				r.deferred = append(r.deferred, requeued{number, r.served + requeueAfter})
+				r.requeued = append(r.requeued, requeuedVisitor{number, r.served + requeueAfter})
 			})
 		}
 	})
 }
 
-func (r *run) startSession(called float64) {
+func (r *run) startSession(calledAt float64) {
 	// At the session limit the shard refuses the visitor, who retries a second later.
 	if r.active >= r.Ceiling {
-		r.after(1, func() { r.startSession(called) })
+		r.after(1, func() { r.startSession(calledAt) })
 		return
 	}
 	r.shard.submit(func(float64) {
 		r.called--
-		r.outstanding[int(called)]--
-		r.limit.addArrival(called)
-		r.arrivalMs += uint64((r.now - called) * 1000)
+		r.outstanding[int(calledAt)]--
+		r.limit.addArrival(calledAt)
+		r.arrivalMs += uint64((r.now - calledAt) * 1000)
 		r.active++
 		r.browsing++
 		r.arrivedTotal++
-		begun := r.now
-		r.after(3+r.logNormal(r.BrowseTime), func() { r.requestHold(begun, r.units(), 0) })
+		sessionStart := r.now
+		r.after(3+r.logNormal(r.BrowseTime), func() { r.requestHold(sessionStart, r.drawTicketCount(), 0) })
 	})
 }
 
-// units randomly picks how many tickets a visitor wants.
-func (r *run) units() int {
+// drawTicketCount randomly picks how many tickets a visitor wants.
+func (r *run) drawTicketCount() int {
 	switch p := r.rng.Float64(); {
 	case p < 0.25:
 		return 1
@@ -58,45 +58,45 @@ func (r *run) units() int {
 }
 
 // requestHold simulates a visitor's request for a hold. If too few tickets are left, the visitor may retry up to twice.
-func (r *run) requestHold(begun float64, units, tries int) {
+func (r *run) requestHold(sessionStart float64, units, tries int) {
 	r.shard.submit(func(ms float64) {
 		// Add the frontends' latency: 4 ms when idle, rising steeply as they approach saturation.
-		if r.Frontends > 0 {
-			ms += 4 / max(1-float64(r.browsing)/float64(r.Frontends), 0.002)
+		if r.FrontendCapacity > 0 {
+			ms += 4 / max(1-float64(r.browsing)/float64(r.FrontendCapacity), 0.002)
 		}
-		r.second = append(r.second, ms)
+		r.latenciesThisSecond = append(r.latenciesThisSecond, ms)
 		r.holds = append(r.holds, timedHold{r.now, ms})
 		switch {
 		case r.free >= units:
-			r.hold(begun, units)
+			r.hold(sessionStart, units)
 		case tries < 2 && r.rng.Float64() < 0.7:
 			// Most refused visitors try again, asking for fewer tickets if only a few are left.
 			if r.free > 0 {
 				units = min(units, r.free)
 			}
-			r.after(2+6*r.rng.Float64(), func() { r.requestHold(begun, units, tries+1) })
+			r.after(2+6*r.rng.Float64(), func() { r.requestHold(sessionStart, units, tries+1) })
 		default:
 			r.foundNothing++
 			r.browsing--
-			r.end(begun)
+			r.endSession(sessionStart)
 		}
 	})
 }
 
 // hold simulates a visitor who has a hold and may or may not pay for it.
-func (r *run) hold(begun float64, units int) {
+func (r *run) hold(sessionStart float64, units int) {
 	r.free -= units
 	r.held += units
 	r.browsing--
 	r.heldTotal++
 	r.unitsTotal += uint64(units)
-	back := func() {
+	returnTickets := func() {
 		r.held -= units
 		r.free += units
-		r.end(begun)
+		r.endSession(sessionStart)
 	}
-	pay := 5 + r.logNormal(r.Pay)
-	ttl := r.TTL.Seconds()
+	pay := 5 + r.logNormal(r.PayTime)
+	ttl := r.HoldTTL.Seconds()
 	switch p := r.rng.Float64(); {
 	case p < r.PayShare && pay < ttl:
 		// A purchase costs the shard two commands: one to begin the payment and one for the sale.
@@ -107,35 +107,35 @@ func (r *run) hold(begun float64, units int) {
 					r.sold += units
 					r.soldTotal++
 					r.limit.addSale(units)
-					r.end(begun)
+					r.endSession(sessionStart)
 					r.paidAt = append(r.paidAt, r.now)
 				})
 			})
 		})
 	case r.rng.Float64() < r.ReleaseShare:
-		r.after(min(r.exponential(r.Pay), ttl), func() { r.shard.submit(func(float64) { back() }) })
+		r.after(min(r.exponential(r.PayTime), ttl), func() { r.shard.submit(func(float64) { returnTickets() }) })
 	default:
-		r.expire(r.now, ttl, back)
+		r.expire(r.now, ttl, returnTickets)
 	}
 }
 
-// end closes a session and updates the moving average of session durations.
-func (r *run) end(begun float64) {
+// endSession closes a session and updates the moving average of session durations.
+func (r *run) endSession(sessionStart float64) {
 	r.active--
-	lasted := r.now - begun
-	if r.sessionS == 0 {
-		r.sessionS = lasted
+	lasted := r.now - sessionStart
+	if r.sessionMeanS == 0 {
+		r.sessionMeanS = lasted
 	}
-	r.sessionS += (lasted - r.sessionS) / 16
+	r.sessionMeanS += (lasted - r.sessionMeanS) / 16
 }
 
 // expire schedules the callback for when a hold expires. Periods without a leader postpone that, because the hold clock
 // stops during them.
-func (r *run) expire(from, left float64, back func()) {
+func (r *run) expire(from, ttl float64, returnTickets func()) {
 	for _, f := range r.Faults {
-		if f.Slower == 0 && from < f.To && from+left > f.From {
-			left += f.To - max(from, f.From)
+		if f.LatencyFactor == 0 && from < f.To && from+ttl > f.From {
+			ttl += f.To - max(from, f.From)
 		}
 	}
-	r.after(left, back)
+	r.after(ttl, returnTickets)
 }

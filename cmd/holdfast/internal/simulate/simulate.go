@@ -120,8 +120,8 @@ type simulationResult struct {
 func (o Output) Table(w io.Writer) {
 	console.Row(w, "SCENARIO", "PEOPLE", "CAME", "SOLD", "HALF", "99%", "HOLD P99", "SWING", "SESSIONS", "ORDERS/S", "IDLE", "OVER RULE", "RECOVERY", "BURST")
 	for _, f := range o.Items {
-		console.Row(w, f.Scenario, f.People, f.Arrived, fmt.Sprintf("%d/%d", f.Sold, f.Units), fmt.Sprintf("%d s", f.SoldHalfS), fmt.Sprintf("%d s", f.Sold99S),
-			fmt.Sprintf("%.1f ms", f.HoldP99), fmt.Sprintf("%.0f %%", 100*f.Swing), f.ActiveMax, fmt.Sprintf("%.1f", f.OrdersMax),
-			fmt.Sprintf("%d s", f.IdleS), fmt.Sprintf("%.1f", f.OverRule), fmt.Sprintf("%d s", f.RecoveryS), fmt.Sprintf("%.2f", f.Burst))
+		console.Row(w, f.Scenario, f.Visitors, f.Arrived, fmt.Sprintf("%d/%d", f.Sold, f.Units), fmt.Sprintf("%d s", f.SoldHalfS), fmt.Sprintf("%d s", f.Sold99S),
+			fmt.Sprintf("%.1f ms", f.HoldP99), fmt.Sprintf("%.0f %%", 100*f.Swing), f.ActiveMax, fmt.Sprintf("%.1f", f.OrdersPerSecondMax),
+			fmt.Sprintf("%d s", f.IdleS), fmt.Sprintf("%.1f", f.OverStockLimitMax), fmt.Sprintf("%d s", f.RecoveryS), fmt.Sprintf("%.2f", f.Burst))
 	}
 }
