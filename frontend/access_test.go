@@ -377,7 +377,7 @@ func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 			}
 		}
 		for _, token := range queueToken.FindAllString(text, -1) {
-			parsed, err := queue.OpenToken(token, a.s.cfg.Secret.keys(forQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
+			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.keys(forQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
 			if err != nil || parsed.Key == o.entry.Key {
 				a.Errorf("the answer contains a place token of the owner of the %s (%v): %s", o.what, err, about)
 			}

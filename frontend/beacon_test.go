@@ -60,8 +60,8 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
 	forged := strings.Replace(lateSignature, "88", "a8", 1)
 	r.signature.Store(&forged)
-	failed := s.beacons.Failed() + 2
-	until(t, "the forged round is noticed", func() bool { return s.beacons.Failed() > failed })
+	failed := s.beaconFetcher.Failures() + 2
+	until(t, "the forged round is noticed", func() bool { return s.beaconFetcher.Failures() > failed })
 	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.State != holdfast.QueueFrozen || q.Round != lateRound {
 		t.Fatalf("with a forged round: %+v, %v", q, err)
 	}
@@ -75,7 +75,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	if err := draw.Verify(record); err != nil {
 		t.Error(err)
 	}
-	until(t, "a frontend has submitted the round", func() bool { return s.beacons.Drawn()+other.beacons.Drawn() > 0 })
+	until(t, "a frontend has submitted the round", func() bool { return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0 })
 	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
 }
 
@@ -85,7 +85,7 @@ func TestInvalidRelaysAreRefused(t *testing.T) {
 			t.Errorf("%q is accepted", address)
 		}
 	}
-	for _, address := range queue.DrandRelays {
+	for _, address := range queue.DefaultDrandRelays {
 		if err := queue.CheckRelay(address); err != nil {
 			t.Error(err)
 		}

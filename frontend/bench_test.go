@@ -108,14 +108,14 @@ func BenchmarkPollHandler(b *testing.B) {
 	r.Header.Set("Authorization", "Queue "+p.Token)
 	b.ReportAllocs()
 	for b.Loop() {
-		w := nothing{}
+		w := discardWriter{}
 		s.http.Handler.ServeHTTP(w, r)
 	}
 }
 
-// nothing is an http.ResponseWriter that discards the response.
-type nothing struct{}
+// discardWriter is an http.ResponseWriter that discards the response.
+type discardWriter struct{}
 
-func (nothing) Header() http.Header         { return http.Header{} }
-func (nothing) Write(b []byte) (int, error) { return len(b), nil }
-func (nothing) WriteHeader(int)             {}
+func (discardWriter) Header() http.Header         { return http.Header{} }
+func (discardWriter) Write(b []byte) (int, error) { return len(b), nil }
+func (discardWriter) WriteHeader(int)             {}

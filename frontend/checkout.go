@@ -47,8 +47,8 @@ type paymentStatusResponse struct {
 	NextPollMs  int64  `json:"next_poll_ms,omitempty"`
 }
 
-// paymentPoll is how often a browser asks whether a payment succeeded.
-const paymentPoll = 1500 * time.Millisecond
+// paymentPollInterval is how often a browser asks whether a payment succeeded.
+const paymentPollInterval = 1500 * time.Millisecond
 
 // buyer validates the fields of the request, and returns them as a checkout.Buyer.
 func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
@@ -107,13 +107,13 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, l
 	}
 	provider, currency := s.cfg.Payments.Provider(), p.Quote.Total.Currency
 	return checkoutResponse{PaymentMethods: provider.Methods.Types(currency, provider.Methods.Capture(currency)),
-		Quote: p.Quote, Attempt: uint32(p.Hold.Attempt), ClientSecret: p.ClientSecret, RemainingMs: s.until(p.Expires).Milliseconds(),
+		Quote: p.Quote, Attempt: uint32(p.Hold.Attempt), ClientSecret: p.ClientSecret, RemainingMs: s.timeUntil(p.Expires).Milliseconds(),
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode}
 }
 
-// until returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider, so
+// timeUntil returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider, so
 // that the result is current.
-func (s *Server) until(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
+func (s *Server) timeUntil(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
 
 func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
 	status, expires, err := s.checkout.Status(r.Context(), r.event, ref.Buyer, ref.Hold)
@@ -126,7 +126,7 @@ func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
 }
 
 func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time) paymentStatusResponse {
-	out := paymentStatusResponse{State: "pending", RemainingMs: s.until(expires).Milliseconds(), NextPollMs: paymentPoll.Milliseconds()}
+	out := paymentStatusResponse{State: "pending", RemainingMs: s.timeUntil(expires).Milliseconds(), NextPollMs: paymentPollInterval.Milliseconds()}
 	switch {
 	case status.State == checkout.PaymentSold:
 		out = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}

@@ -25,7 +25,7 @@ func (s *Server) checkoutPage(p *pageRequest) error {
 		if order := p.lastOrder(); order != "" {
 			return p.seeOther(order)
 		}
-		v := page.CheckoutView{Frame: p.frame, Event: p.head(), State: page.CheckoutExpired}
+		v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutExpired}
 		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 	}
 	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
@@ -89,17 +89,17 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	if err != nil {
 		return err
 	}
-	v.Event, v.Hold, v.Total, v.LineItems = p.head(), *p.hold(h), quote.Total, p.lineItems(quote.LineItems)
+	v.Event, v.Hold, v.Total, v.LineItems = p.eventHead(), *p.holdView(h), quote.Total, p.lineItems(quote.LineItems)
 	if v.State == page.CheckoutDetails {
 		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
-		v.Hold.Seats = p.choices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
+		v.Hold.Seats = p.withPriceTypeChoices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The payment in progress has a different amount, for example because of a promotion code. Show that amount.
 		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.FixedQuote(h).LineItems)
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
-		v.Pay = s.pagePay(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
+		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
 			// The attempt already has a payment, so Begin returns it instead of creating one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.Begin(ctx, s.checkout.Attempt(p.event, h))
@@ -170,7 +170,7 @@ func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 		n := p.view.Tiers[tier]
 		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
 		// Omit an add-on whose entire stock is blocked, which means that the organizer has removed it from the event.
-		if n.Blocked < total(n) {
+		if n.Blocked < totalSeats(n) {
 			all = append(all, x)
 		}
 	}
@@ -293,7 +293,7 @@ func (s *Server) payAgainPage(r *request, order client.Order) error {
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		return r.seeOther(orderPath)
 	}
-	pay := s.pagePay(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
+	pay := s.payView(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
 	if pay.ClientSecret, err = s.cfg.Payments.Begin(r.Context(), s.checkout.RepaymentAttempt(r.event, h)); err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
@@ -303,13 +303,13 @@ func (s *Server) payAgainPage(r *request, order client.Order) error {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
 	}
 	p.policy.Pay = pay
-	v := page.CheckoutView{Frame: p.frame, Event: p.head(), State: page.CheckoutPaying, Hold: *p.hold(h), Total: h.Amount, Pay: pay,
+	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
 		LineItems: p.lineItems(checkout.FixedQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
-// pagePay returns what a page needs to know about the payment provider.
-func (s *Server) pagePay(returnURL string, currency holdfast.Currency) page.Pay {
+// payView returns what a page needs to know about the payment provider.
+func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay {
 	provider := s.cfg.Payments.Provider()
 	capture := provider.Methods.Capture(currency)
 	pay := page.Pay{FormMethods: provider.Methods.Types(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
@@ -345,8 +345,8 @@ func (p *pageRequest) changePriceTypes(h client.Hold) (_ client.Hold, changed bo
 	return next, true, nil
 }
 
-// choices fills in Choices for each seat that has more than one price type, and returns the seats.
-func (p *pageRequest) choices(seats []page.Seat) []page.Seat {
+// withPriceTypeChoices fills in Choices for each seat that has more than one price type, and returns the seats.
+func (p *pageRequest) withPriceTypeChoices(seats []page.Seat) []page.Seat {
 	for i := range seats {
 		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
 			seats[i].Choices = types

@@ -64,7 +64,7 @@ type Config struct {
 	// queue.DrandRelays is used.
 	DrandRelays []string
 	// FetchRound, if set, is called instead of sending HTTP requests to DrandRelays. Simulations use it.
-	FetchRound queue.Fetch
+	FetchRound queue.FetchFunc
 
 	Theme page.Theme
 	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
@@ -85,8 +85,8 @@ type Config struct {
 	eventsMax      int
 }
 
-// secure reports whether browsers reach the site by TLS.
-func (c *Config) secure() bool {
+// usesHTTPS reports whether browsers reach the site by TLS.
+func (c *Config) usesHTTPS() bool {
 	return c.TLS != nil || strings.HasPrefix(c.PublicURL, "https://")
 }
 
@@ -94,7 +94,7 @@ func (c Config) withDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
 	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
 	if c.DrandRelays == nil {
-		c.DrandRelays = queue.DrandRelays
+		c.DrandRelays = queue.DefaultDrandRelays
 	}
 	c.Locale = cmp.Or(c.Locale, locale.English)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
@@ -238,9 +238,9 @@ const (
 	idleTimeout       = 75 * time.Second
 )
 
-// settings is the schema of the settings file, which configures external services and limits. Secrets are kept in
+// settingsFile is the schema of the settings file, which configures external services and limits. Secrets are kept in
 // separate files.
-type settings struct {
+type settingsFile struct {
 	OIDC *struct {
 		Issuer     string `yaml:"issuer"`
 		ClientID   string `yaml:"client_id"`
@@ -282,7 +282,7 @@ func (c *Config) ReadSettings(path string) error {
 	fail := func(err error) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "read settings", Field: "settings", Message: path, Err: err}
 	}
-	var s settings
+	var s settingsFile
 	if err := yamlfile.Read(path, settingsBytesMax, &s); err != nil {
 		return fail(err)
 	}
@@ -303,7 +303,7 @@ func (c *Config) ReadSettings(path string) error {
 }
 
 // readSecrets loads the secret and key files named in the settings, and configures the services that use them.
-func (c *Config) readSecrets(s *settings) error {
+func (c *Config) readSecrets(s *settingsFile) error {
 	if s.OIDC != nil {
 		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
 		if err != nil {
@@ -316,7 +316,7 @@ func (c *Config) readSecrets(s *settings) error {
 		if err != nil {
 			return fmt.Errorf("captcha: %w", err)
 		}
-		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, Script: s.Captcha.Script, Class: s.Captcha.Class}
+		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, ScriptURL: s.Captcha.Script, CSSClass: s.Captcha.Class}
 	}
 	for i, shop := range s.Shops {
 		known := ShopConfig{Issuer: shop.Issuer}

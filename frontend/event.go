@@ -131,7 +131,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	rules := spec.Rules.WithDefaults()
 	out := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
 		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
-		Total: total(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
+		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
 		Identity: identityNames[spec.Queue.Who], IdentityStrength: identityStrength[spec.Queue.Who], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
 	out.Tiers = eventcache.Tiers(v.Event)
 	for i := range out.Tiers {
@@ -139,7 +139,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	}
 	for i := range spec.Sections {
 		sec, n := &spec.Sections[i], &v.Sections[i]
-		out.Sections = append(out.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General(), Free: &n.Free, Total: total(*n)})
+		out.Sections = append(out.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
 	}
 	for _, a := range spec.Allocations {
 		out.Allocations = append(out.Allocations, a.Name)
@@ -167,7 +167,7 @@ func (s *Server) getMap(r *request) error {
 func (s *Server) getSeats(r *request) error {
 	body, revision := r.event.SeatsDocument(s.now())
 	if body == nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryDefault}
+		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "the seats are not known here yet", RetryAfter: retryAfterDefault}
 	}
 	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
 	return r.cacheable(`"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
@@ -221,7 +221,7 @@ type keyResponse struct {
 
 func (s *Server) publicKeys(r *request) error {
 	out := keysResponse{Keys: []keyResponse{}}
-	for _, key := range s.keys.All() {
+	for _, key := range s.signingKeys.PublicKeys() {
 		out.Keys = append(out.Keys, keyResponse{ID: key.ID().String(), Frontend: key.Frontend, Public: b64.EncodeToString(key.Public[:]), NotBeforeMs: key.NotBeforeMs, NotAfterMs: key.NotAfterMs})
 	}
 	r.w.Header().Set("Cache-Control", "public, max-age=60")
@@ -242,5 +242,5 @@ func readOpenAPI() ([]byte, error) {
 
 func (s *Server) openAPI(r *request) error {
 	r.w.Header().Set("Cache-Control", "public, max-age=300")
-	return r.bytes(http.StatusOK, "application/json", s.api)
+	return r.bytes(http.StatusOK, "application/json", s.openAPIJSON)
 }

@@ -59,7 +59,7 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 		b.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200).into(&got)
 		return got.Tickets[0].Valid
 	})
-	verifier, _ := ticket.NewVerifier(s.tickets.Public())
+	verifier, _ := ticket.NewVerifier(s.ticketSigner.Public())
 	for i, want := range []error{nil, nil, ticket.ErrVoucher} {
 		if _, err := verifier.Verify(got.Tickets[i].Code); !errors.Is(err, want) {
 			t.Errorf("code %d at the door: %v, want %v", i, err, want)

@@ -182,17 +182,17 @@ func (s *Server) withinLimits(r *request, ref client.HoldRef, in *createHoldRequ
 	err = s.useCode(r, code, wrongCode, func() error {
 		began := time.Now()
 		if hold, err = send(q); !errors.Is(err, holdfast.Invalid) {
-			r.event.Holds.Record(began)
+			r.event.HoldLatencies.Record(began)
 		}
 		if err == nil {
-			r.event.Holds.Succeeded(began)
+			r.event.HoldLatencies.RecordSuccess(began)
 		}
 		return err
 	})
 	if limited && err != nil {
 		s.holds.Release(ref.Event.ID, r.address, taken)
 	} else if limited {
-		held := slices.DeleteFunc(slices.Clone(hold.Seats), r.event.Description().Layout.IsExtra)
+		held := slices.DeleteFunc(slices.Clone(hold.Seats), r.event.Settings().Layout.IsExtra)
 		s.holds.Confirm(ref.Event.ID, r.address, hold.ID, len(held), taken, now.Add(hold.Remaining))
 	}
 	return hold, err
@@ -236,7 +236,7 @@ func (in *createHoldRequest) request(event *eventcache.Event, ref client.HoldRef
 	}
 	// Sort the extras, so that a retried request produces an identical command.
 	for _, name := range slices.Sorted(maps.Keys(in.Extras)) {
-		extra, err := event.Description().SelectExtra(name, in.Extras[name])
+		extra, err := event.Settings().SelectExtra(name, in.Extras[name])
 		if err != nil {
 			return q, err
 		}
@@ -349,7 +349,7 @@ func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.Sea
 	out := seatResponse{Index: seat, Label: v.Event.Layout.Label(seat), PriceType: v.Event.Layout.PriceType(price.Type),
 		PriceMinor: v.Event.Spec.FullPrice(v.Event.Layout.Tier(seat), price.AmountMinor)}
 	location, ok := v.Event.Layout.SeatLocation(seat)
-	_, tier, known := v.Geometry.Zone(seat)
+	_, tier, known := v.Geometry.SectionAndTier(seat)
 	if !ok || !known {
 		return out
 	}

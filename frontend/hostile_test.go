@@ -423,7 +423,7 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 	if n := s.gate.InFlight(); n != 0 {
 		t.Errorf("%d requests are still being answered", n)
 	}
-	stuck := handlers{running: 1}
+	stuck := handlerCounter{running: 1}
 	if stuck.close(time.Millisecond) == nil || stuck.enter() {
 		t.Error("a handler that does not end is not reported, or another one begins")
 	}

@@ -83,11 +83,11 @@ func (s *Server) ensureSecret(r *request) {
 
 func (s *Server) setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
 	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: int(life / time.Second), HttpOnly: true,
-		Secure: s.cfg.secure(), SameSite: http.SameSiteLaxMode})
+		Secure: s.cfg.usesHTTPS(), SameSite: http.SameSiteLaxMode})
 }
 
 func (s *Server) dropCookie(w http.ResponseWriter, name string) {
-	http.SetCookie(w, &http.Cookie{Name: name, Path: "/", MaxAge: -1, HttpOnly: true, Secure: s.cfg.secure(), SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{Name: name, Path: "/", MaxAge: -1, HttpOnly: true, Secure: s.cfg.usesHTTPS(), SameSite: http.SameSiteLaxMode})
 }
 
 func tokenCookie(event holdfast.EventID) string {
@@ -119,18 +119,18 @@ func (s *Server) dropToken(r *request) {
 	s.dropCookie(r.w, tokenCookie(event))
 }
 
-// tokenText returns the queue token that came with the request, from Authorization or the event's cookie.
-func tokenText(r *request) string {
+// queueTokenText returns the queue token that came with the request, from Authorization or the event's cookie.
+func queueTokenText(r *request) string {
 	if r.visitor.token != "" {
 		return r.visitor.token
 	}
 	return r.cookie(tokenCookie(r.event.Ref.ID))
 }
 
-// openToken verifies and decodes a queue token of an event.
-func (s *Server) openToken(text string, event *eventcache.Event) (queue.Token, error) {
-	t, err := queue.OpenToken(text, s.cfg.Secret.keys(forQueueTokens, event.Ref.ID), event.Ref.ID)
-	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.Issued.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
+// parseQueueToken verifies and decodes a queue token of an event.
+func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.Token, error) {
+	t, err := queue.ParseToken(text, s.cfg.Secret.keys(forQueueTokens, event.Ref.ID), event.Ref.ID)
+	if spec := event.Spec(); err == nil && len(spec.Phases) > 0 && t.IssuedAt.Add(time.Second).UnixMilli() <= spec.Queue.OpensMs {
 		return queue.Token{}, queue.ErrTokenInvalid // the token is for an earlier phase's queue
 	}
 	return t, err
@@ -235,28 +235,28 @@ func (s *Server) checkCSRF(r *request) error {
 
 // queueEntry is a visitor's place in the waiting room of the request's event.
 type queueEntry struct {
-	token  queue.Token
-	text   string // the token as it was in the request
-	joined bool   // true if the current request created the entry
+	token       queue.Token
+	tokenText   string // the token as it was in the request
+	justCreated bool   // true if the current request created the entry
 }
 
-func (q *queueEntry) ref(r *request) client.QueueEntryRef {
-	ref := q.token.Ref(r.event.Ref)
+func (q *queueEntry) entryRef(r *request) client.QueueEntryRef {
+	ref := q.token.EntryRef(r.event.Ref)
 	ref.IdempotencyKey = r.idempotencyKey
 	return ref
 }
 
 // queueEntry reads the entry from the request's token.
 func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
-	q.text = tokenText(r)
-	if q.text == "" {
+	q.tokenText = queueTokenText(r)
+	if q.tokenText == "" {
 		return q, errTokenMissing
 	}
-	q.token, err = s.openToken(q.text, r.event)
+	q.token, err = s.parseQueueToken(q.tokenText, r.event)
 	switch {
 	case err == nil && !s.ownsToken(r, &q.token):
 		err = errTokenMissing
-	case err == nil && !q.token.Fresh(s.now()):
+	case err == nil && q.token.Expired(s.now()):
 		err = errTokenExpired
 	}
 	return q, err
@@ -265,9 +265,9 @@ func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
 // the leader.
 func (s *Server) readEntry(r *request, q *queueEntry) (client.QueueEntry, error) {
-	entry, err := s.cfg.Client.QueueEntry(r.Context(), q.ref(r), client.AllowStale())
+	entry, err := s.cfg.Client.QueueEntry(r.Context(), q.entryRef(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
-		return s.cfg.Client.QueueEntry(r.Context(), q.ref(r))
+		return s.cfg.Client.QueueEntry(r.Context(), q.entryRef(r))
 	}
 	return entry, err
 }
@@ -280,7 +280,7 @@ func (s *Server) confirmEntry(r *request, q *queueEntry) error {
 		return queue.ErrTokenInvalid
 	}
 	if err == nil {
-		q.token.State, q.token.Position = queue.TokenWaiting, queue.AsDrawn
+		q.token.State, q.token.Position = queue.TokenWaiting, queue.NotRequeued
 	}
 	return err
 }
@@ -289,7 +289,7 @@ func (s *Server) confirmEntry(r *request, q *queueEntry) error {
 // signed the token has not published its key, verifyToken asks the shard to confirm the queue entry instead, so that
 // the visitor does not lose their place.
 func (s *Server) verifyToken(r *request, q *queueEntry) error {
-	err := s.keys.Verify(r.Context(), &q.token, q.text)
+	err := s.signingKeys.Verify(r.Context(), &q.token, q.tokenText)
 	if !errors.Is(err, queue.ErrSignerUnknown) {
 		return err
 	}

@@ -125,7 +125,7 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	if !strings.Contains(paid.URL, "?t=") {
 		t.Errorf("the buyer gets no link to the order: %s", paid.URL)
 	}
-	g.clock.advance(queue.TokenLife + time.Second)
+	g.clock.advance(queue.TokenLifetime + time.Second)
 	program.api(s, "GET", hold, nil).want(401)
 }
 

@@ -46,8 +46,8 @@ func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry,
 		}
 		s.setAccount(r.w, v.account)
 	}
-	if q.text = tokenText(r); q.text != "" {
-		q.token, err = s.openToken(q.text, r.event)
+	if q.tokenText = queueTokenText(r); q.tokenText != "" {
+		q.token, err = s.parseQueueToken(q.tokenText, r.event)
 		if v.token != "" {
 			return q, err == nil, err
 		}
@@ -65,9 +65,9 @@ func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry,
 // join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
 // token has expired. known says whether the request came with the visitor's own token.
 func (s *Server) join(r *request, q *queueEntry, known bool, in *joinQueueRequest) error {
-	r.event.Arrivals.Prolong(s.now())
+	r.event.ArrivalSpike.Prolong(s.now())
 	view := r.event.Summary(s.now())
-	if known && (q.token.Fresh(s.now()) || view.Over()) {
+	if known && (!q.token.Expired(s.now()) || view.SaleEnded()) {
 		return nil
 	}
 	if known {
@@ -93,13 +93,13 @@ func (s *Server) join(r *request, q *queueEntry, known bool, in *joinQueueReques
 	if err != nil {
 		return err
 	}
-	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.Number, Index: entry.Index, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
+	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.Number, IndexInBatch: entry.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
 		// Keep that position. The entry just added serves only to make the new token verifiable.
 		q.token.State, q.token.Position = queue.TokenRequeued, earlier.Position
 	}
-	q.joined = true
+	q.justCreated = true
 	return nil
 }
 
@@ -147,7 +147,7 @@ func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error 
 		return s.limitExceeded(wait, tooManyFromAddress)
 	}
 	if wait, ok := s.joins.Take(struct{}{}); !ok {
-		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetry), Message: queue.TooManyJoins}
+		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetryAfter), Message: queue.TooManyJoinsMessage}
 	}
 	check := func(ctx context.Context) error {
 		return r.event.Challenger.Check(ctx, &rules, q.token.Key, &in.ChallengeAnswer, address.String(), s.now())
@@ -158,7 +158,7 @@ func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error 
 	if err := check(r.Context()); err != nil {
 		return err
 	}
-	if r.event.Spec().Queue.Challenge != command.ChallengeNone && in.Delay != "" {
+	if r.event.Spec().Queue.Challenge != command.ChallengeNone && in.WaitToken != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
 			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}
@@ -172,7 +172,7 @@ func (s *Server) getChallenge(r *request) error {
 		return err
 	}
 	rules := s.challengeRules(r)
-	return r.json(http.StatusOK, r.event.Challenger.New(&rules, q.token.Key, s.now()))
+	return r.json(http.StatusOK, r.event.Challenger.Issue(&rules, q.token.Key, s.now()))
 }
 
 // joinQueue adds the visitor to the queue, or returns their existing entry.
@@ -193,17 +193,17 @@ func (s *Server) joinQueue(r *request) error {
 	s.setCodeCookie(r, in.Code)
 	view := r.event.Summary(s.now())
 	status := q.token.Status(view.Queue)
-	if view.Over() {
-		if status, _, err = s.advance(r, &q); err != nil {
+	if view.SaleEnded() {
+		if status, _, err = s.advanceEntry(r, &q); err != nil {
 			return err
 		}
 	}
 	out := s.queueEntryResponse(r, &q, status)
 	out.Token = s.issueToken(r, &q)
-	if q.joined {
+	if q.justCreated {
 		s.mailRecoveryLink(r, &q, out.Token)
 	}
-	out.Key, out.BatchIndex, out.Proof = hex.EncodeToString(q.token.Key[:]), &q.token.Index, hexHashes(q.token.Proof)
+	out.Key, out.BatchIndex, out.Proof = hex.EncodeToString(q.token.Key[:]), &q.token.IndexInBatch, hexHashes(q.token.Proof)
 	return r.json(http.StatusOK, out)
 }
 

@@ -32,29 +32,29 @@ func New(cfg Config) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	outside := boundServices(int64(cfg.Limits.InFlightMax))
+	outside := newExternalServices(int64(cfg.Limits.InFlightMax))
 	if cfg.Payments != nil {
-		bounded := checkout.Bound(cfg.Payments, outside.max)
+		bounded := checkout.Bound(cfg.Payments, outside.callsMax)
 		cfg.Payments, outside.payments, outside.webhooks = bounded, bounded.Buyers, bounded.Webhooks
 	}
-	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mails: make(chan email, mailQueueMax), served: make(chan error, 1),
+	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mailQueue: make(chan email, mailQueueMax), serveResult: make(chan error, 1),
 		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Persons: cfg.Persons, Now: cfg.Now}}
 	var err error
 	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
 		return nil, err
 	}
-	if s.api, err = readOpenAPI(); err != nil {
+	if s.openAPIJSON, err = readOpenAPI(); err != nil {
 		return nil, err
 	}
-	if s.tickets, err = cfg.Secret.TicketSigner(); err != nil {
+	if s.ticketSigner, err = cfg.Secret.TicketSigner(); err != nil {
 		return nil, err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
-	s.discoveryLock, s.findRequests = make(chan struct{}, 1), make(chan findRequest, findQueueMax)
+	s.discoveryLock, s.orderSearches = make(chan struct{}, 1), make(chan orderSearch, orderSearchesMax)
 	s.staff = s.newStaff()
 	s.dashboard = s.newDashboard()
 	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{Client: cfg.Client, Now: s.now, LeaderTimeout: cfg.LeaderTimeout, EventsMax: cfg.eventsMax, Prepare: s.prepareEvent})
-	s.beacons = queue.Beacons{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, Events: s.events.List, Log: s.log, Interval: cfg.beaconInterval}
+	s.beaconFetcher = queue.BeaconFetcher{Relays: cfg.DrandRelays, Fetch: cfg.FetchRound, Client: cfg.Client, ListEvents: s.events.List, Log: s.log, PollInterval: cfg.beaconInterval}
 	s.initLimiters()
 	s.metrics = newMetrics(s)
 	s.http = &http.Server{Handler: s.handler(), TLSConfig: cfg.TLS, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: cfg.readTimeout,
@@ -75,36 +75,36 @@ func (s *Server) initLimiters() {
 	s.delayedJoins = networks(delayedJoinsPerMinute/60.0, delayedJoinsPerMinute)
 	s.waitlistJoins = networks(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute)
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
-	s.holds = overload.NewHolds(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
+	s.holds = overload.NewHoldLimiter(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
 	s.credited = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
 	s.perMail = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
 	s.joins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
 	s.gate.Capacity = int64(l.InFlightMax)
-	s.listener = &overload.Listener{Listener: s.cfg.Listener, Max: int64(l.ConnsMax), Plain: s.cfg.TLS == nil, Trusted: s.trusted}
+	s.listener = &overload.Listener{Listener: s.cfg.Listener, ConnsMax: int64(l.ConnsMax), Plaintext: s.cfg.TLS == nil, IsTrustedProxy: s.trusted}
 }
 
 // prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
 func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Joins = queue.NewJoinBatcher(s.ctx, &s.wg, s.cfg.Client, e.Ref)
-	e.Challenger = queue.Challenger{Event: e.Ref.ID, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
+	e.Challenger = queue.Challenger{Event: e.Ref.ID, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) }, Captcha: s.cfg.Captcha}
 }
 
 // Open publishes the public key for this frontend's queue tokens, and starts serving HTTP in the background.
 func (s *Server) Open(ctx context.Context) error {
 	var err error
-	if s.keys, err = queue.OpenSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {
+	if s.signingKeys, err = queue.NewSigningKeys(ctx, s.cfg.Client, s.cfg.Name, s.log, s.now); err != nil {
 		return err
 	}
-	s.wg.Go(func() { s.keys.Run(s.ctx) })
-	s.wg.Go(func() { s.beacons.Run(s.ctx) })
+	s.wg.Go(func() { s.signingKeys.Run(s.ctx) })
+	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
 	orders := 0.0
 	if s.cfg.Payments != nil {
 		orders = s.cfg.Payments.Provider().OrdersPerSecond
 	}
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
-	s.wg.Go(s.findOrders)
+	s.wg.Go(s.runOrderSearches)
 	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {
 		s.wg.Go(s.sendMails)
@@ -119,15 +119,15 @@ func (s *Server) Open(ctx context.Context) error {
 		if errors.Is(err, http.ErrServerClosed) {
 			err = nil
 		}
-		s.served <- err
+		s.serveResult <- err
 	})
-	s.log.Info("the frontend is serving", "name", s.cfg.Name, "address", s.cfg.Listener.Addr().String(), "key", s.keys.Signer().ID.String())
+	s.log.Info("the frontend is serving", "name", s.cfg.Name, "address", s.cfg.Listener.Addr().String(), "key", s.signingKeys.Signer().ID.String())
 	return nil
 }
 
 // Failed returns a channel that receives the error that stopped the server, or nil after Drain or Close. Only one value
 // is sent.
-func (s *Server) Failed() <-chan error { return s.served }
+func (s *Server) Failed() <-chan error { return s.serveResult }
 
 // Drain shuts the server down gracefully. It refuses new connections, reports "not ready" to load balancers, and closes
 // event streams so that browsers reconnect to another frontend. It then waits until the running requests finish or ctx
@@ -158,12 +158,12 @@ func (s *Server) Close() error {
 	return err
 }
 
-// boundServices limits the concurrent calls to each external service to an eighth of Limits.InFlightMax, so that one
+// newExternalServices limits the concurrent calls to each external service to an eighth of Limits.InFlightMax, so that one
 // slow service cannot occupy all request slots.
-func boundServices(inFlight int64) externalServices {
-	o := externalServices{max: max(inFlight/8, 1)}
-	service := func(name string, timeout time.Duration, busy error) *overload.Service {
-		return &overload.Service{Name: name, Max: o.max, Timeout: timeout, Busy: busy}
+func newExternalServices(inFlight int64) externalServices {
+	o := externalServices{callsMax: max(inFlight/8, 1)}
+	service := func(name string, timeout time.Duration, busy error) *overload.ServiceLimiter {
+		return &overload.ServiceLimiter{Name: name, CallsMax: o.callsMax, Timeout: timeout, ErrBusy: busy}
 	}
 	o.signIn = service("sign_in", signInTimeout, errSignInUnavailable)
 	o.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
@@ -207,7 +207,7 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		return nil
 	}
 	return dashboard.New(dashboard.Config{Client: s.cfg.Client, Staff: s.staff, Persons: s.cfg.Persons, Log: s.log,
-		PublicURL: s.cfg.PublicURL, Secure: s.cfg.secure(), Draining: s.draining.Load, OrderPath: s.cfg.Secret.OrderPath,
+		PublicURL: s.cfg.PublicURL, Secure: s.cfg.usesHTTPS(), Draining: s.draining.Load, OrderPath: s.cfg.Secret.OrderPath,
 		LimitMails: func(r *http.Request, address string) error { return s.limitMails(s.address(r), address) },
 		Explain: func(err error) *apierror.Error {
 			status, body := httpError(err, 0)

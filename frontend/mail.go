@@ -36,7 +36,7 @@ func (s *Server) mailRecoveryLink(r *request, q *queueEntry, token string) {
 	l := s.locale(r)
 	text := l.Text("You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.") + "\n\n" + link + "\n"
 	select {
-	case s.mails <- email{address, l.Text("Your position in the queue"), text}:
+	case s.mailQueue <- email{address, l.Text("Your position in the queue"), text}:
 	default:
 		s.log.Warn("too many mails wait to be sent; one with a link to a queue entry was dropped")
 	}
@@ -48,7 +48,7 @@ func (s *Server) sendMails() {
 		select {
 		case <-s.ctx.Done():
 			return
-		case m := <-s.mails:
+		case m := <-s.mailQueue:
 			ctx, cancel := context.WithTimeout(s.ctx, mailTimeout)
 			if err := s.cfg.Mail.Send(ctx, m.to, m.subject, m.text); err != nil {
 				s.log.Warn("a mail could not be sent", "err", err)
@@ -58,8 +58,8 @@ func (s *Server) sendMails() {
 	}
 }
 
-// mailsOrders reports whether buyers of an event get their tickets by mail.
-func (s *Server) mailsOrders(event *eventcache.Event) bool {
+// canMailTickets reports whether buyers of an event get their tickets by mail.
+func (s *Server) canMailTickets(event *eventcache.Event) bool {
 	return s.cfg.Mail != nil && s.cfg.Persons != nil && event.Spec().PaymentRules.Enabled()
 }
 
@@ -69,7 +69,7 @@ func (s *Server) mailOrderForm(r *request, order client.Order) error {
 	if err := s.checkCSRF(r); err != nil {
 		return err
 	}
-	if !s.mailsOrders(r.event) {
+	if !s.canMailTickets(r.event) {
 		return apierror.NotFound("mail: this shop sends none for the event")
 	}
 	if err := s.mailOrder(r, &order); err != nil {
@@ -114,41 +114,41 @@ func (s *Server) mailOrder(r *request, order *client.Order) error {
 }
 
 const (
-	findQueueMax  = 256
-	findTimeout   = 2 * time.Minute
-	foundLinksMax = 50 // maximum number of order links in one mail
+	orderSearchesMax   = 256
+	orderSearchTimeout = 2 * time.Minute
+	foundLinksMax      = 50 // maximum number of order links in one mail
 	// foundLinkLife is the lifetime of the links in a "find my orders" mail. It is short, because anybody can trigger
 	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
 	foundLinkLife = time.Hour
 )
 
-// findsOrders reports whether this shop can mail links to orders.
-func (s *Server) findsOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
+// canFindOrders reports whether this shop can mail links to orders.
+func (s *Server) canFindOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
 
 // requestOrderLinks queues a search for the orders of a mail address. The links are then mailed to that address. The
 // search reads the orders of all events, so it runs in the background, for one address at a time.
 func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
-	if !s.findsOrders() {
+	if !s.canFindOrders() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
 	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
 	}
 	select {
-	case s.findRequests <- findRequest{address, l}:
+	case s.orderSearches <- orderSearch{address, l}:
 		return nil
 	default:
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Minute, Message: "many people are looking for their orders right now; try again in a minute"}
 	}
 }
 
-// findOrders processes the queued order searches until the server closes.
-func (s *Server) findOrders() {
+// runOrderSearches processes the queued order searches until the server closes.
+func (s *Server) runOrderSearches() {
 	for {
 		select {
 		case <-s.ctx.Done():
 			return
-		case q := <-s.findRequests:
+		case q := <-s.orderSearches:
 			if err := s.mailOrderLinks(q); err != nil {
 				s.log.Warn("the orders of a mail address could not be found", "err", err)
 			}
@@ -156,8 +156,8 @@ func (s *Server) findOrders() {
 	}
 }
 
-func (s *Server) mailOrderLinks(q findRequest) error {
-	ctx, cancel := context.WithTimeout(s.ctx, findTimeout)
+func (s *Server) mailOrderLinks(q orderSearch) error {
+	ctx, cancel := context.WithTimeout(s.ctx, orderSearchTimeout)
 	defer cancel()
 	events, err := s.events.List(ctx)
 	if err != nil {

@@ -34,7 +34,7 @@ func newMetrics(s *Server) *metrics {
 	}
 	joins := func(value func(queue.JoinStats) uint64) func() float64 {
 		return func() (total float64) {
-			for _, e := range s.events.Watched() {
+			for _, e := range s.events.Cached() {
 				total += float64(value(e.Joins.Stats()))
 			}
 			return total
@@ -45,15 +45,15 @@ func newMetrics(s *Server) *metrics {
 		gauge("in_flight", "Requests that are being answered.", func() float64 { return float64(s.gate.InFlight()) }),
 		gauge("connections", "Open connections.", func() float64 { return float64(s.listener.Open()) }),
 		gauge("streams", "Open streams of changes.", func() float64 { return float64(s.streams.Load()) }),
-		gauge("events", "Events that are watched.", func() float64 { return float64(len(s.events.Watched())) }),
-		gauge("joins_waiting", "Joins that wait for their batch.", joins(func(j queue.JoinStats) uint64 { return uint64(j.Waiting) })),
+		gauge("events", "Events that are watched.", func() float64 { return float64(len(s.events.Cached())) }),
+		gauge("joins_waiting", "Joins that wait for their batch.", joins(func(j queue.JoinStats) uint64 { return uint64(j.Backlog) })),
 		counter("join_batches_total", "Committed batches of joins.", nil, joins(func(j queue.JoinStats) uint64 { return j.Batches })),
 		counter("joined_total", "Committed queue entries.", nil, joins(func(j queue.JoinStats) uint64 { return j.Entries })),
 		counter("connections_refused_total", "Connections over the limit.", nil, func() float64 { return float64(s.listener.Refused()) }),
 		counter("limited_total", "Requests over a limit of an address or a buyer.", nil, func() float64 { return float64(s.overLimit.Load()) }),
-		counter("beacon_draws_total", "Draws that were made with a beacon's round from here.", nil, func() float64 { return float64(s.beacons.Drawn()) }),
-		counter("beacon_failures_total", "Failed attempts to make one.", nil, func() float64 { return float64(s.beacons.Failed()) }))
-	for _, c := range overload.Classes() {
+		counter("beacon_draws_total", "Draws that were made with a beacon's round from here.", nil, func() float64 { return float64(s.beaconFetcher.Draws()) }),
+		counter("beacon_failures_total", "Failed attempts to make one.", nil, func() float64 { return float64(s.beaconFetcher.Failures()) }))
+	for _, c := range overload.SheddableClasses() {
 		m.registry.MustRegister(counter("shed_total", "Requests that were refused because of load, by class.", prometheus.Labels{"class": c.String()},
 			func() float64 { return float64(s.gate.Shed(c)) }))
 	}
@@ -142,7 +142,7 @@ func (s *Server) Ready() error {
 	if s.draining.Load() {
 		return errors.New("draining")
 	}
-	if _, err := s.events.List(s.ctx); err != nil || s.now().Sub(s.events.LastRead()) > clusterTimeout {
+	if _, err := s.events.List(s.ctx); err != nil || s.now().Sub(s.events.LoadedAt()) > clusterTimeout {
 		return errors.New("no member of the cluster answers")
 	}
 	return nil

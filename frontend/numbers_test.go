@@ -30,8 +30,8 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	event := s.cachedEvent()
 	// Feed the estimator a known admission rate. Future timestamps make these samples supersede the real ones.
 	late := time.Now().Add(time.Hour)
-	event.Wait.Observe(late.Add(-20*time.Second), 0, queue.WaitNormal)
-	event.Wait.Observe(late, called, queue.WaitNormal)
+	event.WaitEstimator.Observe(late.Add(-20*time.Second), 0, queue.WaitNormal)
+	event.WaitEstimator.Observe(late, called, queue.WaitNormal)
 
 	for i, b := range crowd {
 		// Load the page first: polling would move an admitted visitor on to choosing seats.

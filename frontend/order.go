@@ -264,7 +264,7 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 			t.Reason = locale.Message("refunded")
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.tickets.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
+			t.Code = s.ticketSigner.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
 				Serial: o.Serial})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
@@ -277,9 +277,9 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 	return tickets, nil
 }
 
-// returnOffer supports refunds for postponed events. It returns the URL of the form with which the buyer gives the
+// returnForm supports refunds for postponed events. It returns the URL of the form with which the buyer gives the
 // tickets back, and the deadline for doing so. Both are empty if this order is not eligible.
-func (p *pageRequest) returnOffer(o client.Order) (action, until string) {
+func (p *pageRequest) returnForm(o client.Order) (action, until string) {
 	spec := &p.view.Event.Spec
 	s := ordersummary.New(o, *spec, p.view.Event.Layout)
 	if !s.TicketsValid() || s.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {

@@ -33,9 +33,9 @@ func (s *Server) form(next func(*pageRequest) error) handler {
 
 // The following functions return parts that several pages have in common.
 
-func (p *pageRequest) head() page.EventHead { return p.headOf(&p.view.Event.Spec) }
+func (p *pageRequest) eventHead() page.EventHead { return p.eventHeadOf(&p.view.Event.Spec) }
 
-func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
+func (p *pageRequest) eventHeadOf(spec *command.EventSpec) page.EventHead {
 	head := page.EventHead{Name: spec.Name, Title: eventinfo.Title(spec), When: eventinfo.When(spec, p.locale), Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec), Where: eventinfo.Where(spec), Zone: timezone.In(0, spec.TimeZone.Name).Location()}
 	if text := spec.Details.Description; text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
@@ -50,7 +50,7 @@ func (p *pageRequest) headOf(spec *command.EventSpec) page.EventHead {
 
 func saleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{State: v.Sale, Leaderless: v.Leaderless, OpensMs: v.Event.Spec.Queue.SaleMs, Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying,
-		Total: total(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
+		Total: totalSeats(v.Event.Total), Cancelled: v.Event.Spec.Stage == command.StageCancelled}
 	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
 		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != command.ForEveryone
 	}
@@ -71,11 +71,11 @@ func (p *pageRequest) seatsPerHold() int {
 }
 
 func (p *pageRequest) tiers() []page.Tier {
-	spec, zone := &p.view.Event.Spec, p.head().Zone
+	spec, zone := &p.view.Event.Spec, p.eventHead().Zone
 	tiers := make([]page.Tier, len(spec.Tiers))
 	for i, t := range spec.Tiers {
 		n := p.view.Tiers[i]
-		tiers[i] = page.Tier{Index: holdfast.TierIndex(i), Name: t.Name, Price: p.view.Event.FullPrice(holdfast.TierIndex(i), 0), Free: n.Free, Total: total(n), Zone: zone,
+		tiers[i] = page.Tier{Index: holdfast.TierIndex(i), Name: t.Name, Price: p.view.Event.FullPrice(holdfast.TierIndex(i), 0), Free: n.Free, Total: totalSeats(n), Zone: zone,
 			Others: p.priceTypes(holdfast.TierIndex(i), nil)[1:]}
 		if step := p.view.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
 			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
@@ -124,11 +124,11 @@ func (p *pageRequest) sections() []page.Section {
 			}
 		}
 		sections[i] = page.Section{Index: holdfast.SectionIndex(i), Name: sec.Name, General: sec.General(), From: p.money(low), To: p.money(high), Tier: sec.Tier,
-			Free: n.Free, Total: total(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
+			Free: n.Free, Total: totalSeats(n), Outline: planPoints(p.view.Geometry.Outlines[i])}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide extras such as parking, and removed sections, which have no seats left.
-		return spec.IsExtra(s.Index) || total(p.view.Event.Sections[s.Index]) == 0
+		return spec.IsExtra(s.Index) || totalSeats(p.view.Event.Sections[s.Index]) == 0
 	})
 }
 
@@ -166,7 +166,7 @@ func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
 	return out
 }
 
-func (p *pageRequest) hold(h client.Hold) *page.Hold {
+func (p *pageRequest) holdView(h client.Hold) *page.Hold {
 	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: checkout.Total(p.view.Event, &h), RemainingMs: checkout.Remaining(h).Milliseconds()}
 }
 
@@ -174,7 +174,7 @@ func (p *pageRequest) hold(h client.Hold) *page.Hold {
 // cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
 func (p *pageRequest) openHold() (client.Hold, bool) {
 	key, err := p.s.queueKey(p.request)
-	if err != nil || p.isNew {
+	if err != nil || p.isFirstVisit {
 		return client.Hold{}, false
 	}
 	open := func(id holdfast.HoldID) (client.Hold, bool) {
@@ -203,10 +203,10 @@ func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
 	return id, err == nil && event == p.event.Ref.ID.String()
 }
 
-// join returns the form with which the visitor joins the queue.
-func (p *pageRequest) join() page.JoinForm {
+// joinFormView returns the form with which the visitor joins the queue.
+func (p *pageRequest) joinFormView() page.JoinForm {
 	rules, now := p.s.challengeRules(p.request), p.s.now()
-	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.head().Zone, NeedsCode: p.needsCode()}
+	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.eventHead().Zone, NeedsCode: p.needsCode()}
 	if q := p.view.Queue; q != nil {
 		j.Open = q.State != holdfast.QueueClosed && q.State != holdfast.QueueOver
 	}
@@ -229,17 +229,17 @@ func (p *pageRequest) join() page.JoinForm {
 	}
 	// A challenge is tied to one visitor's key. On a page cached for all visitors, this one is only a placeholder, and
 	// the browser later fetches its own.
-	c := p.event.Challenger.New(&rules, key, now)
+	c := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:
-		j.Challenge = page.Challenge{Kind: "work", Value: c.Value, Bits: c.Bits,
+		j.Challenge = page.Challenge{Kind: "work", Value: c.Value, Bits: c.ZeroBits,
 			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(c.DelayMs)), URL: path + "/delay"}}
 	case command.ChallengeCaptcha:
-		j.Challenge = page.Challenge{Kind: "captcha", Script: c.Script, SiteKey: c.SiteKey}
+		j.Challenge = page.Challenge{Kind: "captcha", Script: c.ScriptURL, SiteKey: c.SiteKey}
 		if p.s.cfg.Captcha != nil {
-			j.Challenge.Class = p.s.cfg.Captcha.Class
+			j.Challenge.Class = p.s.cfg.Captcha.CSSClass
 		}
-		if u, err := url.Parse(c.Script); err == nil && u.Host != "" {
+		if u, err := url.Parse(c.ScriptURL); err == nil && u.Host != "" {
 			p.policy.Captcha = []string{u.Scheme + "://" + u.Host}
 		}
 	}
@@ -248,7 +248,7 @@ func (p *pageRequest) join() page.JoinForm {
 
 // phases returns the current and the next phases of the sale.
 func (p *pageRequest) phases() (phases []page.Phase) {
-	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.head().Zone
+	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.eventHead().Zone
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
 		phases = append(phases, page.Phase{Name: phase.Name, OpensMs: phase.Opens.UnixMs, ClosesMs: spec.PhaseEndMs(i), Open: phase.Opens.UnixMs <= now, Zone: zone,
@@ -257,4 +257,4 @@ func (p *pageRequest) phases() (phases []page.Phase) {
 	return phases
 }
 
-func total(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
+func totalSeats(n client.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }

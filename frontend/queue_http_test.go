@@ -162,7 +162,7 @@ func TestInvalidTokensAreRefused(t *testing.T) {
 	// A token without its signature is enough to poll, but not to leave the queue.
 	bare.api(s, "GET", path, nil, "Authorization", "Queue "+unsigned).want(200)
 	bare.api(s, "DELETE", path, nil, "Authorization", "Queue "+unsigned).want(401)
-	g.clock.advance(queue.TokenLife + time.Second)
+	g.clock.advance(queue.TokenLifetime + time.Second)
 	bare.api(s, "GET", path, nil, "Authorization", "Queue "+p.Token).wantError(401, "token_expired")
 	// Joining again with the expired token keeps the queue entry and returns a fresh token.
 	again := bare.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "Authorization", "Queue "+p.Token).entry()
@@ -253,17 +253,17 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	b.api(s, "POST", path, map[string]any{}).wantError(403, "challenge_required")
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: "x"}}).want(403)
+	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).want(403)
 	// A correct solution is refused if the challenge was issued to a different visitor.
-	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: solve(c.Value, 8)}}).want(403)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Work: solve(c.Value, 8)}}).want(200)
+	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(403)
+	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(200)
 
 	slow := newBrowser(t)
 	slow.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).
+	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
 		wantError(429, "challenge_wait")
 	g.clock.advance(time.Duration(c.DelayMs) * time.Millisecond)
-	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: c.Delay}}).want(200)
+	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).want(200)
 }
 
 // For a day after the sale, every frontend reports an entry's final state from the shard, even if its token has
@@ -309,7 +309,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		until(t, "the frontend knows the end of the sale", func() bool {
 			c, err := s.events.Get(t.Context(), "evening")
 			v := c.Summary(s.now())
-			return err == nil && v.Over()
+			return err == nil && v.SaleEnded()
 		})
 	}
 	if truth(0) != holdfast.EntryFinished || truth(1) != holdfast.EntryNoShow {

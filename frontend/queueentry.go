@@ -84,11 +84,11 @@ type queueEntryResponse struct {
 	SessionRemainingMs int64  `json:"session_remaining_ms,omitempty"`
 	Hold               string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
 
-	reason queue.WaitReason
+	waitReasonCode queue.WaitReason
 }
 
-// screen chooses which waiting room screen to show for a queue entry's status.
-func screen(s queue.Status, v *eventcache.View) page.Screen {
+// chooseScreen chooses which waiting room screen to show for a queue entry's status.
+func chooseScreen(s queue.Status, v *eventcache.View) page.Screen {
 	switch s.State {
 	case holdfast.EntryAdmitted, holdfast.EntryOffered:
 		return page.ScreenAdmitted
@@ -98,7 +98,7 @@ func screen(s queue.Status, v *eventcache.View) page.Screen {
 		return page.ScreenLeft
 	}
 	switch {
-	case v.Over():
+	case v.SaleEnded():
 		return page.ScreenSaleClosed
 	case v.SoldOut():
 		return page.ScreenSoldOut
@@ -124,7 +124,7 @@ func (s *Server) getQueueEntry(r *request) error {
 	if err != nil {
 		return err
 	}
-	status, changed, err := s.advance(r, &q)
+	status, changed, err := s.advanceEntry(r, &q)
 	if err != nil {
 		return err
 	}
@@ -137,24 +137,24 @@ func (s *Server) getQueueEntry(r *request) error {
 
 // issueToken gives the visitor a new token with the entry's current state.
 func (s *Server) issueToken(r *request, q *queueEntry) string {
-	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, r.event.Ref.ID), s.keys.Signer(), s.now())
+	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, r.event.Ref.ID), s.signingKeys.Signer(), s.now())
 	if r.visitor.token == "" {
 		s.setToken(r, text)
 	}
 	return text
 }
 
-// advance determines the entry's current status. If it is the visitor's turn, it starts their session. changed reports
+// advanceEntry determines the entry's current status. If it is the visitor's turn, it starts their session. changed reports
 // whether q.token has changed, so that the visitor needs a new one.
-func (s *Server) advance(r *request, q *queueEntry) (status queue.Status, changed bool, err error) {
+func (s *Server) advanceEntry(r *request, q *queueEntry) (status queue.Status, changed bool, err error) {
 	view, before := r.event.Summary(s.now()), q.token
 	status = q.token.Status(view.Queue)
-	if before.State != queue.TokenAdmitted && view.Over() {
+	if before.State != queue.TokenAdmitted && view.SaleEnded() {
 		status, err = s.finalStatus(r, q, status)
 		return status, false, err
 	}
 	if status.State == holdfast.EntryAdmitted {
-		if status, err = s.sessionStatus(r, q, status); err != nil || view.Over() {
+		if status, err = s.sessionStatus(r, q, status); err != nil || view.SaleEnded() {
 			return status, false, err
 		}
 		if status.State == holdfast.EntryCalled {
@@ -200,7 +200,7 @@ func (s *Server) finalStatus(r *request, q *queueEntry, status queue.Status) (qu
 
 // startSession asks the shard to admit a visitor whose turn has come.
 func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
-	turn, err := s.cfg.Client.StartSession(r.Context(), q.ref(r))
+	turn, err := s.cfg.Client.StartSession(r.Context(), q.entryRef(r))
 	var refused *client.Refusal
 	switch {
 	case err == nil:
@@ -221,7 +221,7 @@ func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (q
 			status.State = holdfast.EntryWaiting
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
-		status.RetryAfter = max(refused.RetryAfter, pollCalled)
+		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
 	case holdfast.QueueEntryUsed: // the visitor has bought or left
 		v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
 		if err == nil {
@@ -271,7 +271,7 @@ func (s *Server) findOffer(r *request, q *queueEntry, status queue.Status) (queu
 
 func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Status) queueEntryResponse {
 	v := r.event.Summary(s.now())
-	d, state := r.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), screen(status, &v)
+	d, state := r.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), chooseScreen(status, &v)
 	if !status.Drawn {
 		// status was computed before the draw and has no position, but d may be newer. Clear its seed, so that Outlook
 		// also treats the draw as not yet made.
@@ -279,9 +279,9 @@ func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Stat
 	}
 	o, number := d.Outlook(status.Position), uint32(q.token.Number)
 	out := queueEntryResponse{Number: number, State: status.State.String(), Page: state.String(), Ahead: o.Ahead, Availability: string(o.Availability),
-		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), reason: d.WaitReason, Message: d.Message,
+		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), waitReasonCode: d.WaitReason, Message: d.Message,
 		Joined:     max(d.Joined, number+1), // the cached event may not include this entry yet
-		CalledUpTo: d.CalledUpTo, Paused: d.Paused, Leaderless: d.Leaderless, Sale: d.Sale, JoinLogHash: d.JoinLogHash, Tiers: d.Tiers}
+		CalledUpTo: d.CalledUpTo, Paused: d.Paused, Leaderless: d.Leaderless, Sale: d.SaleState, JoinLogHash: d.JoinLogHash, Tiers: d.Tiers}
 	if status.Drawn {
 		out.Position = new(uint32(status.Position))
 	}
@@ -303,10 +303,10 @@ func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Stat
 
 // Poll intervals, depending on the state of the visitor's queue entry.
 const (
-	pollCalled     = 2 * time.Second
+	pollDuringTurn = 2 * time.Second
 	pollAdmitted   = 5 * time.Second
 	pollWaitlisted = 10 * time.Second
-	pollOver       = 30 * time.Second
+	pollAfterEnd   = 30 * time.Second
 )
 
 func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page.Screen, planned time.Duration) time.Duration {
@@ -317,13 +317,13 @@ func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page
 	case q.token.State == queue.TokenWaitlisted:
 		return pollWaitlisted
 	case state == page.ScreenTurn:
-		return pollCalled
+		return pollDuringTurn
 	case state == page.ScreenAdmitted:
 		return pollAdmitted
 	case state == page.ScreenSaleClosed, state == page.ScreenPurchased, state == page.ScreenLeft, state == page.ScreenSoldOut:
-		return max(pollOver, planned)
+		return max(pollAfterEnd, planned)
 	}
-	return queue.Jitter(max(planned, pollCalled), spread)
+	return queue.Jitter(max(planned, pollDuringTurn), spread)
 }
 
 // getQueue serves the document that all waiting visitors poll.
@@ -353,13 +353,13 @@ func (s *Server) leave(r *request, q *queueEntry) error {
 	recorded := !q.isStillWaiting(r.event)
 	err := s.verifyToken(r, q)
 	if err == nil && recorded {
-		err = s.cfg.Client.LeaveQueue(r.Context(), q.ref(r))
+		err = s.cfg.Client.LeaveQueue(r.Context(), q.entryRef(r))
 	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil
 	}
 	if err == nil {
-		r.event.Joins.Remove(q.token.Key)
+		r.event.Joins.EvictEntry(q.token.Key)
 	}
 	return err
 }

@@ -22,29 +22,29 @@ import (
 
 // The pages of the waiting room. They work without JavaScript: a page reloads itself when the visitor should poll.
 
-// entry returns the visitor's queue entry, if they have a token for this event. The token may have expired.
-func (p *pageRequest) entry() (queueEntry, bool) {
+// ownEntry returns the visitor's queue entry, if they have a token for this event. The token may have expired.
+func (p *pageRequest) ownEntry() (queueEntry, bool) {
 	q, err := p.s.queueEntry(p.request)
 	return q, err == nil || errors.Is(err, errTokenExpired)
 }
 
-// currentEntry is like entry, but renews an expired token if the shard confirms the entry. Visitors therefore keep their
+// renewedEntry is like entry, but renews an expired token if the shard confirms the entry. Visitors therefore keep their
 // position while their phone sleeps.
-func (p *pageRequest) currentEntry() (queueEntry, bool) {
-	q, ok := p.entry()
-	if !ok || q.token.Fresh(p.s.now()) {
+func (p *pageRequest) renewedEntry() (queueEntry, bool) {
+	q, ok := p.ownEntry()
+	if !ok || !q.token.Expired(p.s.now()) {
 		return q, ok
 	}
 	if err := p.s.confirmEntry(p.request, &q); err != nil {
 		return q, false
 	}
-	q.text = p.s.issueToken(p.request, &q)
+	q.tokenText = p.s.issueToken(p.request, &q)
 	return q, true
 }
 
-// status returns the state of the visitor's queue entry. Unlike Server.advance, it never starts a shopping session,
+// entryStatus returns the state of the visitor's queue entry. Unlike Server.advance, it never starts a shopping session,
 // because the page may have been requested by an automatic link checker rather than by the visitor.
-func (p *pageRequest) status(q *queueEntry) (queue.Status, error) {
+func (p *pageRequest) entryStatus(q *queueEntry) (queue.Status, error) {
 	status := q.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
 		// The session may have ended, and the visitor may have another turn.
@@ -77,30 +77,30 @@ func (s *Server) queuePage(p *pageRequest) error {
 		return p.recoverEntry(token, false)
 	}
 	v := p.waitingRoom()
-	if q, ok := p.currentEntry(); ok {
-		status, err := p.status(&q)
+	if q, ok := p.renewedEntry(); ok {
+		status, err := p.entryStatus(&q)
 		if err != nil {
 			return err
 		}
 		out := s.queueEntryResponse(p.request, &q, status)
-		v.Screen, v.Entry = screen(status, &p.view), pageEntry(&out)
+		v.Screen, v.Entry = chooseScreen(status, &p.view), queueEntryView(&out)
 		v.Refresh = int((out.NextPollMs + 999) / 1000)
 		if _, err := s.queueKey(p.request); err != nil {
-			v.Join, v.SignIn = p.join(), true
+			v.Join, v.SignIn = p.joinFormView(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
 		} else if q.isStillWaiting(p.event) {
 			v.Entry.Key = hex.EncodeToString(q.token.Key[:])
 		}
 	}
 	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
-		v.Join = p.join()
+		v.Join = p.joinFormView()
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.WaitingRoom(w, v) })
 }
 
 // waitingRoom returns the part of the page that is the same for all visitors.
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
-	v := page.WaitingRoomView{Frame: p.frame, Event: p.head(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.drawFacts()}
+	v := page.WaitingRoomView{Frame: p.frame, Event: p.eventHead(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.drawFacts()}
 	v.Phases = p.phases()
 	if p.view.Queue != nil {
 		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
@@ -114,7 +114,7 @@ func (s *Server) sharedQueuePage(r *request) error {
 	return s.sharedPage(r, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
 		v, d := p.waitingRoom(), r.event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
 		v.Entry = page.QueueEntry{Drawn: d.Seed != "", Ahead: -1, DelayReason: p.locale.Text(d.WaitReason.Text()), DelayCode: string(d.WaitReason)}
-		v.Screen = screen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
+		v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.view)
 		return s.pages.WaitingRoom(w, v)
 	})
 }
@@ -125,7 +125,7 @@ func (s *Server) sharedPage(r *request, below string, l *locale.Locale, render f
 	out, err := r.event.Pages.Get(l.Tag+below, func() (httpcache.Response, error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.event.Ref.Name + below}}
 		blank := &request{Request: get.WithContext(r.Context()), event: r.event}
-		p := &pageRequest{request: blank, s: s, locale: l, view: r.event.View(s.now()), isNew: true,
+		p := &pageRequest{request: blank, s: s, locale: l, view: r.event.View(s.now()), isFirstVisit: true,
 			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
 		var b bytes.Buffer
 		err := render(p, &b)
@@ -153,18 +153,18 @@ var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 // recoverEntry stores the queue token from a mailed link in a cookie, then redirects to the queue page to remove the
 // token from the URL. If the browser already has a different entry, it is replaced only if agreed is true.
 func (p *pageRequest) recoverEntry(text string, agreed bool) error {
-	token, err := p.s.openToken(text, p.event)
+	token, err := p.s.parseQueueToken(text, p.event)
 	q := queueEntry{token: token}
 	if err == nil && !p.s.ownsToken(p.request, &token) {
 		err = errEntryNotYours
 	}
-	if err == nil && !token.Fresh(p.s.now()) {
+	if err == nil && token.Expired(p.s.now()) {
 		err = p.s.confirmEntry(p.request, &q)
 	}
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if own, ok := p.entry(); ok && own.token.Key != token.Key && !agreed {
+	if own, ok := p.ownEntry(); ok && own.token.Key != token.Key && !agreed {
 		v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Use this place in the queue?"), Button: p.locale.Text("Use the place from the link"),
 			Message: p.locale.Text("This browser has another place in the queue. If someone sent you the link, keep your own place."),
 			Action:  "/e/" + url.PathEscape(p.event.Ref.Name) + "/queue", Fields: []page.Field{{Name: "token", Value: text}}}
@@ -177,9 +177,9 @@ func (p *pageRequest) recoverEntry(text string, agreed bool) error {
 var pageAvailability = map[queue.Availability]page.Availability{queue.AvailabilityUnknown: page.AvailabilityUnknown, queue.AvailabilityLikely: page.AvailabilityLikely,
 	queue.AvailabilityPossible: page.AvailabilityPossible, queue.AvailabilityUnlikely: page.AvailabilityUnlikely, queue.AvailabilityNone: page.AvailabilityUnlikely}
 
-func pageEntry(out *queueEntryResponse) page.QueueEntry {
+func queueEntryView(out *queueEntryResponse) page.QueueEntry {
 	p := page.QueueEntry{Number: out.Number, Ahead: out.Ahead, CalledUpTo: out.CalledUpTo, Joined: out.Joined, WaitMinMs: out.WaitMinMs, WaitMaxMs: out.WaitMaxMs,
-		Availability: pageAvailability[queue.Availability(out.Availability)], DelayReason: out.WaitReason, DelayCode: string(out.reason), CallRemainingMs: out.CallRemainingMs, SessionRemainingMs: out.SessionRemainingMs, NextPollMs: out.NextPollMs}
+		Availability: pageAvailability[queue.Availability(out.Availability)], DelayReason: out.WaitReason, DelayCode: string(out.waitReasonCode), CallRemainingMs: out.CallRemainingMs, SessionRemainingMs: out.SessionRemainingMs, NextPollMs: out.NextPollMs}
 	if out.Position != nil {
 		p.Drawn, p.Position = true, *out.Position
 	}
@@ -192,7 +192,7 @@ func (p *pageRequest) drawFacts() *page.Draw {
 	if q == nil || hexHash(q.Commitment) == "" {
 		return nil
 	}
-	d := &page.Draw{Commit: hexHash(q.Commitment), AtMs: rules.DrawMs, Zone: p.head().Zone, Entries: q.DrawnEntries, Root: hexHash(q.Chain), Drawn: q.DrawnMs != 0, Frozen: q.State >= holdfast.QueueFrozen}
+	d := &page.Draw{Commit: hexHash(q.Commitment), AtMs: rules.DrawMs, Zone: p.eventHead().Zone, Entries: q.DrawnEntries, Root: hexHash(q.Chain), Drawn: q.DrawnMs != 0, Frozen: q.State >= holdfast.QueueFrozen}
 	if d.AtMs > 0 {
 		d.AtInMs = max(0, d.AtMs-p.s.now().UnixMilli())
 	}
@@ -226,7 +226,7 @@ func (s *Server) joinForm(r *request) error {
 		return p.recoverEntry(token, true)
 	}
 	// The route has the priority of waiting visitors, who also submit this form. Newcomers are shed earlier.
-	if _, waiting := p.entry(); !waiting {
+	if _, waiting := p.ownEntry(); !waiting {
 		if err := s.gate.Enter(overload.Arrival, r.address); err != nil {
 			return err
 		}
@@ -236,7 +236,7 @@ func (s *Server) joinForm(r *request) error {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
 		return s.mailSignInLink(r)
 	}
-	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Work: p.PostFormValue("work"), Delay: p.PostFormValue("delay")}}
+	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Nonce: p.PostFormValue("work"), WaitToken: p.PostFormValue("delay")}}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
 		in.Captcha = cmp.Or(in.Captcha, r.PostFormValue(field))
 	}
@@ -246,7 +246,7 @@ func (s *Server) joinForm(r *request) error {
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	status, changed, err := s.advance(r, &q)
+	status, changed, err := s.advanceEntry(r, &q)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
@@ -269,17 +269,17 @@ func (s *Server) joinByForm(r *request, in *joinQueueRequest) (queueEntry, error
 		return q, err
 	}
 	s.setCodeCookie(r, in.Code)
-	if q.text == "" || !known {
-		q.text = s.issueToken(r, &q)
+	if q.tokenText == "" || !known {
+		q.tokenText = s.issueToken(r, &q)
 	}
-	if q.joined {
-		s.mailRecoveryLink(r, &q, q.text)
+	if q.justCreated {
+		s.mailRecoveryLink(r, &q, q.tokenText)
 	}
 	return q, nil
 }
 
 func (s *Server) leaveForm(p *pageRequest) error {
-	if q, ok := p.currentEntry(); ok {
+	if q, ok := p.renewedEntry(); ok {
 		if err := s.leave(p.request, &q); err != nil {
 			return p.redirectError(err, "/queue")
 		}
@@ -292,18 +292,18 @@ func (s *Server) leaveForm(p *pageRequest) error {
 // delayPage lets browsers without JavaScript join by waiting instead of solving the proof of work. The first visit
 // starts the delay. When it is over, the page reloads itself and joins.
 func (s *Server) delayPage(p *pageRequest) error {
-	in := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Delay: p.FormValue("t")}}
+	in := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: p.FormValue("t")}}
 	q, _, err := s.identifyJoiner(p.request, &in)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	left, valid := p.event.Challenger.CheckDelay(q.token.Key, in.Delay, s.now())
+	left, valid := p.event.Challenger.CheckWaitToken(q.token.Key, in.WaitToken, s.now())
 	if !valid {
-		c := p.event.Challenger.New(&p.event.Spec().Queue, q.token.Key, s.now())
-		if c.Delay == "" {
+		c := p.event.Challenger.Issue(&p.event.Spec().Queue, q.token.Key, s.now())
+		if c.WaitToken == "" {
 			return p.redirect("/queue")
 		}
-		return p.redirect("/delay?" + url.Values{"t": {c.Delay}}.Encode())
+		return p.redirect("/delay?" + url.Values{"t": {c.WaitToken}}.Encode())
 	}
 	if wait, ok := s.delayedJoins.Check(p.address); !ok {
 		left = max(left, wait)
@@ -332,11 +332,11 @@ func (s *Server) drawPage(p *pageRequest) error {
 	if d == nil {
 		return apierror.NotFound("draw: this event has not published a commitment")
 	}
-	v := page.DrawView{Frame: p.frame, Event: p.head(), Draw: *d, RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw"}
+	v := page.DrawView{Frame: p.frame, Event: p.eventHead(), Draw: *d, RecordURL: "/api/v1/events/" + p.event.Ref.Name + "/draw"}
 	for _, limit := range drawCaveats {
 		v.Limits = append(v.Limits, p.locale.Text(limit))
 	}
-	if q, ok := p.entry(); ok {
+	if q, ok := p.ownEntry(); ok {
 		v.Own = &page.OwnEntry{Number: uint32(q.token.Number), Key: hex.EncodeToString(q.token.Key[:]), Path: hexHashes(q.token.Proof)}
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })

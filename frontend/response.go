@@ -123,7 +123,7 @@ func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 			body.Message = internalMessage
 		}
 		if body.RetryAfterMs == 0 && (status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests) {
-			body.RetryAfterMs = retryDefault.Milliseconds()
+			body.RetryAfterMs = retryAfterDefault.Milliseconds()
 		}
 		return status, body
 	}
@@ -229,12 +229,12 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 // pageRequest is a request for an HTML page, with the state needed to render it.
 type pageRequest struct {
 	*request
-	s      *Server
-	locale *locale.Locale
-	view   eventcache.View // zero if the page does not belong to an event
-	frame  page.Frame
-	policy page.PolicyOptions
-	isNew  bool // first visit: the browser sent no identifying cookie, so it has no hold
+	s            *Server
+	locale       *locale.Locale
+	view         eventcache.View // zero if the page does not belong to an event
+	frame        page.Frame
+	policy       page.PolicyOptions
+	isFirstVisit bool // first visit: the browser sent no identifying cookie, so it has no hold
 }
 
 // pageRequest collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
@@ -244,14 +244,14 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 	if r.event != nil {
 		p.view = r.event.View(s.now())
 	}
-	p.isNew = !r.visitor.hasSecret && r.visitor.account.kind == command.Anonymous
+	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == command.Anonymous
 	s.ensureSecret(r)
 	nonce := rand.Text()
 	p.frame = page.Frame{Locale: p.locale, Languages: s.languages(r), Nonce: nonce, CSRF: s.csrf(&p.visitor), Notice: s.takeNotice(r)}
 	if r.URL.Query().Has(languageField) {
 		s.setCookie(r.w, cookieLanguage, p.locale.Tag, visitorLife)
 	}
-	if back, err := s.returnAddress(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
+	if back, err := s.redirectTarget(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
 		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
 	}
 	p.policy = page.PolicyOptions{Nonce: nonce, Ancestors: s.cfg.Origins}
@@ -376,9 +376,9 @@ func (s *Server) errorPage(r *request, status int, body errorBody) error {
 	return p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
 }
 
-// returnAddress validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL of
+// redirectTarget validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL of
 // a configured origin.
-func (s *Server) returnAddress(to string) (string, error) {
+func (s *Server) redirectTarget(to string) (string, error) {
 	if to == "" {
 		return "/", nil
 	}

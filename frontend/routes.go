@@ -59,11 +59,11 @@ func (s *Server) apiRoutes() []route {
 		{"GET /api/v1/orders/{order}/tickets", overload.Buyer, s.withOrder(s.getTickets)},
 		{"POST /api/v1/orders/{order}/pay", overload.Buyer, s.withOrder(s.payAgain)},
 		{"POST /api/v1/orders/{order}/confirm", overload.Buyer, s.withOrder(s.getRepaymentStatus)},
-		{"POST /api/v1/login/device", overload.Staff, login(s, (*staff.Service).BeginDevice)},
-		{"POST /api/v1/login/device/session", overload.Staff, login(s, (*staff.Service).FinishDevice)},
-		{"POST /api/v1/login/mail", overload.Staff, login(s, (*staff.Service).BeginMail)},
-		{"POST /api/v1/login/mail/session", overload.Staff, login(s, (*staff.Service).FinishMail)},
-		{"POST /api/v1/login/token", overload.Staff, login(s, (*staff.Service).Token)},
+		{"POST /api/v1/login/device", overload.Staff, loginStep(s, (*staff.Service).BeginDevice)},
+		{"POST /api/v1/login/device/session", overload.Staff, loginStep(s, (*staff.Service).FinishDevice)},
+		{"POST /api/v1/login/mail", overload.Staff, loginStep(s, (*staff.Service).BeginMail)},
+		{"POST /api/v1/login/mail/session", overload.Staff, loginStep(s, (*staff.Service).FinishMail)},
+		{"POST /api/v1/login/token", overload.Staff, loginStep(s, (*staff.Service).Token)},
 	}
 }
 
@@ -194,7 +194,7 @@ func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	// The URL of an order page contains a secret token, so it must not reach other sites in the Referer header.
 	h.Set("Referrer-Policy", "same-origin")
-	if s.cfg.secure() {
+	if s.cfg.usesHTTPS() {
 		h.Set("Strict-Transport-Security", "max-age=31536000")
 	}
 	if !isPage(r) {

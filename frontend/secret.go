@@ -21,11 +21,11 @@ import (
 // them, one for each purpose and event. The newest secret signs, and all secrets verify, so a secret can be replaced
 // while visitors wait and buy. Secrets never appear in logs, errors or responses. Secrets is safe for concurrent use.
 type Secrets struct {
-	set func() *secretfile.Set
+	current func() *secretfile.Set
 
-	mu      sync.RWMutex // guards the fields below
-	from    *secretfile.Set
-	derived map[keyID]derivedKeys
+	mu          sync.RWMutex // guards the fields below
+	derivedFrom *secretfile.Set
+	derived     map[keyID]derivedKeys
 }
 
 type keyID struct {
@@ -36,7 +36,7 @@ type keyID struct {
 // derivedKeys holds the keys for one purpose, one key per cluster secret. Both lists contain the same keys, and differ
 // in which comes first and is therefore used for signing. In "newest", it is the newest key. In "before", it is the
 // second newest; this list is used until a new secret has had time to reach all frontends.
-type derivedKeys struct{ newest, before mac.Keys }
+type derivedKeys struct{ newestFirst, previousFirst mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.
 const SecretEnv = "HOLDFAST_SECRET"
@@ -44,18 +44,18 @@ const SecretEnv = "HOLDFAST_SECRET"
 // NewSecrets returns Secrets for a fixed list of secrets, oldest first.
 func NewSecrets(secrets ...secretfile.Secret) *Secrets {
 	set := &secretfile.Set{Secrets: secrets}
-	return &Secrets{set: func() *secretfile.Set { return set }}
+	return &Secrets{current: func() *secretfile.Set { return set }}
 }
 
 // ReadSecrets reads the cluster secrets from a file, and again when the file changes; see package secretfile. Without a file
 // they come from HOLDFAST_SECRET.
 func ReadSecrets(path string, log *slog.Logger) (*Secrets, error) {
 	set, err := secretfile.Open(path, SecretEnv, "secret-file", log)
-	return &Secrets{set: set}, err
+	return &Secrets{current: set}, err
 }
 
 // Set returns the secrets themselves, from which package person derives its keys.
-func (s *Secrets) Set() *secretfile.Set { return s.set() }
+func (s *Secrets) Set() *secretfile.Set { return s.current() }
 
 // purpose says what a derived key is for.
 type purpose string
@@ -79,38 +79,38 @@ const (
 func (s *Secrets) keys(p purpose, event holdfast.EventID) mac.Keys {
 	set, keys := s.derivedKeys(keyID{p, event})
 	if set.ActiveIndex(time.Now()) < len(set.Secrets)-1 {
-		return keys.before
+		return keys.previousFirst
 	}
-	return keys.newest
+	return keys.newestFirst
 }
 
 // oldestKey returns the key derived from the oldest secret, which stays the same when a newer secret is added. It is
 // for values that must never change, such as ticket codes and the queue keys of accounts.
 func (s *Secrets) oldestKey(p purpose, event holdfast.EventID) []byte {
 	_, keys := s.derivedKeys(keyID{p, event})
-	return keys.newest[len(keys.newest)-1]
+	return keys.newestFirst[len(keys.newestFirst)-1]
 }
 
 func (s *Secrets) derivedKeys(id keyID) (*secretfile.Set, derivedKeys) {
-	set := s.set()
+	set := s.current()
 	s.mu.RLock()
 	keys, known := s.derived[id]
-	known = known && s.from == set
+	known = known && s.derivedFrom == set
 	s.mu.RUnlock()
 	if known {
 		return set, keys
 	}
 	keys = derivedKeys{}
 	for _, secret := range set.Secrets {
-		keys.newest = append(mac.Keys{deriveKey(secret, id)}, keys.newest...)
+		keys.newestFirst = append(mac.Keys{deriveKey(secret, id)}, keys.newestFirst...)
 	}
-	if keys.before = keys.newest; len(keys.newest) > 1 {
-		keys.before = append(mac.Keys{keys.newest[1], keys.newest[0]}, keys.newest[2:]...)
+	if keys.previousFirst = keys.newestFirst; len(keys.newestFirst) > 1 {
+		keys.previousFirst = append(mac.Keys{keys.newestFirst[1], keys.newestFirst[0]}, keys.newestFirst[2:]...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.from != set {
-		s.from, s.derived = set, map[keyID]derivedKeys{}
+	if s.derivedFrom != set {
+		s.derivedFrom, s.derived = set, map[keyID]derivedKeys{}
 	}
 	s.derived[id] = keys // this cache needs no eviction: it has one entry per purpose and event
 	return set, keys

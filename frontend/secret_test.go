@@ -27,7 +27,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {
-			c.Secret, c.PublicURL, c.Mail = &Secrets{set: func() *secretfile.Set { return sets[i] }}, "http://shop.test", &mailbox{}
+			c.Secret, c.PublicURL, c.Mail = &Secrets{current: func() *secretfile.Set { return sets[i] }}, "http://shop.test", &mailbox{}
 		})
 	}
 	one, two := serve(0), serve(1)

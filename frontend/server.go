@@ -54,21 +54,21 @@ import (
 
 // Server is one frontend. Its methods are safe for concurrent use.
 type Server struct {
-	cfg   Config
-	log   *slog.Logger
-	now   func() time.Time
-	pages *page.Pages
-	api   []byte // the OpenAPI document, as JSON
+	cfg         Config
+	log         *slog.Logger
+	now         func() time.Time
+	pages       *page.Pages
+	openAPIJSON []byte // the OpenAPI document, as JSON
 
-	events   *eventcache.Cache
-	beacons  queue.Beacons      // sources of public randomness for the draw
-	keys     *queue.SigningKeys // keys for signing queue tokens; set by Open
-	checkout checkout.Service
+	events        *eventcache.Cache
+	beaconFetcher queue.BeaconFetcher // sources of public randomness for the draw
+	signingKeys   *queue.SigningKeys  // keys for signing queue tokens; set by Open
+	checkout      checkout.Service
 
-	tickets      *ticket.Signer
-	staff        *staff.Service // nil if staff sign-in is disabled
-	mails        chan email
-	findRequests chan findRequest
+	ticketSigner  *ticket.Signer
+	staff         *staff.Service // nil if staff sign-in is disabled
+	mailQueue     chan email
+	orderSearches chan orderSearch
 
 	oidc          atomic.Pointer[oidcProvider] // nil until first used
 	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
@@ -93,8 +93,8 @@ type Server struct {
 	waitlistJoins   *overload.NetworkBuckets
 	wrongCodes      *overload.NetworkBuckets // wrong guesses of access and promotion codes
 	unusedLinks     *overload.NetworkBuckets // sign-in links that are mailed but not used
-	streamUsage     overload.Usage           // open streams
-	holds           *overload.Holds          // held seats and failed payments
+	streamUsage     overload.NetworkUsage    // open streams
+	holds           *overload.HoldLimiter    // held seats and failed payments
 
 	// Other limits.
 	perBuyer *overload.Buckets[holdfast.BuyerID] // requests of one buyer
@@ -102,50 +102,50 @@ type Server struct {
 	joins    *overload.Buckets[struct{}]         // joins of all visitors together
 	credited *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
 
-	ctx      context.Context // cancelled by Close
-	cancel   context.CancelFunc
-	handlers handlers
-	wg       sync.WaitGroup // tracks background goroutines
-	draining atomic.Bool    // the server is about to stop
-	served   chan error     // delivers the error that stopped the HTTP server: see Failed
+	ctx         context.Context // cancelled by Close
+	cancel      context.CancelFunc
+	handlers    handlerCounter
+	wg          sync.WaitGroup // tracks background goroutines
+	draining    atomic.Bool    // the server is about to stop
+	serveResult chan error     // delivers the error that stopped the HTTP server: see Failed
 }
 
-// handlers counts the running HTTP handlers. Close waits for them first, since they can start background work.
-type handlers struct {
-	mu      sync.Mutex // guards the fields below
-	running int
-	ended   chan struct{} // nil until Close; closed when the last handler has ended
+// handlerCounter counts the running HTTP handlers. Close waits for them first, since they can start background work.
+type handlerCounter struct {
+	mu       sync.Mutex // guards the fields below
+	running  int
+	allEnded chan struct{} // nil until Close; closed when the last handler has ended
 }
 
 // enter reports whether a handler may run. If so, the handler must call leave when it ends.
-func (h *handlers) enter() bool {
+func (h *handlerCounter) enter() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.ended == nil {
+	if h.allEnded == nil {
 		h.running++
 	}
-	return h.ended == nil
+	return h.allEnded == nil
 }
 
-func (h *handlers) leave() {
+func (h *handlerCounter) leave() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running--; h.running == 0 && h.ended != nil {
-		close(h.ended)
+	if h.running--; h.running == 0 && h.allEnded != nil {
+		close(h.allEnded)
 	}
 }
 
 // close rejects new handlers and waits for the running ones to finish, up to the given timeout.
-func (h *handlers) close(timeout time.Duration) error {
+func (h *handlerCounter) close(timeout time.Duration) error {
 	h.mu.Lock()
-	if h.ended == nil {
-		if h.ended = make(chan struct{}); h.running == 0 {
-			close(h.ended)
+	if h.allEnded == nil {
+		if h.allEnded = make(chan struct{}); h.running == 0 {
+			close(h.allEnded)
 		}
 	}
 	h.mu.Unlock()
 	select {
-	case <-h.ended:
+	case <-h.allEnded:
 		return nil
 	case <-time.After(timeout):
 		return errors.New("requests are still running, although their connections are closed")
@@ -164,13 +164,13 @@ type metrics struct {
 // externalServices limit how many requests wait for each external service. The limits are far below InFlightMax, so
 // that a slow service does not block other requests.
 type externalServices struct {
-	max                                         int64
-	payments, webhooks, signIn, captcha, mailer *overload.Service
+	callsMax                                    int64
+	payments, webhooks, signIn, captcha, mailer *overload.ServiceLimiter
 }
 
 // all returns the services that are configured.
-func (o *externalServices) all() []*overload.Service {
-	return slices.DeleteFunc([]*overload.Service{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.Service) bool { return s == nil })
+func (o *externalServices) all() []*overload.ServiceLimiter {
+	return slices.DeleteFunc([]*overload.ServiceLimiter{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.ServiceLimiter) bool { return s == nil })
 }
 
 type oidcProvider struct {
@@ -194,8 +194,8 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 
 type email struct{ to, subject, text string }
 
-// findRequest asks for the order links of a mail address. The mail uses the language of the requesting page.
-type findRequest struct {
+// orderSearch asks for the order links of a mail address. The mail uses the language of the requesting page.
+type orderSearch struct {
 	address string
 	locale  *locale.Locale
 }
@@ -206,8 +206,8 @@ func (s *Server) limitExceeded(wait time.Duration, message string) error {
 	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
 }
 
-// retryDefault is the Retry-After delay for errors that do not specify one.
-const retryDefault = time.Second
+// retryAfterDefault is the Retry-After delay for errors that do not specify one.
+const retryAfterDefault = time.Second
 
 // Errors that originate in the frontend rather than in the cluster.
 var (
@@ -215,5 +215,5 @@ var (
 	errTokenExpired = apierror.New(http.StatusUnauthorized, "token_expired", "the queue token has expired; you keep your position: join again with this token to get a new one for the same entry")
 	errFormForged   = &apierror.Error{Status: http.StatusForbidden, Code: "csrf", Field: "csrf", Message: "the form is too old or was not made by this site; nothing was changed: load the page again"}
 	errOrigin       = &apierror.Error{Status: http.StatusForbidden, Code: "cross_origin", Field: "origin", Message: "the request was sent by another site's page; nothing was changed"}
-	errDraining     = &apierror.Error{Status: http.StatusServiceUnavailable, Code: apierror.Draining, RetryAfter: retryDefault, Message: "this server is about to stop; nothing was changed: ask again, and another server answers"}
+	errDraining     = &apierror.Error{Status: http.StatusServiceUnavailable, Code: apierror.Draining, RetryAfter: retryAfterDefault, Message: "this server is about to stop; nothing was changed: ask again, and another server answers"}
 )

@@ -43,7 +43,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 		joined[b] = b.join(s)
 	}
 	g.cluster.AdvanceQueue(g.event, 4)
-	var d queue.Document
+	var d queue.StatusDocument
 	until(t, "both frontends know of the call", func() bool {
 		a := newBrowser(t).api(s, "GET", path, nil)
 		wantShared(t, a)
@@ -54,7 +54,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 		key, _ := hex.DecodeString(entry.Key)
 		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
 		o, told := d.Outlook(position), b.poll(s)
-		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.Called != (told.State == "admitted") {
+		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.TurnHasCome != (told.State == "admitted") {
 			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
 		}
 	}
@@ -85,7 +85,7 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	now := time.Now()
 	s := g.serve(func(c *Config) { c.Now = func() time.Time { return now } })
-	for range httpcache.RushPerSecond {
+	for range httpcache.SpikeRequestsPerSecond {
 		if h := newBrowser(t).get(s, "/e/evening").header; h.Get("Cache-Control") != "no-store" {
 			t.Fatalf("without a rush: %v", h)
 		}
@@ -119,11 +119,11 @@ func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
 		c.Now = func() time.Time { return began.Add(time.Duration(seconds.Load()) * time.Second) }
 	})
 	open := func() answer { return newBrowser(t).get(s, "/e/evening") }
-	for range httpcache.RushPerSecond + 1 {
+	for range httpcache.SpikeRequestsPerSecond + 1 {
 		open()
 	}
 	seconds.Store(50)
-	for range httpcache.RushPerSecond + 1 {
+	for range httpcache.SpikeRequestsPerSecond + 1 {
 		newBrowser(t).join(s)
 	}
 	seconds.Store(100)
@@ -177,7 +177,7 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	s := g.serve(func(c *Config) { c.Limits.PollsPerSecond = 800 })
 	// Half of a queue's share goes to the back: 100 and 300 polls a second. So every visitor polls every 10 s.
 	until(t, "both queues have the same interval", func() bool {
-		var evening, matinee queue.Document
+		var evening, matinee queue.StatusDocument
 		newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).into(&evening)
 		newBrowser(t).api(s, "GET", "/api/v1/events/matinee/queue", nil).want(200).into(&matinee)
 		return evening.PollMaxMs == 10_000 && matinee.PollMaxMs == 10_000

@@ -53,9 +53,9 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	}
 	var shows []page.ListedShow
 	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *command.EventSpec { return &v.Event.Spec }) {
-		listed := page.ListedShow{EventHead: p.headOf(&dates[0].Event.Spec)}
+		listed := page.ListedShow{EventHead: p.eventHeadOf(&dates[0].Event.Spec)}
 		for _, v := range dates {
-			date := page.ListedEvent{EventHead: p.headOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
+			date := page.ListedEvent{EventHead: p.eventHeadOf(&v.Event.Spec), Sale: saleOf(v, p.s.now())}
 			for i, tier := range v.Event.Spec.Tiers {
 				price, first := v.Event.FullPrice(holdfast.TierIndex(i), 0), date.From.Currency == ""
 				if !tier.Extra && !tier.Removed && (first || price.AmountMinor < date.From.AmountMinor) {
@@ -87,7 +87,7 @@ func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 }
 
 func (s *Server) eventPage(r *request) error {
-	if isNewcomer(r) && r.event.Arrivals.Count(s.now()) {
+	if isNewcomer(r) && r.event.ArrivalSpike.Record(s.now()) {
 		r.w.Header().Set("Vary", "Cookie, Accept-Language")
 		return s.sharedPage(r, "", s.locale(r), (*pageRequest).writeEvent)
 	}
@@ -108,21 +108,21 @@ func (p *pageRequest) writeEvent(w io.Writer) error {
 	spec := &p.view.Event.Spec
 	d := &spec.Details
 	v := page.EventView{Ends: eventinfo.TimeOfDay(d.Ends, spec), Performers: d.Performers, ContactName: d.Contact.Name, ContactMail: d.Contact.Mail,
-		Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
+		Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), HasQueue: spec.Queue.Enabled, PerBuyer: int(spec.Rules.SeatsPerBuyer),
 		PerHold: p.seatsPerHold(), Draw: p.drawFacts()}
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)
 	}
 	v.Structured, v.OtherDates = p.structuredData(), p.otherDates()
-	if q, ok := p.entry(); ok && v.HasQueue {
+	if q, ok := p.ownEntry(); ok && v.HasQueue {
 		v.InQueue = true
 		v.Admitted = q.token.Status(p.view.Queue).State == holdfast.EntryAdmitted
 	} else if v.HasQueue {
-		v.Join = p.join()
+		v.Join = p.joinFormView()
 	}
 	v.Phases, v.NeedsCode, v.Extras = p.phases(), p.needsCode(), p.extras(nil)
 	if h, ok := p.openHold(); ok {
-		v.Hold = p.hold(h)
+		v.Hold = p.holdView(h)
 	}
 	v.Frame = p.frame
 	return p.s.pages.Event(w, v)
@@ -187,22 +187,22 @@ func (s *Server) codeForm(p *pageRequest) error {
 
 func (s *Server) seatsPage(p *pageRequest) error {
 	spec := &p.view.Event.Spec
-	v := page.SeatsView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
+	v := page.SeatsView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(), Sections: p.sections(), Shapes: p.shapes(), Revision: p.view.Revision,
 		PerHold: p.seatsPerHold(), RemainingLimit: -1, AcceptsCode: len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1), Accessible: spec.Accessible.Allocation != holdfast.Public, Request: seatRequest(p.request)}
 	v.AcceptsCode = v.AcceptsCode || slices.ContainsFunc(spec.Prices.Types, func(t command.PriceType) bool {
 		return t.NeedsCode && !t.Removed
 	})
 	if spec.Queue.Enabled {
 		v.ReadOnly = true
-		if q, ok := p.currentEntry(); ok {
-			status, err := p.status(&q)
+		if q, ok := p.renewedEntry(); ok {
+			status, err := p.entryStatus(&q)
 			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
 				v.ReadOnly, v.SessionRemainingMs = false, status.Remaining.Milliseconds()
 			}
 		}
 	}
 	if h, ok := p.openHold(); ok {
-		v.Hold = p.hold(h)
+		v.Hold = p.holdView(h)
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
 }
@@ -219,8 +219,8 @@ func seatRequest(r *request) page.SeatRequest {
 	return v
 }
 
-// bestForm reads the submitted form for the best available seats.
-func bestForm(r *request) bestRequest {
+// readBestSeatsForm reads the submitted form for the best available seats.
+func readBestSeatsForm(r *request) bestRequest {
 	number := func(field string) *int {
 		if n, err := strconv.Atoi(r.PostFormValue(field)); err == nil {
 			return &n
@@ -237,7 +237,7 @@ func bestForm(r *request) bestRequest {
 // holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,
 // or the whole event, has no numbered seats. Otherwise it asks for the best available seats.
 func (p *pageRequest) holdFormRequest() *createHoldRequest {
-	best, code := bestForm(p.request), p.PostFormValue("code")
+	best, code := readBestSeatsForm(p.request), p.PostFormValue("code")
 	sections := p.view.Event.Spec.Sections
 	section, general := 0, !slices.ContainsFunc(sections, func(s command.Section) bool { return !s.General() })
 	if best.Section != nil {
@@ -298,7 +298,7 @@ var pageOrderStates = map[holdfast.OrderState]page.OrderState{holdfast.OrderCapt
 
 func (s *Server) orderPage(r *request, order client.Order) error {
 	p := s.pageRequest(r)
-	v := page.OrderView{Frame: p.frame, Event: p.head(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
+	v := page.OrderView{Frame: p.frame, Event: p.eventHead(), Order: order.ID, State: pageOrderStates[order.State], Total: order.Amount,
 		Refunded: p.money(promisedRefunds(order, &p.view.Event.Spec)), FailedRefund: p.money(failedRefunds(order)), BoughtMs: order.SoldAt.UnixMilli(),
 		LineItems: p.lineItems(checkout.LineItems(p.view.Event, order.LineItems, order.Seats, order.Prices, order.Amount))}
 	if order.Disputed {
@@ -310,8 +310,8 @@ func (s *Server) orderPage(r *request, order client.Order) error {
 	if h, err := s.checkout.UnpaidHold(r.Context(), r.event, order); err == nil {
 		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
-	v.Return, v.ReturnUntil = p.returnOffer(order)
-	if s.mailsOrders(r.event) {
+	v.Return, v.ReturnUntil = p.returnForm(order)
+	if s.canMailTickets(r.event) {
 		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
 	}
 	tickets, err := s.ticketsOf(&p.view, order)
@@ -332,7 +332,7 @@ func (s *Server) orderPage(r *request, order client.Order) error {
 
 func (s *Server) findPage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error {
-		return s.pages.Find(w, page.FindView{Frame: p.frame, NoMail: !s.findsOrders()})
+		return s.pages.Find(w, page.FindView{Frame: p.frame, NoMail: !s.canFindOrders()})
 	})
 }
 

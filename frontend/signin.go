@@ -86,7 +86,7 @@ func (s *Server) beginOIDC(r *request) error {
 	if err != nil {
 		return err
 	}
-	to, err := s.returnAddress(r.FormValue("to"))
+	to, err := s.redirectTarget(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (s *Server) signInByAssertion(r *request) error {
 	if err != nil {
 		return err
 	}
-	to, err := s.returnAddress(r.FormValue("to"))
+	to, err := s.redirectTarget(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
@@ -263,15 +263,15 @@ func (s *Server) confirmPage(r *request, v page.ConfirmView) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// normalAddress normalizes a mail address for comparison.
-func normalAddress(address string) string { return strings.ToLower(strings.TrimSpace(address)) }
+// normalizeAddress normalizes a mail address for comparison.
+func normalizeAddress(address string) string { return strings.ToLower(strings.TrimSpace(address)) }
 
 const mailLinkLife = 30 * time.Minute
 
 // signInLink returns a link that signs in the owner of a mail address. It works once, and only in the browser that
 // requested it, which has the secret in a cookie.
 func (s *Server) signInLink(address, to string, secret []byte) string {
-	a := s.newAccount(command.ByLink, normalAddress(address))
+	a := s.newAccount(command.ByLink, normalizeAddress(address))
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.now().Add(mailLinkLife).Unix())), a.hash[:]...)
 	b = s.cfg.Secret.keys(forMailLinks, 0).Append(b, b, secret)
 	return s.cfg.PublicURL + "/signin/link?" + url.Values{"t": {b64.EncodeToString(b)}, "m": {s.encryptAddress(a, address)}, "to": {to}}.Encode()
@@ -301,7 +301,7 @@ func (s *Server) mailSignInLink(r *request) error {
 	if err != nil {
 		return err
 	}
-	to, err := s.returnAddress(r.FormValue("to"))
+	to, err := s.redirectTarget(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
@@ -349,7 +349,7 @@ func (s *Server) readSignInLink(r *request) (a account, bound, ok bool) {
 // signInByLink signs in a visitor who opened a mailed link. Links mailed by older releases are not bound to a browser,
 // so for those it first shows a confirmation page.
 func (s *Server) signInByLink(r *request) error {
-	to, err := s.returnAddress(r.FormValue("to"))
+	to, err := s.redirectTarget(r.FormValue("to"))
 	if err != nil {
 		return err
 	}
@@ -381,8 +381,8 @@ func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to
 
 // The remaining handlers are for an organizer's staff.
 
-// login returns the handler for one step of the staff sign-in.
-func login[In, Out any](s *Server, step func(*staff.Service, context.Context, *In) (Out, error)) handler {
+// loginStep returns the handler for one step of the staff sign-in.
+func loginStep[In, Out any](s *Server, step func(*staff.Service, context.Context, *In) (Out, error)) handler {
 	return func(r *request) error {
 		var in In
 		err := s.staff.Available()

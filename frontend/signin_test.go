@@ -363,7 +363,7 @@ drand_relays: [https://relay.example.org]
 theme: {name: Town Hall, light: {accent: "#2f4bc0"}}
 limits: {connections: 7, frontends: 2}
 `))
-	if err != nil || c.OIDC.ClientSecret == "" || len(c.Shops) != 1 || c.Captcha.Class != "h-captcha" ||
+	if err != nil || c.OIDC.ClientSecret == "" || len(c.Shops) != 1 || c.Captcha.CSSClass != "h-captcha" ||
 		c.Theme.Light.Accent != "#2f4bc0" || len(c.DrandRelays) != 1 || c.Limits.ConnsMax != 7 || c.Limits.Frontends != 2 {
 		t.Errorf("%+v, %v", c, err)
 	}

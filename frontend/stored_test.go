@@ -142,7 +142,7 @@ func storedBrowser(b byte) string {
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
-	code := s.tickets.Code(ticket.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
+	code := s.ticketSigner.Code(ticket.Ticket{Event: 1, Order: storedOrder(0), Seat: 20})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
 	browser, hold := storedBrowser(7), "hf_hold="+holdName(1, storedOrder(0).Hold())
 	return []storedRequest{
@@ -158,7 +158,7 @@ func ordersStored(s *testFrontend) []storedRequest {
 // and in the Authorization header.
 func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedRequest {
 	place := func(event holdfast.EventID, issued time.Time) string {
-		tk := queue.Token{Event: event, Position: queue.AsDrawn, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
+		tk := queue.Token{Event: event, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: holdfast.QueueKey(f.PlaceKey)}
 		return tk.Issue(s.cfg.Secret.keys(forQueueTokens, event), by, issued)
 	}
 	link := "/e/crowd/line?place=" + place(3, f.At.Add(-24*time.Hour))
@@ -195,12 +195,12 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
-	rules, c := command.QueueRules{Challenge: command.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, Keys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
+	rules, c := command.QueueRules{Challenge: command.ChallengeWork, WorkBits: 8}, queue.Challenger{Event: 2, MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) }}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
-	value := c.New(&rules, annKey, at).Value
+	value := c.Issue(&rules, annKey, at).Value
 	work := fmt.Sprintf(`{"challenge":%q,"work":%q}`, value, solve(value, 8))
-	delay := fmt.Sprintf(`{"delay":%q}`, c.New(&rules, bobKey, at.Add(-11*time.Second)).Delay)
+	delay := fmt.Sprintf(`{"delay":%q}`, c.Issue(&rules, bobKey, at.Add(-11*time.Second)).WaitToken)
 	signIn := []byte(fmt.Sprintf("state\nnonce\nverifier\n%d\n/", at.Add(signInLife).Unix()))
 	signIn = s.cookieKeys().Append(signIn, []byte("sign in"), signIn)
 	const look = "/internal/payments/look"

@@ -22,8 +22,8 @@ import (
 const (
 	// streamPause is the minimum time between two writes to one stream; changes in between are combined.
 	streamPause = 250 * time.Millisecond
-	// streamCheck is how often an idle stream checks whether the states of the sale and the queue have changed.
-	streamCheck = time.Second
+	// streamCheckInterval is how often an idle stream checks whether the states of the sale and the queue have changed.
+	streamCheckInterval = time.Second
 	// streamKeepAlive is how often an idle stream writes something, so that proxies keep it open.
 	streamKeepAlive = 15 * time.Second
 	// streamWriteTimeout is how long a write to a slow browser may block.
@@ -33,18 +33,18 @@ const (
 	streamLife = 15 * time.Minute
 )
 
-// seatsEvent is the message that reports seat changes. Each element of Seats is a seat index and its new state, oldest
+// seatsMessage is the message that reports seat changes. Each element of Seats is a seat index and its new state, oldest
 // change first.
-type seatsEvent struct {
+type seatsMessage struct {
 	Revision holdfast.Revision `json:"revision"`
 	Seats    [][2]uint32       `json:"seats"`
 }
 
-type saleEvent struct {
+type saleMessage struct {
 	Sale string `json:"sale"`
 }
 
-type resetEvent struct {
+type resetMessage struct {
 	Revision holdfast.Revision `json:"revision"`
 }
 
@@ -71,9 +71,9 @@ func (s *Server) streamEvent(r *request) error {
 	r.w.WriteHeader(http.StatusOK)
 	// An open stream does not count toward the limit on requests in flight; streams are limited separately.
 	defer s.gate.Suspend(r.address)()
-	st := &stream{s: s, event: event, control: http.NewResponseController(r.w), w: r.w, at: after, seats: r.FormValue("seats") != "no"}
+	st := &stream{s: s, event: event, control: http.NewResponseController(r.w), w: r.w, sentRevision: after, sendsSeats: r.FormValue("seats") != "no"}
 	if !resumes {
-		_, st.at, _, _ = event.ChangesSince(0)
+		_, st.sentRevision, _, _ = event.ChangesSince(0)
 	}
 	st.run(r)
 	return nil
@@ -93,27 +93,27 @@ func lastRevision(r *request) (holdfast.Revision, bool, error) {
 }
 
 type stream struct {
-	s       *Server
-	event   *eventcache.Event
-	w       http.ResponseWriter
-	control *http.ResponseController
-	at      holdfast.Revision // the last revision that was sent
-	seats   bool              // whether to send seat changes
-	sale    string            // the last sale state sent
-	queue   queueResponse     // the last queue state sent
-	buf     []byte
+	s            *Server
+	event        *eventcache.Event
+	w            http.ResponseWriter
+	control      *http.ResponseController
+	sentRevision holdfast.Revision // the last revision that was sent
+	sendsSeats   bool              // whether to send seat changes
+	sentSale     string            // the last sale state sent
+	sentQueue    queueResponse     // the last queue state sent
+	buf          []byte
 }
 
 func (st *stream) run(r *request) {
-	end, tick := time.After(streamLife), time.Tick(streamCheck)
+	end, tick := time.After(streamLife), time.Tick(streamCheckInterval)
 	st.buf = append(st.buf, ": stream\nretry: 2000\n\n"...)
 	wrote := st.s.now()
 	for first := true; !st.s.draining.Load(); first = false {
-		changes, current, next, ok := st.event.ChangesSince(st.at)
+		changes, current, next, ok := st.event.ChangesSince(st.sentRevision)
 		st.addState(first)
 		if !ok {
-			st.add("reset", current, resetEvent{current})
-			st.at = current
+			st.add("reset", current, resetMessage{current})
+			st.sentRevision = current
 		}
 		st.addSeats(changes)
 		if len(st.buf) == 0 && st.s.now().Sub(wrote) >= streamKeepAlive {
@@ -145,26 +145,26 @@ func (st *stream) run(r *request) {
 // buffers them even if they are unchanged.
 func (st *stream) addState(both bool) {
 	v := st.event.Summary(st.s.now())
-	if sale := v.Sale.String(); both || sale != st.sale {
-		st.sale = sale
-		st.add("sale", st.at, saleEvent{sale})
+	if sale := v.Sale.String(); both || sale != st.sentSale {
+		st.sentSale = sale
+		st.add("sale", st.sentRevision, saleMessage{sale})
 	}
-	if q := newQueueResponse(&v); both || q != st.queue {
-		st.queue = q
-		st.add("queue", st.at, q)
+	if q := newQueueResponse(&v); both || q != st.sentQueue {
+		st.sentQueue = q
+		st.add("queue", st.sentRevision, q)
 	}
 }
 
 // addSeats buffers one message that combines all the given seat changes.
 func (st *stream) addSeats(changes []eventcache.Changes) {
-	var e seatsEvent
+	var e seatsMessage
 	for _, c := range changes {
-		st.at = max(st.at, c.Revision)
+		st.sentRevision = max(st.sentRevision, c.Revision)
 		for i, seat := range c.Seats {
 			e.Revision, e.Seats = c.Revision, append(e.Seats, [2]uint32{uint32(seat), uint32(c.States[i])})
 		}
 	}
-	if len(e.Seats) > 0 && st.seats {
+	if len(e.Seats) > 0 && st.sendsSeats {
 		st.add("seats", e.Revision, e)
 	}
 }

@@ -95,7 +95,7 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 		t.Errorf("resumed: %+v", e)
 	}
 	must(t, g.client.PauseSale(t.Context(), g.event))
-	var sale saleEvent
+	var sale saleMessage
 	for sale.Sale != "paused" {
 		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))
 	}

@@ -39,7 +39,7 @@ const waitlistJoinsPerMinute = 10
 // visitor's identity.
 func (s *Server) waitlistVisitor(r *request) (queueEntry, error) {
 	q, err := s.queueEntry(r)
-	if errors.Is(err, errTokenMissing) && q.text == "" {
+	if errors.Is(err, errTokenMissing) && q.tokenText == "" {
 		q.token.Key, err = s.queueKey(r)
 	}
 	return q, err
@@ -63,7 +63,7 @@ func (s *Server) joinWaitlist(r *request) error {
 
 func (s *Server) addToWaitlist(r *request, q *queueEntry,
 	in joinWaitlistRequest) (out waitlistResponse, err error) {
-	ctx, queued := r.Context(), q.text != ""
+	ctx, queued := r.Context(), q.tokenText != ""
 	if queued {
 		if err := s.verifyToken(r, q); err != nil {
 			return out, err
@@ -80,10 +80,10 @@ func (s *Server) addToWaitlist(r *request, q *queueEntry,
 	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
 		return out, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := client.JoinWaitlistRequest{QueueEntryRef: q.ref(r), WithoutEntry: !queued, Count: int(want.Count),
+	join := client.JoinWaitlistRequest{QueueEntryRef: q.entryRef(r), WithoutEntry: !queued, Count: int(want.Count),
 		Tier: want.Tier, Section: want.Section}
 	if !queued || in.Mail != "" {
-		if err := s.addAddress(r, &join, in.Mail); err != nil {
+		if err := s.addMailAddress(r, &join, in.Mail); err != nil {
 			return out, err
 		}
 	}
@@ -132,8 +132,8 @@ func standingSection(spec *command.EventSpec, tier *int) (section *int) {
 	return section
 }
 
-// addAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
-func (s *Server) addAddress(r *request, join *client.JoinWaitlistRequest, address string) error {
+// addMailAddress validates the mail address for waitlist offers, and stores it in join, encrypted.
+func (s *Server) addMailAddress(r *request, join *client.JoinWaitlistRequest, address string) error {
 	if s.cfg.Persons == nil {
 		return errTokenMissing
 	}
@@ -168,7 +168,7 @@ func (s *Server) leaveWaitlist(r *request) error {
 
 // removeFromWaitlist takes the visitor off the waitlist.
 func (s *Server) removeFromWaitlist(r *request, q *queueEntry) error {
-	if q.text != "" {
+	if q.tokenText != "" {
 		if err := s.verifyToken(r, q); err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (s *Server) removeFromWaitlist(r *request, q *queueEntry) error {
 
 // waitlistVisitor is like Server.waitlistVisitor, but for page requests.
 func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
-	if q, ok := p.currentEntry(); ok {
+	if q, ok := p.renewedEntry(); ok {
 		return q, nil
 	}
 	key, err := p.s.queueKey(p.request)
@@ -192,20 +192,20 @@ func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 }
 
 func (s *Server) waitlistPage(p *pageRequest) error {
-	v := page.WaitlistView{Frame: p.frame, Event: p.head(), Sale: p.sale(), Tiers: p.tiers(),
+	v := page.WaitlistView{Frame: p.frame, Event: p.eventHead(), Sale: p.sale(), Tiers: p.tiers(),
 		Sections: p.sections(), PerHold: p.seatsPerHold(),
 		Request: seatRequest(p.request), NeedsMail: s.cfg.Persons != nil}
 	if p.view.Queue != nil {
 		v.Length = int(p.view.Queue.Waitlisted)
 	}
 	q, err := p.waitlistVisitor()
-	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || q.text != "")
-	if err == nil && !p.isNew {
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || q.tokenText != "")
+	if err == nil && !p.isFirstVisit {
 		if known, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = known.Waitlisted, int(known.WaitlistRank), known.Waitlisted
 			if len(known.Holds) > 0 && (known.State == holdfast.EntryOffered || known.Holds[0].IsMailedOffer()) {
 				if h, ok := p.openHold(); ok {
-					v.Offer = p.hold(h)
+					v.Offer = p.holdView(h)
 				}
 			}
 		}
@@ -221,7 +221,7 @@ func (s *Server) waitlistForm(p *pageRequest) error {
 	if p.PostFormValue("action") == "leave" {
 		err = s.removeFromWaitlist(p.request, &q)
 	} else {
-		best := bestForm(p.request)
+		best := readBestSeatsForm(p.request)
 		_, err = s.addToWaitlist(p.request, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
 			Section: best.Section, Mail: p.PostFormValue("mail")})
 	}
@@ -244,7 +244,7 @@ func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string
 
 // offerPage shows a confirmation button instead of accepting the offer, because mail scanners follow links.
 func (s *Server) offerPage(p *pageRequest) error {
-	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.head().Title,
+	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.eventHead().Title,
 		Button: p.locale.Text("Show my offer"), Action: p.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
 			Value: p.FormValue("t")}}}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })

@@ -76,19 +76,19 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
 	old := newBrowser(t).join(one)
-	before := one.keys.Signer().ID
-	one.keys.Rotate(t.Context())
-	if one.keys.Signer().ID == before {
+	before := one.signingKeys.Signer().ID
+	one.signingKeys.Rotate(t.Context())
+	if one.signingKeys.Signer().ID == before {
 		t.Fatal("the key was not renewed")
 	}
 	fresh := newBrowser(t).join(one)
-	g.clock.advance(2 * queue.UnknownKeyReadInterval)
+	g.clock.advance(2 * queue.KeyReloadIntervalMin)
 	for _, s := range []*testFrontend{one, two} {
 		c := s.cachedEvent()
 		for what, text := range map[string]string{"old": old.Token, "new": fresh.Token} {
-			tk, err := queue.OpenToken(text, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+			tk, err := queue.ParseToken(text, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 			if err == nil {
-				err = s.keys.Verify(t.Context(), &tk, text)
+				err = s.signingKeys.Verify(t.Context(), &tk, text)
 			}
 			if err != nil {
 				t.Errorf("signed by the %s key: %v", what, err)
@@ -97,11 +97,11 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	}
 	stranger, _ := queue.NewSigner(g.clock.now())
 	c := two.cachedEvent()
-	tk := queue.Token{Event: c.Ref.ID, Position: queue.AsDrawn, State: queue.TokenWaiting}
+	tk := queue.Token{Event: c.Ref.ID, Position: queue.NotRequeued, State: queue.TokenWaiting}
 	text := tk.Issue(two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
-	opened, err := queue.OpenToken(text, two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+	opened, err := queue.ParseToken(text, two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 	must(t, err)
-	if err := two.keys.Verify(t.Context(), &opened, text); err == nil {
+	if err := two.signingKeys.Verify(t.Context(), &opened, text); err == nil {
 		t.Error("a token of an unpublished key is accepted")
 	}
 }
@@ -116,7 +116,7 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	g.draw()
 	g.cluster.AdvanceQueue(g.event, 1)
 	c := s.cachedEvent()
-	tk, err := queue.OpenToken(p.Token, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+	tk, err := queue.ParseToken(p.Token, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
 	must(t, err)
 	stranger, err := queue.NewSigner(g.clock.now())
 	must(t, err)

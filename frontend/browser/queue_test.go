@@ -87,15 +87,15 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	v.open("/e/" + *event + "/queue")
 	v.eval("load the script", `void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)
-	d := queue.Document{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, Joined: 200_000, CalledUpTo: 9000,
-		CallsMinPerS: 16, CallsMaxPerS: 64, Free: 50_000, Reserved: 3000}
-	d.PlanPolls(queue.PollBudgetDefault, time.Minute, 0)
+	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, Joined: 200_000, CalledUpTo: 9000,
+		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, FreeSeats: 50_000, HeldSeats: 3000}
+	d.SetPollIntervals(queue.PollBudgetDefault, time.Minute, 0)
 	document, err := json.Marshal(d)
 	must(t, err)
 	for i := range 25 {
 		number, key := holdfast.QueueNumber(i*5000), holdfast.QueueKey{byte(i)}
 		position, _ := d.Position(number, key)
-		if o := d.Outlook(position); !o.Called {
+		if o := d.Outlook(position); !o.TurnHasCome {
 			v.eval("compute", fmt.Sprintf(`void m.computePosition({seed: %q, cohort: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
 				d.Seed, d.DrawnEntries, number, key[:], document))
 			v.until(fmt.Sprintf("the browser computes %+v", o), fmt.Sprintf(

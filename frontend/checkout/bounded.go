@@ -15,7 +15,7 @@ import (
 // of them does not keep buyers from paying.
 type Bounded struct {
 	Payments
-	Buyers, Webhooks *overload.Service
+	Buyers, Webhooks *overload.ServiceLimiter
 }
 
 const (
@@ -29,8 +29,8 @@ const (
 func Bound(p Payments, max int64) *Bounded {
 	busy := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_busy", RetryAfter: 3 * time.Second,
 		Message: "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again"}
-	return &Bounded{Payments: p, Buyers: &overload.Service{Name: "payments", Max: max, Timeout: buyerTimeout, Busy: busy},
-		Webhooks: &overload.Service{Name: "payment_webhooks", Max: max/4 + 1, Timeout: webhookTimeout, Busy: busy}}
+	return &Bounded{Payments: p, Buyers: &overload.ServiceLimiter{Name: "payments", CallsMax: max, Timeout: buyerTimeout, ErrBusy: busy},
+		Webhooks: &overload.ServiceLimiter{Name: "payment_webhooks", CallsMax: max/4 + 1, Timeout: webhookTimeout, ErrBusy: busy}}
 }
 
 // Begin creates the provider's payment for an attempt, or returns the existing one.

@@ -125,7 +125,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	if h.State == holdfast.HoldSold {
 		return s.completed(ctx, event, h)
 	}
-	defer event.Checkouts.Record(began)
+	defer event.CheckoutLatencies.Record(began)
 	quote, err := s.Quote(ctx, event, h, details.Promo)
 	p := Payment{Hold: h, Expires: requestedAt.Add(Remaining(h)), Quote: quote}
 	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total,
@@ -184,7 +184,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 // completed returns the Payment of a hold that is sold.
 func (s *Service) completed(ctx context.Context, event *eventcache.Event, h client.Hold) (Payment, error) {
 	order, err := s.Client.GetOrder(ctx, event.Ref, h.ID.Order())
-	items := LineItems(event.Description(), order.LineItems, order.Seats, order.Prices, order.Amount)
+	items := LineItems(event.Settings(), order.LineItems, order.Seats, order.Prices, order.Amount)
 	return Payment{Hold: h, Quote: Quote{LineItems: items, Total: order.Amount}, Order: &order}, err
 }
 
@@ -209,7 +209,7 @@ func (s *Service) prepare(ctx context.Context, event *eventcache.Event, p *Payme
 		}
 	}
 	// Check the details first, so that a request with a mistake cancels nothing.
-	blob, err := s.encryptDetails(ctx, event.Description(), &h, details)
+	blob, err := s.encryptDetails(ctx, event.Settings(), &h, details)
 	if err == nil && replaces {
 		p.Hold, err = s.Client.CancelPaymentBefore(ctx, command.KindBeginPayment, ref)
 	}

@@ -52,7 +52,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 		if promo != "" {
 			return Quote{}, &client.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
 		}
-		return Quote{LineItems: LineItems(event.Description(), nil, h.Seats, h.Prices, h.Amount), Total: h.Amount}, nil
+		return Quote{LineItems: LineItems(event.Settings(), nil, h.Seats, h.Prices, h.Amount), Total: h.Amount}, nil
 	}
 	q := h.Quote
 	if q == nil || promo != "" {
@@ -62,7 +62,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 		}
 		q = &read
 	}
-	quote := Quote{LineItems: LineItems(event.Description(), q.LineItems, h.Seats, h.Prices, q.Total), Total: q.Total}
+	quote := Quote{LineItems: LineItems(event.Settings(), q.LineItems, h.Seats, h.Prices, q.Total), Total: q.Total}
 	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
 		return quote, &client.Refusal{Op: "quote", Outcome: q.Refused}
 	}

@@ -1,7 +1,7 @@
 // Package eventcache caches the cluster's events in a frontend, so that visitors' requests need not read from the
 // cluster.
 //
-// A Directory lists all events. An Event holds the settings, seat states and queue state of one event, and is kept up
+// A EventList lists all events. An Event holds the settings, seat states and queue state of one event, and is kept up
 // to date by a single stream of changes from the cluster (a "watch"). A Cache holds the Events that visitors requested
 // recently.
 package eventcache
@@ -37,10 +37,10 @@ type Config struct {
 }
 
 const (
-	eventsMax = 512
-	// leaderTimeout is the default of Config.LeaderTimeout. A healthy member sends an update every half second, so this
+	eventsMaxDefault = 512
+	// leaderTimeoutDefault is the default of Config.LeaderTimeout. A healthy member sends an update every half second, so this
 	// tolerates one missed update.
-	leaderTimeout = 1200 * time.Millisecond
+	leaderTimeoutDefault = 1200 * time.Millisecond
 	// idleTimeout is how long an event stays in the cache after the last request for it.
 	idleTimeout = 10 * time.Minute
 	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
@@ -50,7 +50,7 @@ const (
 
 // Cache holds the events that visitors requested recently. It is safe for concurrent use.
 type Cache struct {
-	*Directory
+	*EventList
 	cfg Config
 	ctx context.Context // cancelled when the server closes
 	wg  *sync.WaitGroup
@@ -58,13 +58,13 @@ type Cache struct {
 	mu      sync.RWMutex // guards the fields below
 	byName  map[string]*Event
 	byID    map[holdfast.EventID]*Event
-	loading map[string]*load
+	loading map[string]*pendingLoad
 
-	waiting atomic.Int64 // visitors in the queues of all events, counted once a second: see PollShare
+	waitingVisitors atomic.Int64 // visitors in the queues of all events, counted once a second: see PollShare
 }
 
-// load tracks an event that is being fetched from the cluster. Concurrent requests for it wait on the same load.
-type load struct {
+// pendingLoad tracks an event that is being fetched from the cluster. Concurrent requests for it wait on the same load.
+type pendingLoad struct {
 	done  chan struct{}
 	event *Event
 	err   error
@@ -72,9 +72,9 @@ type load struct {
 
 // New returns a Cache. Its watch goroutines are tracked by wg and run until ctx is cancelled.
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
-	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(cfg.LeaderTimeout, leaderTimeout), cmp.Or(cfg.EventsMax, eventsMax)
-	return &Cache{Directory: newDirectory(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
-		byName: map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*load{}}
+	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(cfg.LeaderTimeout, leaderTimeoutDefault), cmp.Or(cfg.EventsMax, eventsMaxDefault)
+	return &Cache{EventList: newEventList(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
+		byName: map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}
 }
 
 // Get returns an event by its name or its id. Drafts are hidden from visitors, so they are reported as not found.
@@ -102,7 +102,7 @@ func (c *Cache) get(ctx context.Context, name string) (*Event, error) {
 			return nil, err
 		}
 	}
-	event.used.Store(c.cfg.Now().Unix())
+	event.lastUsedAt.Store(c.cfg.Now().Unix())
 	return event, nil
 }
 
@@ -112,14 +112,14 @@ func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done fun
 		if e, err = c.Get(ctx, name); err != nil {
 			return nil, nil, err
 		}
-		e.streams.Add(1)
+		e.openStreams.Add(1)
 		c.mu.RLock()
 		open := c.byName[e.Ref.Name] == e
 		c.mu.RUnlock()
 		if open {
-			return e, func() { e.streams.Add(-1) }, nil
+			return e, func() { e.openStreams.Add(-1) }, nil
 		}
-		e.streams.Add(-1) // e was evicted in the meantime and gets no more changes: get the event again
+		e.openStreams.Add(-1) // e was evicted in the meantime and gets no more changes: get the event again
 	}
 }
 
@@ -132,9 +132,9 @@ func (c *Cache) load(ctx context.Context, ref client.EventRef) (*Event, error) {
 	}
 	l := c.loading[ref.Name]
 	if l == nil {
-		l = &load{done: make(chan struct{})}
+		l = &pendingLoad{done: make(chan struct{})}
 		c.loading[ref.Name] = l
-		c.wg.Go(func() { c.finish(l, ref) })
+		c.wg.Go(func() { c.runLoad(l, ref) })
 	}
 	c.mu.Unlock()
 	select {
@@ -145,7 +145,7 @@ func (c *Cache) load(ctx context.Context, ref client.EventRef) (*Event, error) {
 	}
 }
 
-func (c *Cache) finish(l *load, ref client.EventRef) {
+func (c *Cache) runLoad(l *pendingLoad, ref client.EventRef) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(c.ctx, readTimeout)
 	defer cancel()
@@ -173,8 +173,8 @@ func (c *Cache) watch(description client.Event) *Event {
 	e := newEvent(description, c.cfg.LeaderTimeout, c.cfg.Now())
 	e.cancel = cancel
 	c.cfg.Prepare(e)
-	e.used.Store(c.cfg.Now().Unix())
-	c.wg.Go(func() { e.follow(ctx, c.cfg.Client, c.cfg.Now) })
+	e.lastUsedAt.Store(c.cfg.Now().Unix())
+	c.wg.Go(func() { e.followChanges(ctx, c.cfg.Client, c.cfg.Now) })
 	c.wg.Go(func() { e.watchLeader(ctx, c.cfg.Now) })
 	c.wg.Go(func() { e.refresh(ctx, c.cfg.Client, c.cfg.Now) })
 	return e
@@ -184,7 +184,7 @@ func (c *Cache) watch(description client.Event) *Event {
 func (c *Cache) evictOldest() error {
 	var oldest *Event
 	for _, e := range c.byName {
-		if e.streams.Load() == 0 && (oldest == nil || e.used.Load() < oldest.used.Load()) {
+		if e.openStreams.Load() == 0 && (oldest == nil || e.lastUsedAt.Load() < oldest.lastUsedAt.Load()) {
 			oldest = e
 		}
 	}
@@ -208,9 +208,9 @@ func (c *Cache) evict(e *Event) {
 func (c *Cache) EvictIdle() {
 	for range timing.Ticks(c.ctx, time.Minute) {
 		before := c.cfg.Now().Add(-idleTimeout).Unix()
-		for _, e := range c.Watched() {
+		for _, e := range c.Cached() {
 			c.mu.Lock()
-			if e.used.Load() < before && e.streams.Load() == 0 {
+			if e.lastUsedAt.Load() < before && e.openStreams.Load() == 0 {
 				c.evict(e)
 			}
 			c.mu.Unlock()
@@ -218,8 +218,8 @@ func (c *Cache) EvictIdle() {
 	}
 }
 
-// Watched returns all events that are currently in the cache.
-func (c *Cache) Watched() []*Event {
+// Cached returns all events that are currently in the cache.
+func (c *Cache) Cached() []*Event {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return slices.Collect(maps.Values(c.byName))
@@ -227,7 +227,7 @@ func (c *Cache) Watched() []*Event {
 
 // WakeStreams wakes the handlers that stream updates to browsers, so that they notice that the server is stopping.
 func (c *Cache) WakeStreams() {
-	for _, e := range c.Watched() {
+	for _, e := range c.Cached() {
 		e.mu.Lock()
 		e.wake()
 		e.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 
 // QueueDocument builds the public queue status that waiting visitors poll. pollBudget is the total number of polls per
 // second that they may send.
-func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Document {
-	d := queue.Document{Page: "before_draw", Sale: v.Sale.String(), Leaderless: v.Leaderless, Free: v.Stock.Free,
-		Reserved: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}
+func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
+	d := queue.StatusDocument{Screen: "before_draw", SaleState: v.Sale.String(), Leaderless: v.Leaderless, FreeSeats: v.Stock.Free,
+		HeldSeats: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}
 	for i := range v.Tiers {
 		d.Tiers[i] = queue.TierStock{PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor, Free: v.Tiers[i].Free}
 	}
@@ -21,17 +21,17 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Docu
 		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
 		d.Message = q.Message
 		if q.DrawnMs != 0 {
-			d.Page, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
-			d.CallsMinPerS, d.CallsMaxPerS, d.WaitReason = e.Wait.Rates(now)
+			d.Screen, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
+			d.TurnsPerSecondMin, d.TurnsPerSecondMax, d.WaitReason = e.WaitEstimator.Rates(now)
 		}
 	}
-	if v.Over() {
-		d.Page = "sale_over"
+	if v.SaleEnded() {
+		d.Screen = "sale_over"
 	} else if v.SoldOut() {
-		d.Page = "sold_out"
+		d.Screen = "sold_out"
 	}
 	rules := v.Event.Spec.Queue.WithDefaults()
-	d.PlanPolls(pollBudget, time.Duration(rules.CallMs)*time.Millisecond, max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
+	d.SetPollIntervals(pollBudget, time.Duration(rules.CallMs)*time.Millisecond, max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
 	return d
 }
 
@@ -40,7 +40,7 @@ func (v *View) SoldOut() bool { return v.SeatsKnown && v.Stock.SoldOut() && v.Ev
 
 // waitingVisitors returns how many visitors are still waiting for their turn.
 func (v *View) waitingVisitors() int64 {
-	if v.Queue == nil || v.Over() {
+	if v.Queue == nil || v.SaleEnded() {
 		return 0
 	}
 	return max(int64(v.Queue.Joined)-int64(v.Queue.CalledUpTo), 0)
@@ -50,5 +50,5 @@ func (v *View) waitingVisitors() int64 {
 // and returns the share of one. The result is at least 1.
 func (c *Cache) PollShare(v *View, budget int) int {
 	own := max(v.waitingVisitors(), 1)
-	return max(int(int64(budget)*own/max(c.waiting.Load(), own)), 1)
+	return max(int(int64(budget)*own/max(c.waitingVisitors.Load(), own)), 1)
 }

@@ -23,27 +23,27 @@ type Event struct {
 	Joins      *queue.JoinBatcher
 	Challenger queue.Challenger
 
-	Wait    queue.WaitEstimator
-	picture pictureCache
+	WaitEstimator queue.WaitEstimator
+	picture       pictureCache
 
-	// Holds and Checkouts record request latencies, which are used to pace admission from the waiting room. The time to
+	// HoldLatencies and Checkouts record request latencies, which are used to pace admission from the waiting room. The time to
 	// upload a request is left out, because a visitor could inflate it on purpose.
-	Holds, Checkouts Latencies
+	HoldLatencies, CheckoutLatencies Latencies
 
 	// Pages and Documents cache the responses that all visitors share. Arrivals counts the new visitors of the event's
 	// page.
 	Pages, Documents httpcache.Cache
-	Arrivals         httpcache.Rush
+	ArrivalSpike     httpcache.SpikeDetector
 
-	description atomic.Pointer[description]
-	summary     atomic.Pointer[client.QueueSummary] // nil means not known yet
+	settings     atomic.Pointer[settings]
+	queueSummary atomic.Pointer[client.QueueSummary] // nil means not known yet
 
-	mu       sync.RWMutex // guards the fields below
-	states   []holdfast.SeatState
-	revision holdfast.Revision
-	sale     holdfast.SaleState
-	sections []client.Counts
-	tiers    []client.Counts
+	mu              sync.RWMutex // guards the fields below
+	seatStates      []holdfast.SeatState
+	revision        holdfast.Revision
+	sale            holdfast.SaleState
+	countsBySection []client.Counts
+	countsByTier    []client.Counts
 	// These fields count the unsold wheelchair and companion seats. The two fields above count those seats as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 	clock                                 holdfast.Clock   // the shard's hold clock in its last message
@@ -51,27 +51,27 @@ type Event struct {
 	clockAt                               time.Time        // when that message came
 	recent                                recentChanges
 	changed                               chan struct{} // closed at the next change
-	document                              seatsDocument
+	seatsDocument                         seatsDocument
 
 	leaderTimeout time.Duration
-	leaderAt      atomic.Int64 // when a member last heard from the leader, in Unix nanoseconds
-	streams       atomic.Int64
-	used          atomic.Int64 // Unix seconds of the last request
+	leaderSeenAt  atomic.Int64 // when a member last heard from the leader, in Unix nanoseconds
+	openStreams   atomic.Int64
+	lastUsedAt    atomic.Int64 // Unix seconds of the last request
 	cancel        context.CancelFunc
 }
 
-// description is an immutable snapshot of an event's settings. A sale phase, such as a presale, can override the
+// settings is an immutable snapshot of an event's settings. A sale phase, such as a presale, can override the
 // event's limits and queue settings. Spec has the current phase's overrides already applied.
-type description struct {
+type settings struct {
 	client.Event
-	geometry *Geometry
-	read     client.Event // the event as the cluster returned it, without the phase's overrides
-	phase    int          // index in Spec.Phases of the current or next phase
-	until    time.Time    // time of the next phase or other scheduled change; zero if there is none
+	geometry     *Geometry
+	original     client.Event // the event as the cluster returned it, without the phase's overrides
+	phase        int          // index in Spec.Phases of the current or next phase
+	nextChangeAt time.Time    // time of the next phase or other scheduled change; zero if there is none
 }
 
-func newDescription(event client.Event, now time.Time) *description {
-	d, ms := &description{Event: event, geometry: newGeometry(event, now.UnixMilli()), read: event}, now.UnixMilli()
+func newSettings(event client.Event, now time.Time) *settings {
+	d, ms := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
 	spec := &d.Event.Spec
 	d.phase = spec.PhaseAt(ms)
 	spec.Rules, spec.Queue = spec.RulesIn(d.phase)
@@ -79,7 +79,7 @@ func newDescription(event client.Event, now time.Time) *description {
 		spec.Queue.SaleMs = spec.Phases[d.phase].Opens.UnixMs
 	}
 	if at := spec.NextChangeMs(ms); at != 0 {
-		d.until = time.UnixMilli(at)
+		d.nextChangeAt = time.UnixMilli(at)
 	}
 	return d
 }
@@ -96,23 +96,23 @@ const (
 
 func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *Event {
 	e := &Event{Ref: event.EventRef, leaderTimeout: leaderTimeout, sale: event.Sale, changed: make(chan struct{})}
-	e.description.Store(newDescription(event, now))
-	e.summary.Store(event.Queue)
-	e.leaderAt.Store(now.UnixNano())
+	e.settings.Store(newSettings(event, now))
+	e.queueSummary.Store(event.Queue)
+	e.leaderSeenAt.Store(now.UnixNano())
 	e.recount()
 	return e
 }
 
-// Description returns the event's cached settings and prices. Callers must not modify the result.
-func (e *Event) Description() *client.Event { return &e.description.Load().Event }
+// Settings returns the event's cached settings and prices. Callers must not modify the result.
+func (e *Event) Settings() *client.Event { return &e.settings.Load().Event }
 
 // Spec returns the event's cached settings, including any limits and queue settings that the current sale phase
 // overrides.
-func (e *Event) Spec() *command.EventSpec { return &e.description.Load().Spec }
+func (e *Event) Spec() *command.EventSpec { return &e.settings.Load().Spec }
 
 // Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
 func (e *Event) Phase() *command.Phase {
-	d := e.description.Load()
+	d := e.settings.Load()
 	if d.phase >= len(d.Spec.Phases) {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (e *Event) Phase() *command.Phase {
 
 // published reports whether visitors may see the event.
 func (e *Event) published() bool {
-	d, queue := e.description.Load(), holdfast.QueueClosed
+	d, queue := e.settings.Load(), holdfast.QueueClosed
 	if q := e.Queue(); q != nil {
 		queue = q.State
 	}
@@ -131,15 +131,15 @@ func (e *Event) published() bool {
 }
 
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
-func (e *Event) Queue() *client.QueueSummary { return e.summary.Load() }
+func (e *Event) Queue() *client.QueueSummary { return e.queueSummary.Load() }
 
-// follow streams the event's changes from the cluster and applies them, until ctx is cancelled. The client switches to
+// followChanges streams the event's changes from the cluster and applies them, until ctx is cancelled. The client switches to
 // another member if one fails, so the outer loop repeats only after all members have failed.
-func (e *Event) follow(ctx context.Context, c *client.Client, now func() time.Time) {
+func (e *Event) followChanges(ctx context.Context, c *client.Client, now func() time.Time) {
 	for ctx.Err() == nil {
 		e.mu.RLock()
 		var from holdfast.Revision
-		if e.states != nil {
+		if e.seatStates != nil {
 			from = e.revision + 1
 		}
 		e.mu.RUnlock()
@@ -155,7 +155,7 @@ func (e *Event) follow(ctx context.Context, c *client.Client, now func() time.Ti
 
 // leaderless reports whether no member has heard from the leader for leaderTimeout.
 func (e *Event) leaderless(now time.Time) bool {
-	return now.Sub(time.Unix(0, e.leaderAt.Load())) > e.leaderTimeout
+	return now.Sub(time.Unix(0, e.leaderSeenAt.Load())) > e.leaderTimeout
 }
 
 // watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
@@ -178,51 +178,51 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 	tick := time.Tick(refreshInterval)
 	for {
 		var change <-chan time.Time
-		if until := e.description.Load().until; !until.IsZero() {
+		if until := e.settings.Load().nextChangeAt; !until.IsZero() {
 			change = time.After(max(until.Sub(now()), time.Millisecond))
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-change:
-			e.setDescription(e.description.Load().read, now())
+			e.updateSettings(e.settings.Load().original, now())
 			continue
 		case <-tick:
 		}
 		ask, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(ask, e.Ref, client.AllowStale())
 		if err == nil {
-			e.setDescription(event, now())
+			e.updateSettings(event, now())
 		}
 		if err == nil && event.Spec.Queue.Enabled {
 			if q, err := c.Queue(ask, e.Ref, client.AllowStale()); err == nil {
-				e.Joins.SetBatches(q.JoinBatches)
+				e.Joins.SetBatchCount(q.JoinBatches)
 			}
 		}
 		cancel()
 	}
 }
 
-// setDescription replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
+// updateSettings replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
 // such as a new sale phase, has taken effect.
-func (e *Event) setDescription(event client.Event, now time.Time) {
-	before := e.description.Load()
-	due := !before.until.IsZero() && !now.Before(before.until)
+func (e *Event) updateSettings(event client.Event, now time.Time) {
+	before := e.settings.Load()
+	due := !before.nextChangeAt.IsZero() && !now.Before(before.nextChangeAt)
 	behind := event.LogPosition.Shard == before.LogPosition.Shard && event.LogPosition.Index < before.LogPosition.Index
 	if behind || event.Version == before.Version && slices.Equal(event.Prices, before.Prices) && !due {
 		return // unchanged, or an older version from a lagging member
 	}
-	d := newDescription(event, now)
+	d := newSettings(event, now)
 	if d.phase != before.phase && e.Joins != nil {
 		e.Joins.Reset() // the new phase starts with an empty queue
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.description.Store(d)
+	e.settings.Store(d)
 	if !d.Spec.Queue.Enabled {
-		e.summary.Store(nil)
+		e.queueSummary.Store(nil)
 	}
-	e.document = seatsDocument{}
+	e.seatsDocument = seatsDocument{}
 	e.recount()
 	e.wake()
 }
@@ -231,8 +231,8 @@ func (e *Event) setDescription(event client.Event, now time.Time) {
 func (e *Event) apply(c client.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at := now.Add(-c.LogPosition.Stale).UnixNano(); c.LogPosition.Stale >= 0 && at > e.leaderAt.Load() {
-		e.leaderAt.Store(at)
+	if at := now.Add(-c.LogPosition.Stale).UnixNano(); c.LogPosition.Stale >= 0 && at > e.leaderSeenAt.Load() {
+		e.leaderSeenAt.Store(at)
 	}
 	if c.LogPosition.Clock > e.clock || c.LogPosition.Shard != e.clockShard {
 		e.clock, e.clockShard, e.clockAt = c.LogPosition.Clock, c.LogPosition.Shard, now
@@ -242,7 +242,7 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 	switch {
 	case c.Full:
 		// This message is a full snapshot. Drop the change history, so that browser streams reload all seats.
-		e.states, e.revision = c.States, c.Revision
+		e.seatStates, e.revision = c.States, c.Revision
 		e.recent = recentChanges{after: c.Revision}
 		e.recount()
 		e.wake()
@@ -250,14 +250,14 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 	case c.Revision < e.revision:
 		return
 	}
-	g := e.description.Load().geometry
+	g := e.settings.Load().geometry
 	changes := Changes{Revision: c.Revision, Seats: c.Seats, States: make([]holdfast.SeatState, len(c.Seats))}
 	for i, seat := range c.Seats {
 		changes.States[i] = g.publicState(seat, c.SeatStates[i])
-		if int(seat) < len(e.states) {
-			e.count(g, seat, e.states[seat], -1)
-			e.states[seat] = c.SeatStates[i]
-			e.count(g, seat, e.states[seat], 1)
+		if int(seat) < len(e.seatStates) {
+			e.addToCounts(g, seat, e.seatStates[seat], -1)
+			e.seatStates[seat] = c.SeatStates[i]
+			e.addToCounts(g, seat, e.seatStates[seat], 1)
 		}
 	}
 	e.revision = c.Revision
@@ -273,9 +273,9 @@ func (e *Event) applyQueue(c client.Changes, now time.Time) bool {
 		return false
 	}
 	if c.Queue.DrawnMs != 0 {
-		e.Wait.Observe(now, uint64(c.Queue.CalledUpTo), e.waitReason(c))
+		e.WaitEstimator.Observe(now, uint64(c.Queue.CalledUpTo), e.waitReason(c))
 	}
-	old := e.summary.Swap(c.Queue)
+	old := e.queueSummary.Swap(c.Queue)
 	return old == nil || *old != *c.Queue
 }
 
@@ -286,7 +286,7 @@ func (e *Event) waitReason(c client.Changes) queue.WaitReason {
 		return queue.WaitNoLeader
 	case c.Queue.Paused || c.Sale == holdfast.SalePaused:
 		return queue.WaitPaused
-	case e.states != nil && e.tickets(e.tiers).Free == 0:
+	case e.seatStates != nil && e.ticketStock(e.countsByTier).Free == 0:
 		return queue.WaitForFreeSeats
 	}
 	return queue.WaitNormal
@@ -300,18 +300,18 @@ func (e *Event) wake() {
 
 // recount recomputes the seat counts by section and tier. The caller must hold e.mu, unless e is still being created.
 func (e *Event) recount() {
-	d := e.description.Load()
-	e.sections = make([]client.Counts, len(d.Spec.Sections))
-	e.tiers = make([]client.Counts, len(d.Spec.Tiers))
+	d := e.settings.Load()
+	e.countsBySection = make([]client.Counts, len(d.Spec.Sections))
+	e.countsByTier = make([]client.Counts, len(d.Spec.Tiers))
 	e.accessibleBySection = make([]client.Counts, len(d.Spec.Sections))
 	e.accessibleByTier = make([]client.Counts, len(d.Spec.Tiers))
-	for seat, state := range e.states {
-		e.count(d.geometry, holdfast.SeatIndex(seat), state, 1)
+	for seat, state := range e.seatStates {
+		e.addToCounts(d.geometry, holdfast.SeatIndex(seat), state, 1)
 	}
 }
 
-func (e *Event) count(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatState, by int) {
-	section, tier, ok := g.Zone(seat)
+func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatState, by int) {
+	section, tier, ok := g.SectionAndTier(seat)
 	if !ok {
 		return // the seat was just added to the event, and the cached layout does not include it yet
 	}
@@ -322,8 +322,8 @@ func (e *Event) count(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatS
 		addTo(&e.accessibleByTier[tier], state, by)
 		state = holdfast.Blocked
 	}
-	addTo(&e.sections[section], state, by)
-	addTo(&e.tiers[tier], state, by)
+	addTo(&e.countsBySection[section], state, by)
+	addTo(&e.countsByTier[tier], state, by)
 }
 
 func addTo(n *client.Counts, state holdfast.SeatState, by int) {
@@ -341,14 +341,14 @@ func addTo(n *client.Counts, state holdfast.SeatState, by int) {
 	}
 }
 
-// released reports whether anyone may now buy the wheelchair and companion seats. This happens once all other seats are
+// accessibleOnGeneralSale reports whether anyone may now buy the wheelchair and companion seats. This happens once all other seats are
 // sold, unless the organizer has disabled it. The caller must hold e.mu.
-func (e *Event) released() bool {
-	return e.tickets(e.tiers).SoldOut() && e.description.Load().Spec.Accessible.Release != command.ReleaseNever
+func (e *Event) accessibleOnGeneralSale() bool {
+	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
-// withReleased adds the counts of wheelchair and companion seats to counts, which until then listed them as blocked.
-func withReleased(counts, accessible []client.Counts) []client.Counts {
+// addAccessible adds the counts of wheelchair and companion seats to counts, which until then listed them as blocked.
+func addAccessible(counts, accessible []client.Counts) []client.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free
 		counts[i].Held += n.Held

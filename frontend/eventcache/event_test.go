@@ -38,17 +38,17 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	if _, _, _, ok := b.ChangesSince(9); ok {
 		t.Error("changes before the full state were returned")
 	}
-	for r := holdfast.Revision(11); r < 11+recentMax+500; r++ {
+	for r := holdfast.Revision(11); r < 11+recentChangesMax+500; r++ {
 		b.apply(client.Changes{Revision: r, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(r % 46)}, SeatStates: []holdfast.SeatState{holdfast.Held}}, noon)
 	}
-	if len(b.recent.list) > recentMax {
+	if len(b.recent.list) > recentChangesMax {
 		t.Errorf("%d changes are kept", len(b.recent.list))
 	}
 	if _, _, _, ok := b.ChangesSince(100); ok {
 		t.Error("changes were returned although earlier ones are no longer kept")
 	}
-	changes, now, _, ok := b.ChangesSince(recentMax)
-	if !ok || now != 10+recentMax+500 || changes[0].Revision != recentMax+1 || len(changes) != 510 {
+	changes, now, _, ok := b.ChangesSince(recentChangesMax)
+	if !ok || now != 10+recentChangesMax+500 || changes[0].Revision != recentChangesMax+1 || len(changes) != 510 {
 		t.Errorf("%v: %d changes up to %d", ok, len(changes), now)
 	}
 	if changes, _, _, ok := b.ChangesSince(now + 5); !ok || len(changes) != 0 {
@@ -79,7 +79,7 @@ func TestViewCountsPublicSeats(t *testing.T) {
 // If the change history no longer reaches back to a browser's revision, ChangesSince must return no changes at all. The
 // browser reloads all seats in that case, and older changes would overwrite the fresh states.
 func TestNoChangesAfterAGap(t *testing.T) {
-	e := &Event{states: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
+	e := &Event{seatStates: []holdfast.SeatState{holdfast.Free}, revision: 12, changed: make(chan struct{})}
 	e.recent = recentChanges{after: 10, list: []Changes{{Revision: 11}, {Revision: 12}}}
 	for from, want := range map[holdfast.Revision]int{5: 0, 10: 2, 11: 1, 12: 0} {
 		changes, current, _, ok := e.ChangesSince(from)

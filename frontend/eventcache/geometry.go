@@ -96,11 +96,11 @@ type Section struct {
 
 // Row is a row of seats: indexes First to First+Seats-1. Its per-seat slices are in seat order.
 type Row struct {
-	Label  string             `json:"label"`
-	First  holdfast.SeatIndex `json:"first"`
-	Seats  int                `json:"seats"`
-	Number int                `json:"number"` // first seat number; ignored if Labels is set
-	Tier   int                `json:"tier"`
+	Label       string             `json:"label"`
+	First       holdfast.SeatIndex `json:"first"`
+	Seats       int                `json:"seats"`
+	FirstNumber int                `json:"number"` // first seat number; ignored if Labels is set
+	Tier        int                `json:"tier"`
 
 	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // one index per seat, if they are not consecutive
 
@@ -114,7 +114,7 @@ type Row struct {
 }
 
 func newRow(row *command.Row, section holdfast.TierIndex) Row {
-	out := Row{Label: row.Label, Seats: int(row.Seats), Number: int(row.First), Tier: int(RowTier(section, row.Tier))}
+	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(section, row.Tier))}
 	for _, p := range row.Points {
 		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
 	}
@@ -304,8 +304,8 @@ func RowTier(section, row holdfast.TierIndex) holdfast.TierIndex {
 	return row
 }
 
-// Zone returns a seat's section and tier. It returns false if the seat was added after this Geometry was built.
-func (g *Geometry) Zone(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
+// SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was built.
+func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
 	if int(unit) >= len(g.section) {
 		return 0, 0, false
 	}

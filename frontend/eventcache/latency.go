@@ -15,7 +15,7 @@ import (
 // Latencies collects how long one kind of request took. The zero value is ready to use and safe for concurrent use.
 type Latencies struct {
 	mu      sync.Mutex
-	took    []time.Duration
+	samples []time.Duration
 	fastest time.Duration
 }
 
@@ -26,13 +26,13 @@ const latenciesMax = 4096
 func (l *Latencies) Record(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.took) < latenciesMax {
-		l.took = append(l.took, time.Since(began))
+	if len(l.samples) < latenciesMax {
+		l.samples = append(l.samples, time.Since(began))
 	}
 }
 
-// Succeeded records the latency of a successful request if it is the lowest so far.
-func (l *Latencies) Succeeded(began time.Time) {
+// RecordSuccess records the latency of a successful request if it is the lowest so far.
+func (l *Latencies) RecordSuccess(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if took := time.Since(began); l.fastest == 0 || took < l.fastest {
@@ -44,8 +44,8 @@ func (l *Latencies) Succeeded(began time.Time) {
 // successful request so far. It clears the samples.
 func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	l.mu.Lock()
-	took, fastest := l.took, l.fastest
-	l.took = nil
+	took, fastest := l.samples, l.fastest
+	l.samples = nil
 	l.mu.Unlock()
 	if len(took) == 0 {
 		return 0, 0, fastest
@@ -79,12 +79,12 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 // queuing for available seats, and the highest p90 hold latency. On the way it updates c.waiting.
 func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
 	var visitors int64
-	defer func() { c.waiting.Store(visitors) }()
-	for _, e := range c.Watched() {
+	defer func() { c.waitingVisitors.Store(visitors) }()
+	for _, e := range c.Cached() {
 		r, v := client.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
 		visitors += v.waitingVisitors()
-		r.Holds, r.Hold, r.FastestHold = e.Holds.take()
-		r.Checkouts, r.Checkout, _ = e.Checkouts.take()
+		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
+		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
 		slowest = max(slowest, r.Hold)
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			continue

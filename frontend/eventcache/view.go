@@ -35,9 +35,9 @@ func (e *Event) View(now time.Time) View {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	v := e.viewSummary(now)
-	v.Sections = slices.Clone(e.sections)
-	if v.SeatsKnown && e.released() {
-		withReleased(v.Sections, e.accessibleBySection)
+	v.Sections = slices.Clone(e.countsBySection)
+	if v.SeatsKnown && e.accessibleOnGeneralSale() {
+		addAccessible(v.Sections, e.accessibleBySection)
 	}
 	if !v.SeatsKnown {
 		v.Revision = v.Event.Revision
@@ -54,15 +54,15 @@ func (e *Event) Summary(now time.Time) View {
 }
 
 func (e *Event) viewSummary(now time.Time) View {
-	d := e.description.Load()
-	v := View{Event: &d.Event, Geometry: d.geometry, Sale: e.sale, Revision: e.revision, Queue: e.Queue(), SeatsKnown: e.states != nil, Leaderless: e.leaderless(now),
-		Tiers: slices.Clone(e.tiers)}
+	d := e.settings.Load()
+	v := View{Event: &d.Event, Geometry: d.geometry, Sale: e.sale, Revision: e.revision, Queue: e.Queue(), SeatsKnown: e.seatStates != nil, Leaderless: e.leaderless(now),
+		Tiers: slices.Clone(e.countsByTier)}
 	if v.SeatsKnown {
-		if v.Stock = e.tickets(e.tiers); e.released() {
-			v.Stock = e.tickets(withReleased(v.Tiers, e.accessibleByTier))
+		if v.Stock = e.ticketStock(e.countsByTier); e.accessibleOnGeneralSale() {
+			v.Stock = e.ticketStock(addAccessible(v.Tiers, e.accessibleByTier))
 		}
 	} else {
-		v.Sale, v.Stock = d.Sale, Stock{}.with(d.Allocations[holdfast.Public])
+		v.Sale, v.Stock = d.Sale, Stock{}.plus(d.Allocations[holdfast.Public])
 		copy(v.Tiers, d.Tiers)
 	}
 	if len(d.Spec.Phases) > 0 && d.phase == len(d.Spec.Phases) && v.Sale == holdfast.SaleDraft {
@@ -71,22 +71,22 @@ func (e *Event) viewSummary(now time.Time) View {
 	return v
 }
 
-// tickets sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.
-func (e *Event) tickets(byTier []client.Counts) (s Stock) {
+// ticketStock sums the per-tier counts, leaving out extras such as parking. The caller must hold e.mu.
+func (e *Event) ticketStock(byTier []client.Counts) (s Stock) {
 	for i, tier := range e.Spec().Tiers {
 		if !tier.Extra {
-			s = s.with(byTier[i])
+			s = s.plus(byTier[i])
 		}
 	}
 	return s
 }
 
-func (s Stock) with(n client.Counts) Stock {
+func (s Stock) plus(n client.Counts) Stock {
 	return Stock{s.Free + n.Free, s.Held + n.Held, s.Paying + n.Paying, s.Sold + n.Sold}
 }
 
-// Over reports whether the sale or its queue has ended, so that no more visitors will be admitted.
-func (v *View) Over() bool {
+// SaleEnded reports whether the sale or its queue has ended, so that no more visitors will be admitted.
+func (v *View) SaleEnded() bool {
 	return v.Sale == holdfast.SaleClosed || v.Queue != nil && v.Queue.State == holdfast.QueueOver
 }
 
@@ -96,7 +96,7 @@ func (e *Event) HoldClock(now time.Time) holdfast.Clock {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
 	if e.clock == 0 {
-		return e.description.Load().LogPosition.Clock
+		return e.settings.Load().LogPosition.Clock
 	}
 	return e.clock.Add(min(max(now.Sub(e.clockAt), 0), staleMax))
 }
@@ -117,15 +117,15 @@ type recentChanges struct {
 }
 
 const (
-	recentMax      = 2048
-	recentSeatsMax = 1 << 16
+	recentChangesMax = 2048
+	recentSeatsMax   = 1 << 16
 )
 
 func (r *recentChanges) add(c Changes) {
 	r.list = append(r.list, c)
 	r.seats += len(c.Seats)
 	drop := 0
-	for len(r.list)-drop > recentMax || r.seats > recentSeatsMax && len(r.list)-drop > 1 {
+	for len(r.list)-drop > recentChangesMax || r.seats > recentSeatsMax && len(r.list)-drop > 1 {
 		r.seats -= len(r.list[drop].Seats)
 		r.after = r.list[drop].Revision
 		drop++
@@ -138,7 +138,7 @@ func (r *recentChanges) add(c Changes) {
 func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, current holdfast.Revision, next <-chan struct{}, ok bool) {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	if e.states == nil {
+	if e.seatStates == nil {
 		return nil, 0, e.changed, revision == 0
 	}
 	if revision < e.recent.after {
@@ -159,30 +159,30 @@ type seatsDocument struct {
 	body     *httpcache.Body
 }
 
-// documentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a large
+// seatsDocumentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a large
 // venue. Browsers learn of more recent changes through their update streams.
-const documentInterval = 200 * time.Millisecond
+const seatsDocumentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document
 // is nil until the seat states have arrived from the cluster.
 func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision) {
 	current := func() bool {
-		return e.document.body != nil && (e.document.revision == e.revision || now.Sub(e.document.at) < documentInterval)
+		return e.seatsDocument.body != nil && (e.seatsDocument.revision == e.revision || now.Sub(e.seatsDocument.at) < seatsDocumentInterval)
 	}
 	e.mu.RLock()
-	if doc := e.document; current() {
+	if doc := e.seatsDocument; current() {
 		e.mu.RUnlock()
 		return doc.body, doc.revision
 	}
 	e.mu.RUnlock()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.states == nil {
+	if e.seatStates == nil {
 		return nil, 0
 	}
 	if !current() {
-		body := e.description.Load().geometry.appendSeats(nil, e.revision, e.sale, e.states)
-		e.document = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
+		body := e.settings.Load().geometry.appendSeats(nil, e.revision, e.sale, e.seatStates)
+		e.seatsDocument = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
 	}
-	return e.document.body, e.document.revision
+	return e.seatsDocument.body, e.seatsDocument.revision
 }

@@ -73,14 +73,14 @@ type Cache struct {
 
 type entry struct {
 	Response
-	made time.Time
+	builtAt time.Time
 }
 
 // Get returns the response with this key. If it is missing or old, one caller builds it while the others wait.
 func (c *Cache) Get(key string, build func() (Response, error)) (Response, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e, ok := c.entries[key]; ok && time.Since(e.made) < maxAge {
+	if e, ok := c.entries[key]; ok && time.Since(e.builtAt) < maxAge {
 		return e.Response, nil
 	}
 	r, err := build()
@@ -94,39 +94,39 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 }
 
 const (
-	// RushPerSecond is the request rate above which traffic counts as a rush.
-	RushPerSecond = 20
-	// rushLasts is how long a rush stays in effect after the rate has fallen.
-	rushLasts = time.Minute
+	// SpikeRequestsPerSecond is the request rate above which traffic counts as a rush.
+	SpikeRequestsPerSecond = 20
+	// spikeDuration is how long a rush stays in effect after the rate has fallen.
+	spikeDuration = time.Minute
 )
 
-// Rush detects that many visitors ask for the same page. The zero value is ready to use and safe for concurrent use.
-type Rush struct {
-	mu           sync.Mutex
-	count        int
-	since, until time.Time
+// SpikeDetector detects that many visitors ask for the same page. The zero value is ready to use and safe for concurrent use.
+type SpikeDetector struct {
+	mu                       sync.Mutex
+	count                    int
+	windowStart, spikeEndsAt time.Time
 }
 
-// Count records a request and reports whether a rush is in effect.
-func (r *Rush) Count(now time.Time) bool {
+// Record records a request and reports whether a rush is in effect.
+func (r *SpikeDetector) Record(now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now.Sub(r.since) > time.Second {
-		r.count, r.since = 0, now
+	if now.Sub(r.windowStart) > time.Second {
+		r.count, r.windowStart = 0, now
 	}
-	if r.count++; r.count > RushPerSecond {
-		r.until = now.Add(rushLasts)
+	if r.count++; r.count > SpikeRequestsPerSecond {
+		r.spikeEndsAt = now.Add(spikeDuration)
 	}
-	return now.Before(r.until)
+	return now.Before(r.spikeEndsAt)
 }
 
 // Prolong is like Count, but never starts a rush. Call it for requests that bypass the CDN, such as joins: once the CDN
 // caches the page, they are the only sign that visitors are still arriving.
-func (r *Rush) Prolong(now time.Time) {
+func (r *SpikeDetector) Prolong(now time.Time) {
 	r.mu.Lock()
-	active := now.Before(r.until)
+	active := now.Before(r.spikeEndsAt)
 	r.mu.Unlock()
 	if active {
-		r.Count(now)
+		r.Record(now)
 	}
 }

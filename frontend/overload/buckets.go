@@ -10,44 +10,46 @@ import (
 // again (the generic cell rate algorithm). Full buckets are deleted, so idle keys use no memory. If there are still too
 // many, the least recently used half is deleted, and those keys start again with a full bucket.
 type Buckets[K comparable] struct {
-	token time.Duration // time to refill one token
-	fill  time.Duration // time to refill an empty bucket completely
-	max   int
-	now   func() time.Time
+	tokenInterval time.Duration // time to refill one token
+	refillTime    time.Duration // time to refill an empty bucket completely
+	keysPerMapMax int
+	now           func() time.Time
 
 	mu           sync.Mutex          // guards the fields below
 	current, old map[K]time.Duration // when each bucket is full, counted from origin
 	origin       time.Time
-	swept        time.Duration
+	sweptAt      time.Duration
 }
 
 const (
-	bucketsMax   = 1 << 18 // limit on the keys of one Buckets, at about 60 bytes per key
-	dropInterval = time.Second
+	bucketKeysMax       = 1 << 18 // limit on the keys of one Buckets, at about 60 bytes per key
+	bucketSweepInterval = time.Second
 )
 
 // NewBuckets returns a limiter that allows each key the given rate and burst.
 func NewBuckets[K comparable](perSecond float64, burst int) *Buckets[K] {
 	token := max(time.Duration(float64(time.Second)/perSecond), 1)
-	return &Buckets[K]{token: token, fill: token * time.Duration(max(burst, 1)), max: bucketsMax / 2, now: time.Now,
+	return &Buckets[K]{tokenInterval: token, refillTime: token * time.Duration(max(burst, 1)), keysPerMapMax: bucketKeysMax / 2, now: time.Now,
 		current: map[K]time.Duration{}, origin: time.Now()}
 }
 
 // Take removes one token from the key's bucket. If the bucket is empty, it returns false and the time until the next
 // token.
-func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 1)) }
+func (b *Buckets[K]) Take(key K) (wait time.Duration, ok bool) { return b.waitForToken(b.take(key, 1)) }
 
 // Check reports whether Take would succeed now, and takes nothing.
-func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) { return b.wait(b.take(key, 0)) }
+func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) {
+	return b.waitForToken(b.take(key, 0))
+}
 
 // Used returns the fraction of the burst that is used up, from 0 to 1.
-func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.fill) }
+func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.refillTime) }
 
 // Credit puts tokens into the key's bucket, up to its burst.
 func (b *Buckets[K]) Credit(key K, tokens int) { b.take(key, -tokens) }
 
-func (b *Buckets[K]) wait(missing time.Duration) (time.Duration, bool) {
-	if wait := missing + b.token - b.fill; wait > 0 {
+func (b *Buckets[K]) waitForToken(missing time.Duration) (time.Duration, bool) {
+	if wait := missing + b.tokenInterval - b.refillTime; wait > 0 {
 		return max(wait, time.Millisecond), false
 	}
 	return 0, true
@@ -59,21 +61,21 @@ func (b *Buckets[K]) take(key K, tokens int) (missing time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now().Sub(b.origin)
-	if now-b.swept > dropInterval {
-		b.swept = now
+	if now-b.sweptAt > bucketSweepInterval {
+		b.sweptAt = now
 		full := func(_ K, at time.Duration) bool { return at <= now }
 		maps.DeleteFunc(b.current, full)
 		maps.DeleteFunc(b.old, full)
 	}
 	missing = max(b.current[key], b.old[key], now) - now
-	next := missing + time.Duration(tokens)*b.token
-	if next > b.fill {
+	next := missing + time.Duration(tokens)*b.tokenInterval
+	if next > b.refillTime {
 		next = missing
 	}
 	delete(b.old, key)
 	delete(b.current, key)
 	if next > 0 {
-		if len(b.current) >= b.max {
+		if len(b.current) >= b.keysPerMapMax {
 			b.old, b.current = b.current, map[K]time.Duration{}
 		}
 		b.current[key] = now + next

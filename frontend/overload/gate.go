@@ -23,18 +23,18 @@ const (
 	Buyer                 // holds seats and pays
 	Staff                 // organizers' controls and ticket scans: never shed, but limited by address
 	Internal              // health checks, webhooks, other frontends: never shed
-	classes
+	classCount
 )
 
 func (c Class) String() string {
-	return [classes]string{"arrival", "waiter", "viewer", "buyer", "staff", "internal"}[c]
+	return [classCount]string{"arrival", "waiter", "viewer", "buyer", "staff", "internal"}[c]
 }
 
-// Classes returns the request classes that can be refused under load.
-func Classes() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
+// SheddableClasses returns the request classes that can be refused under load.
+func SheddableClasses() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
 
-// loadMax is the highest load, in percent of the capacity, at which a class is still admitted.
-var loadMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
+// loadPercentMax is the highest load, in percent of the capacity, at which a class is still admitted.
+var loadPercentMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
 var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
 
@@ -43,8 +43,8 @@ var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time
 type Gate struct {
 	Capacity int64
 	inFlight atomic.Int64
-	shed     [classes]atomic.Uint64
-	networks Usage
+	shed     [classCount]atomic.Uint64
+	networks NetworkUsage
 	throttle throttle
 }
 
@@ -63,7 +63,7 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 		return g.Refuse(c)
 	}
 	n := g.inFlight.Add(1)
-	if n*100 <= g.Capacity*int64(loadMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsPerNetworkMin) {
+	if n*100 <= g.Capacity*int64(loadPercentMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsPerNetworkMin) {
 		return nil
 	}
 	g.inFlight.Add(-1)

@@ -14,17 +14,17 @@ import (
 // the browser wait until it times out.
 type Listener struct {
 	net.Listener
-	Max   int64
-	Plain bool // true without TLS; only then can the listener itself write the 503 response
-	// Trusted reports whether an address is a trusted proxy. These have no limit per network, since they forward the
+	ConnsMax  int64
+	Plaintext bool // true without TLS; only then can the listener itself write the 503 response
+	// IsTrustedProxy reports whether an address is a trusted proxy. These have no limit per network, since they forward the
 	// requests of many visitors. nil means there are no trusted proxies.
-	Trusted func(netip.Addr) bool
+	IsTrustedProxy func(netip.Addr) bool
 
-	open      atomic.Int64
-	refused   atomic.Uint64
-	refusing  atomic.Int64
-	responses sync.WaitGroup
-	networks  Usage
+	open           atomic.Int64
+	refused        atomic.Uint64
+	refusing       atomic.Int64
+	refusalWriters sync.WaitGroup
+	networks       NetworkUsage
 }
 
 const (
@@ -37,7 +37,7 @@ const (
 	connsPerNetworkMin = 16
 )
 
-var refusal = func() []byte {
+var refusalResponse = func() []byte {
 	body := `{"error":{"code":"overloaded","message":"too many connections; nothing was changed","retry_after_ms":10000}}` + "\n"
 	return []byte("HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nRetry-After: 10\r\nConnection: close\r\nContent-Length: " +
 		strconv.Itoa(len(body)) + "\r\n\r\n" + body)
@@ -57,24 +57,24 @@ func (l *Listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		from := l.peer(conn)
-		if n := l.open.Add(1); n <= l.Max && l.networks.Take(from, 1, l.Max-n, connsPerNetworkMin) {
+		if n := l.open.Add(1); n <= l.ConnsMax && l.networks.Take(from, 1, l.ConnsMax-n, connsPerNetworkMin) {
 			return &boundedConn{Conn: conn, listener: l, from: from}, nil
 		}
 		l.open.Add(-1)
 		l.refused.Add(1)
-		if !l.Plain || l.refusing.Load() >= refusingMax {
+		if !l.Plaintext || l.refusing.Load() >= refusingMax {
 			_ = conn.Close()
 			continue
 		}
 		l.refusing.Add(1)
-		l.responses.Go(func() {
+		l.refusalWriters.Go(func() {
 			defer l.refusing.Add(-1)
 			defer conn.Close()
 			_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
 			// Read the request first: closing with unread bytes would reset the connection before the client reads the response.
 			buf := make([]byte, 4<<10)
 			if _, err := conn.Read(buf); err == nil {
-				_, _ = conn.Write(refusal)
+				_, _ = conn.Write(refusalResponse)
 			}
 		})
 	}
@@ -84,7 +84,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 // from the per-network limit.
 func (l *Listener) peer(conn net.Conn) netip.Addr {
 	peer, err := netip.ParseAddrPort(conn.RemoteAddr().String())
-	if addr := peer.Addr().Unmap(); err == nil && (l.Trusted == nil || !l.Trusted(addr)) {
+	if addr := peer.Addr().Unmap(); err == nil && (l.IsTrustedProxy == nil || !l.IsTrustedProxy(addr)) {
 		return addr
 	}
 	return netip.Addr{}
@@ -93,7 +93,7 @@ func (l *Listener) peer(conn net.Conn) netip.Addr {
 // Close stops accepting and waits for refusals that are being written.
 func (l *Listener) Close() error {
 	err := l.Listener.Close()
-	l.responses.Wait()
+	l.refusalWriters.Wait()
 	return err
 }
 

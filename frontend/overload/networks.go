@@ -8,12 +8,12 @@ import (
 
 // Limits apply to an IPv6 address at three levels: its /48, /56 and /64 networks. Limiting single IPv6 addresses would
 // be useless, because ISPs give each customer a whole prefix. An IPv4 address counts as a network of its own.
-const levels = 3
+const prefixLevels = 3
 
-var prefixBits = [levels]int{48, 56, 64}
+var prefixBits = [prefixLevels]int{48, 56, 64}
 
 // networks returns the /48, /56 and /64 prefixes of an IPv6 address, in that order. For IPv4, it returns just the /32.
-func networks(addr netip.Addr) (list [levels]netip.Prefix, count int) {
+func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
 	addr = addr.Unmap().WithZone("")
 	if !addr.IsValid() {
 		return list, 0 // no valid address: there is nothing to limit
@@ -25,29 +25,29 @@ func networks(addr netip.Addr) (list [levels]netip.Prefix, count int) {
 	for i, bits := range prefixBits {
 		list[i], _ = addr.Prefix(bits)
 	}
-	return list, levels
+	return list, prefixLevels
 }
 
-// Usage counts how much of a shared resource each network uses, such as connections, streams or seats, so that no
+// NetworkUsage counts how much of a shared resource each network uses, such as connections, streams or seats, so that no
 // network can use up all of it. The zero value is ready to use and safe for concurrent use.
-type Usage struct {
+type NetworkUsage struct {
 	mu   sync.Mutex // guards the fields below
 	used map[netip.Prefix]int64
 }
 
-// networkPart limits one network to a quarter of the free capacity. Even if ten networks use as much as they can, about
+// shareDivisor limits one network to a quarter of the free capacity. Even if ten networks use as much as they can, about
 // a tenth of the total is left for others.
-const networkPart = 4
+const shareDivisor = 4
 
 // Take adds n to the usage of each network that contains addr. It returns false instead if a network would exceed its
 // share of the free capacity: a quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. A
 // share is never smaller than atLeast.
-func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
+func (s *NetworkUsage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 	list, count := networks(addr)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, network := range list[:count] {
-		if s.used[network]+n > max(free/networkPart>>i, atLeast) {
+		if s.used[network]+n > max(free/shareDivisor>>i, atLeast) {
 			return false
 		}
 	}
@@ -61,7 +61,7 @@ func (s *Usage) Take(addr netip.Addr, n, free, atLeast int64) bool {
 }
 
 // Release releases n units that were acquired with Take.
-func (s *Usage) Release(addr netip.Addr, n int64) {
+func (s *NetworkUsage) Release(addr netip.Addr, n int64) {
 	list, count := networks(addr)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -74,13 +74,13 @@ func (s *Usage) Release(addr netip.Addr, n int64) {
 
 // NetworkBuckets is a rate limiter keyed by IP network. An IPv4 address or IPv6 /64 gets the base rate and burst. A /56
 // gets twice as much, and a /48 four times as much.
-type NetworkBuckets [levels]*Buckets[netip.Prefix]
+type NetworkBuckets [prefixLevels]*Buckets[netip.Prefix]
 
 // NewNetworkBuckets returns a limiter that allows each IPv4 address or IPv6 /64 the given rate and burst.
 func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 	var n NetworkBuckets
 	for i := range n {
-		times := 1 << (levels - 1 - i)
+		times := 1 << (prefixLevels - 1 - i)
 		n[i] = NewBuckets[netip.Prefix](perSecond*float64(times), burst*times)
 	}
 	return &n
@@ -91,7 +91,7 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 	list, count := networks(addr)
 	for i, network := range list[:count] {
 		// For IPv4, count is 1, so the index selects the last limiter: the one used for an IPv6 /64.
-		if wait, ok = f(n[levels-count+i], network); !ok {
+		if wait, ok = f(n[prefixLevels-count+i], network); !ok {
 			return wait, false
 		}
 	}
@@ -102,7 +102,7 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 // and returns false and the time until that bucket's next token.
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
-	buckets := n[levels-count:]
+	buckets := n[prefixLevels-count:]
 	// Begin with the smallest network, so that refused requests of one /64 never touch the tokens of its neighbours.
 	for i := count - 1; i >= 0; i-- {
 		if wait, ok = buckets[i].Take(list[i]); !ok {

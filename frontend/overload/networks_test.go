@@ -16,7 +16,7 @@ func TestSharesLeaveSomethingForOthers(t *testing.T) {
 		address string // a template in which %x gives each request a different address
 		most    int64
 	}{{"192.0.2.1", 200}, {"2001:db8:1:1::%x", 59}, {"2001:db8:1:%x::1", 200}} {
-		var s Usage
+		var s NetworkUsage
 		used := int64(0)
 		for i := range capacity {
 			text := c.address
@@ -31,7 +31,7 @@ func TestSharesLeaveSomethingForOthers(t *testing.T) {
 			t.Errorf("%s took %d of %d, at most %d expected", c.address, used, capacity, c.most)
 		}
 	}
-	var s Usage
+	var s NetworkUsage
 	used := int64(0)
 	for network := range 10 {
 		addr := netip.AddrFrom4([4]byte{10, 0, 0, byte(network)})
@@ -101,7 +101,7 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 
 // A payment whose result is not reported by its deadline is overdue, until the frontend has looked it up.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
-	h, addr, now := NewHolds(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
+	h, addr, now := NewHoldLimiter(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
 	for i, sold := range []bool{true, false} {
 		id := holdfast.HoldID{byte(i)}
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 4 {

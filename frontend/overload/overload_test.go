@@ -15,7 +15,7 @@ import (
 func TestBucketsRefillAndAreBounded(t *testing.T) {
 	now := time.Now()
 	b := NewBuckets[int](2, 4)
-	b.now, b.origin, b.max = func() time.Time { return now }, now, 8
+	b.now, b.origin, b.keysPerMapMax = func() time.Time { return now }, now, 8
 	for i := range 4 {
 		if _, ok := b.Take(1); !ok {
 			t.Fatalf("token %d is missing", i)
@@ -32,7 +32,7 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 	for k := range 10_000 {
 		b.Take(k)
 	}
-	if len(b.current) > b.max || len(b.old) > b.max {
+	if len(b.current) > b.keysPerMapMax || len(b.old) > b.keysPerMapMax {
 		t.Errorf("%d and %d buckets", len(b.current), len(b.old))
 	}
 	now = now.Add(3 * time.Second)
@@ -61,7 +61,7 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 		}
 	}
 	last := time.Hour
-	for _, c := range Classes() {
+	for _, c := range SheddableClasses() {
 		var e *holdfast.Error
 		if !errors.As(g.Enter(c, netip.Addr{}), &e) || g.Shed(c) == 0 || e.RetryAfter <= 0 || e.RetryAfter >= last {
 			t.Errorf("%s: %d refused with %v, the class before it retries after %v", c, g.Shed(c), e, last)

@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// Service limits concurrent calls to an external service, such as the payment provider. If that service hangs, it
+// ServiceLimiter limits concurrent calls to an external service, such as the payment provider. If that service hangs, it
 // blocks at most Max requests, each for at most Timeout. A Service is safe for concurrent use.
-type Service struct {
-	Name    string // for metrics
-	Max     int64
-	Timeout time.Duration
-	Busy    error // returned when Max is exceeded; the service is not called
+type ServiceLimiter struct {
+	Name     string // for metrics
+	CallsMax int64
+	Timeout  time.Duration
+	ErrBusy  error // returned when Max is exceeded; the service is not called
 
 	waiting atomic.Int64
 	refused atomic.Uint64
 }
 
 // Do runs a call to the service with s.Timeout. It returns s.Busy instead if s.Max calls are already in progress.
-func (s *Service) Do(ctx context.Context, call func(context.Context) error) error {
+func (s *ServiceLimiter) Do(ctx context.Context, call func(context.Context) error) error {
 	defer s.waiting.Add(-1)
-	if s.waiting.Add(1) > s.Max {
+	if s.waiting.Add(1) > s.CallsMax {
 		s.refused.Add(1)
-		return s.Busy
+		return s.ErrBusy
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
@@ -31,7 +31,7 @@ func (s *Service) Do(ctx context.Context, call func(context.Context) error) erro
 }
 
 // Waiting is the number of requests that wait for the service.
-func (s *Service) Waiting() int64 { return s.waiting.Load() }
+func (s *ServiceLimiter) Waiting() int64 { return s.waiting.Load() }
 
 // Refused returns the number of requests rejected because Max was reached.
-func (s *Service) Refused() uint64 { return s.refused.Load() }
+func (s *ServiceLimiter) Refused() uint64 { return s.refused.Load() }

@@ -14,9 +14,9 @@ import (
 // important than Buyer.
 
 const (
-	slowHold = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
+	slowHoldLatency = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
 	// The CPU counts as saturated if 10% of runnable goroutines wait longer than cpuWait to be scheduled.
-	cpuWait = 2 * time.Millisecond
+	schedulerDelayMax = 2 * time.Millisecond
 	// rateFloor is the lowest rate to which a class is throttled, in requests per second. Going lower would save little
 	// CPU.
 	rateFloor        = 200
@@ -24,8 +24,8 @@ const (
 )
 
 type throttle struct {
-	limits  [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
-	offered [Buyer]atomic.Int64                 // requests since the last adjustment
+	limits   [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
+	requests [Buyer]atomic.Int64                 // requests since the last adjustment
 
 	scheduled, delayed uint64 // Go scheduler totals as of the last cpuSaturated call
 }
@@ -34,7 +34,7 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 	if c >= Buyer {
 		return true
 	}
-	t.offered[c].Add(1)
+	t.requests[c].Add(1)
 	l := t.limits[c].Load()
 	return l == nil || l.AllowN(now, 1)
 }
@@ -43,13 +43,13 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 // one goroutine. While holds are slow and the CPU is saturated, it lowers the admitted rate of the Arrival class first,
 // then Waiter, then Viewer. The limits are lifted in the opposite order.
 func (g *Gate) Observe(hold time.Duration) {
-	g.throttle.adjust(g.throttle.cpuSaturated() && hold > slowHold)
+	g.throttle.adjust(g.throttle.cpuSaturated() && hold > slowHoldLatency)
 }
 
 func (t *throttle) adjust(overloaded bool) {
 	var offered, limit [Buyer]float64
 	for c := range Buyer {
-		offered[c], limit[c] = float64(t.offered[c].Swap(0)), math.Inf(1)
+		offered[c], limit[c] = float64(t.requests[c].Swap(0)), math.Inf(1)
 		if l := t.limits[c].Load(); l != nil {
 			limit[c] = float64(l.Limit())
 		}
@@ -82,7 +82,7 @@ func (t *throttle) cpuSaturated() bool {
 	var scheduled, delayed uint64
 	h := sample[0].Value.Float64Histogram()
 	for i, n := range h.Counts {
-		if scheduled += n; h.Buckets[i] >= cpuWait.Seconds() {
+		if scheduled += n; h.Buckets[i] >= schedulerDelayMax.Seconds() {
 			delayed += n
 		}
 	}

@@ -28,7 +28,7 @@ import (
 // instead, which lets it join after a delay.
 type Challenger struct {
 	Event   holdfast.EventID
-	Keys    func() mac.Keys // returns this event's MAC keys
+	MACKeys func() mac.Keys // returns this event's MAC keys
 	Captcha *Captcha        // nil means not configured
 }
 
@@ -38,22 +38,22 @@ type Challenge struct {
 	// Value and Bits define the proof of work. The visitor must find a number n, written in decimal, such that
 	// SHA-256(Value + ":" + n) begins with Bits zero bits.
 	Value     string `json:"value,omitempty"`
-	Bits      int    `json:"bits,omitempty"`
+	ZeroBits  int    `json:"bits,omitempty"`
 	ExpiresMs int64  `json:"expires_ms,omitempty"`
-	// Delay is a wait token that can replace the proof of work once DelayMs has passed.
-	Delay   string `json:"delay,omitempty"`
-	DelayMs int64  `json:"delay_ms,omitempty"`
-	SiteKey string `json:"site_key,omitempty"`
-	Script  string `json:"script,omitempty"`
+	// WaitToken is a wait token that can replace the proof of work once DelayMs has passed.
+	WaitToken string `json:"delay,omitempty"`
+	DelayMs   int64  `json:"delay_ms,omitempty"`
+	SiteKey   string `json:"site_key,omitempty"`
+	ScriptURL string `json:"script,omitempty"`
 }
 
 // ChallengeAnswer is what the visitor sends to join: Work for a proof of work, Captcha for a captcha, Delay for a
 // wait token.
 type ChallengeAnswer struct {
 	Challenge string `json:"challenge"` // echoes Challenge.Value
-	Work      string `json:"work"`
+	Nonce     string `json:"work"`
 	Captcha   string `json:"captcha"`
-	Delay     string `json:"delay"`
+	WaitToken string `json:"delay"`
 }
 
 // Errors returned by Challenger.Check. Each means that the visitor has not joined the queue.
@@ -75,17 +75,17 @@ const (
 	// A visitor may wait instead of doing the proof of work: delayPerBit for each bit of difficulty above
 	// delayFreeBits. That is several times longer than the work takes on a phone, so waiting is never a shortcut.
 	delayPerBit   = 3 * time.Second
-	delayFreeBits = 12
+	delayBaseBits = 12
 	delayMin      = 10 * time.Second
-	// delayLife is how long a wait token is valid after its delay.
-	delayLife = 10 * time.Minute
+	// waitTokenLifetime is how long a wait token is valid after its delay.
+	waitTokenLifetime = 10 * time.Minute
 )
 
 // ChallengeNames maps each kind of challenge to its name in the HTTP API.
 var ChallengeNames = map[command.Challenge]string{command.ChallengeNone: "none", command.ChallengeWork: "work", command.ChallengeCaptcha: "captcha"}
 
-// New returns the challenge that the visitor with the given queue key must pass to join.
-func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
+// Issue returns the challenge that the visitor with the given queue key must pass to join.
+func (c *Challenger) Issue(rules *command.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
 	out := Challenge{Kind: ChallengeNames[rules.Challenge]}
 	if rules.Challenge == command.ChallengeNone {
 		return out
@@ -93,12 +93,12 @@ func (c *Challenger) New(rules *command.QueueRules, key holdfast.QueueKey, now t
 	out.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
 	switch {
 	case rules.Challenge == command.ChallengeWork:
-		out.Value, out.Bits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
+		out.Value, out.ZeroBits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
 		delay := delayFor(int(rules.WorkBits))
-		out.Delay, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
+		out.WaitToken, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
 		// Unlike a proof of work, a captcha comes without a wait token: bots would use it to bypass the captcha.
-		out.SiteKey, out.Script = c.Captcha.SiteKey, c.Captcha.Script
+		out.SiteKey, out.ScriptURL = c.Captcha.SiteKey, c.Captcha.ScriptURL
 	}
 	return out
 }
@@ -109,8 +109,8 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 	switch {
 	case rules.Challenge == command.ChallengeNone:
 		return nil
-	case a.Delay != "" && rules.Challenge == command.ChallengeWork:
-		left, ok := c.CheckDelay(key, a.Delay, now)
+	case a.WaitToken != "" && rules.Challenge == command.ChallengeWork:
+		left, ok := c.CheckWaitToken(key, a.WaitToken, now)
 		if !ok {
 			return errChallengeFailed
 		}
@@ -122,7 +122,7 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 		if a.Challenge == "" {
 			return errChallengeRequired
 		}
-		if !c.checkWork(key, a.Challenge, a.Work, int(rules.WorkBits), now) {
+		if !c.checkWork(key, a.Challenge, a.Nonce, int(rules.WorkBits), now) {
 			return errChallengeFailed
 		}
 		return nil
@@ -143,10 +143,10 @@ func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/tim
 // workValue returns the challenge text for a proof of work. It is a MAC of the queue key and the epoch, so it cannot be
 // predicted or reused by another visitor.
 func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
-	return hex.EncodeToString(c.Keys().Append(nil, c.workMessage(key, epoch)))
+	return hex.EncodeToString(c.MACKeys().Append(nil, c.workMACInput(key, epoch)))
 }
 
-func (c *Challenger) workMessage(key holdfast.QueueKey, epoch int64) []byte {
+func (c *Challenger) workMACInput(key holdfast.QueueKey, epoch int64) []byte {
 	msg := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)), uint64(epoch))
 	return append(msg, key[:]...)
 }
@@ -168,7 +168,7 @@ func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zero
 		return false // only lower case is valid, since the hash covers the exact text
 	}
 	for _, epoch := range []int64{epochAt(now), epochAt(now) - 1} {
-		if c.Keys().Valid(tag, c.workMessage(key, epoch)) {
+		if c.MACKeys().Valid(tag, c.workMACInput(key, epoch)) {
 			return ValidProofOfWork(value, answer, zeros)
 		}
 	}
@@ -177,28 +177,28 @@ func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zero
 
 // delayFor returns how long a visitor must wait instead of solving a proof of work with the given number of zero bits.
 func delayFor(zeros int) time.Duration {
-	return max(delayMin, time.Duration(zeros-delayFreeBits)*delayPerBit)
+	return max(delayMin, time.Duration(zeros-delayBaseBits)*delayPerBit)
 }
 
 // waitToken returns a token that lets the visitor join from the given time on. The token contains this time and a MAC.
 func (c *Challenger) waitToken(key holdfast.QueueKey, from time.Time) string {
 	at := binary.LittleEndian.AppendUint64(nil, uint64(from.UnixMilli()))
-	return b64.EncodeToString(c.Keys().Append(at, c.delayMessage(), at, key[:]))
+	return b64.EncodeToString(c.MACKeys().Append(at, c.waitTokenMACPrefix(), at, key[:]))
 }
 
-func (c *Challenger) delayMessage() []byte {
+func (c *Challenger) waitTokenMACPrefix() []byte {
 	return binary.LittleEndian.AppendUint32([]byte("delay"), uint32(c.Event))
 }
 
-// CheckDelay checks a wait token, and returns how long the visitor must still wait. ok is false if
+// CheckWaitToken checks a wait token, and returns how long the visitor must still wait. ok is false if
 // the token has expired or belongs to another key.
-func (c *Challenger) CheckDelay(key holdfast.QueueKey, token string, now time.Time) (left time.Duration, ok bool) {
+func (c *Challenger) CheckWaitToken(key holdfast.QueueKey, token string, now time.Time) (left time.Duration, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 8+mac.Size {
 		return 0, false
 	}
 	from := time.UnixMilli(int64(binary.LittleEndian.Uint64(raw)))
-	if !c.Keys().Valid(raw[8:], c.delayMessage(), raw[:8], key[:]) || now.After(from.Add(delayLife)) {
+	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) || now.After(from.Add(waitTokenLifetime)) {
 		return 0, false
 	}
 	return max(0, from.Sub(now)), true
@@ -210,8 +210,8 @@ type Captcha struct {
 	VerifyURL string
 	Secret    string // from a file; never printed
 	SiteKey   string
-	Script    string // URL of the widget's script, which the Content-Security-Policy must allow
-	Class     string // CSS class of the widget's container, such as "h-captcha"
+	ScriptURL string // URL of the widget's script, which the Content-Security-Policy must allow
+	CSSClass  string // CSS class of the widget's container, such as "h-captcha"
 }
 
 const (
@@ -251,16 +251,16 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 		return false, unavailable(err)
 	}
 	for _, code := range result.Errors {
-		if !visitorErrors[code] {
+		if !visitorErrorCodes[code] {
 			return false, unavailable(fmt.Errorf("the captcha provider answers %.60q: check the secret and the site key", code))
 		}
 	}
 	return result.Success, nil
 }
 
-// visitorErrors are the providers' codes for a wrong, expired or reused captcha response. All others, such as
+// visitorErrorCodes are the providers' codes for a wrong, expired or reused captcha response. All others, such as
 // invalid-input-secret, are about the shop's settings or the provider.
-var visitorErrors = map[string]bool{
+var visitorErrorCodes = map[string]bool{
 	"missing-input-response": true, "invalid-input-response": true, "timeout-or-duplicate": true, "expired-input-response": true,
 	"already-seen-response": true, "invalid-or-already-seen-response": true,
 }

@@ -21,7 +21,7 @@ func solve(value string, zeros int) string {
 
 // The answer to a proof-of-work challenge is valid only for one queue key and event, and for a limited time.
 func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
-	c := &Challenger{Event: 7, Keys: challengeKeys(7)}
+	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
 	const zeros = 8
 	value := c.workValue(key(1), epochAt(noon))
 	answer := solve(value, zeros)
@@ -30,12 +30,12 @@ func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
 	}
 	for what, ok := range map[string]bool{
 		"another key":     c.checkWork(key(2), value, answer, zeros, noon),
-		"another event":   (&Challenger{Event: 8, Keys: challengeKeys(7)}).checkWork(key(1), value, answer, zeros, noon),
+		"another event":   (&Challenger{Event: 8, MACKeys: challengeKeys(7)}).checkWork(key(1), value, answer, zeros, noon),
 		"too late":        c.checkWork(key(1), value, answer, zeros, noon.Add(2*challengeEpoch)),
 		"own value":       c.checkWork(key(1), "00", solve("00", zeros), zeros, noon),
 		"too little":      c.checkWork(key(1), value, answer, 40, noon),
 		"no number":       c.checkWork(key(1), value, "x"+answer, zeros, noon),
-		"another cluster": (&Challenger{Event: 7, Keys: challengeKeys(1)}).checkWork(key(1), value, answer, zeros, noon),
+		"another cluster": (&Challenger{Event: 7, MACKeys: challengeKeys(1)}).checkWork(key(1), value, answer, zeros, noon),
 	} {
 		if ok {
 			t.Errorf("%s is accepted", what)
@@ -44,24 +44,24 @@ func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
 }
 
 func TestDelayTicketIsValidAfterItsDelay(t *testing.T) {
-	c := &Challenger{Event: 7, Keys: challengeKeys(7)}
+	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
 	ticket := c.waitToken(key(1), noon.Add(time.Minute))
-	if left, ok := c.CheckDelay(key(1), ticket, noon); !ok || left != time.Minute {
+	if left, ok := c.CheckWaitToken(key(1), ticket, noon); !ok || left != time.Minute {
 		t.Errorf("before the delay has passed: %v %v", left, ok)
 	}
-	if left, ok := c.CheckDelay(key(1), ticket, noon.Add(time.Minute)); !ok || left != 0 {
+	if left, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Minute)); !ok || left != 0 {
 		t.Errorf("after the delay: %v %v", left, ok)
 	}
 	for what, check := range map[string]func() bool{
-		"another key": func() bool { _, ok := c.CheckDelay(key(2), ticket, noon.Add(time.Minute)); return ok },
-		"too late":    func() bool { _, ok := c.CheckDelay(key(1), ticket, noon.Add(time.Hour)); return ok },
+		"another key": func() bool { _, ok := c.CheckWaitToken(key(2), ticket, noon.Add(time.Minute)); return ok },
+		"too late":    func() bool { _, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Hour)); return ok },
 		"an earlier time": func() bool {
 			raw, _ := b64.DecodeString(ticket)
 			raw[0]--
-			_, ok := c.CheckDelay(key(1), b64.EncodeToString(raw), noon)
+			_, ok := c.CheckWaitToken(key(1), b64.EncodeToString(raw), noon)
 			return ok
 		},
-		"nonsense": func() bool { _, ok := c.CheckDelay(key(1), "!", noon); return ok },
+		"nonsense": func() bool { _, ok := c.CheckWaitToken(key(1), "!", noon); return ok },
 	} {
 		if check() {
 			t.Errorf("%s is accepted", what)

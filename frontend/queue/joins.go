@@ -23,27 +23,27 @@ import (
 // each gets an error that says when to retry.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// joinBatch commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
+	// sendRoot commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
 	// command.
-	joinBatch func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
-	joinOnce  func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) // see Client.JoinOnce
-	ctx       context.Context                                                       // cancelled when the server closes
-	wg        *sync.WaitGroup                                                       // the server's WaitGroup
+	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
+	sendKeys func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) // see Client.JoinOnce
+	ctx      context.Context                                                       // cancelled when the server closes
+	wg       *sync.WaitGroup                                                       // the server's WaitGroup
 
-	mu      sync.Mutex // guards the fields below
-	waiting []*pendingJoin
-	byKey   map[holdfast.QueueKey]*pendingJoin // pending joins, so that a second tab shares the first one's result
-	running bool                               // the run goroutine is active
-	recent  recentEntries                      // answers a repeated join with the same queue entry
-	stats   JoinStats
+	mu           sync.Mutex // guards the fields below
+	backlog      []*pendingJoin
+	pendingByKey map[holdfast.QueueKey]*pendingJoin // pending joins, so that a second tab shares the first one's result
+	running      bool                               // the run goroutine is active
+	recent       recentEntries                      // answers a repeated join with the same queue entry
+	stats        JoinStats
 
-	lastBatch time.Time     // when the last batch was sent; accessed only by the run goroutine
-	batches   atomic.Uint32 // how many batches the queue has so far, from all frontends
+	lastBatchAt time.Time     // when the last batch was sent; accessed only by the run goroutine
+	batchCount  atomic.Uint32 // how many batches the queue has so far, from all frontends
 }
 
 // JoinStats counts the joins that this frontend has handled for one queue.
 type JoinStats struct {
-	Waiting int    // joins that wait for their batch
+	Backlog int    // joins that wait for their batch
 	Batches uint64 // batches committed
 	Entries uint64 // queue entries in these batches
 }
@@ -53,40 +53,40 @@ type Entry = command.JoinedEntry
 
 // pendingJoin is a join that is not committed yet. All requests for the same key wait for one pendingJoin.
 type pendingJoin struct {
-	key   holdfast.QueueKey
-	once  bool // the shard must remember the key: see Join
-	done  chan struct{}
-	entry Entry
-	err   error
+	key        holdfast.QueueKey
+	idempotent bool // the shard must remember the key: see Join
+	done       chan struct{}
+	entry      Entry
+	err        error
 }
 
 const (
 	// A batch normally has at most batchEntries joins, which keeps the Merkle proofs in tokens short. Under a large
 	// backlog, as at the opening, it grows to batchEntriesMax, because the number of batches per queue is limited.
-	batchEntries    = 1000
-	batchEntriesMax = holdfast.JoinBatchEntriesMax
-	// waitingMax bounds the joins that wait for their batch. Further joins are told to retry after JoinRetry.
-	waitingMax = 8 * batchEntriesMax
-	// JoinRetry is the retry delay for a refused join: about the duration of two batches.
-	JoinRetry = time.Second
-	// joinTimeout is how long to keep retrying a batch whose outcome is unknown. The shard remembers the command id for
+	batchSizeNormal = 1000
+	batchSizeMax    = holdfast.JoinBatchEntriesMax
+	// backlogMax bounds the joins that wait for their batch. Further joins are told to retry after JoinRetry.
+	backlogMax = 8 * batchSizeMax
+	// JoinRetryAfter is the retry delay for a refused join: about the duration of two batches.
+	JoinRetryAfter = time.Second
+	// commitTimeout is how long to keep retrying a batch whose outcome is unknown. The shard remembers the command id for
 	// a little longer, so a retry cannot add the batch twice.
-	joinTimeout        = 25 * time.Second
-	joinAttemptTimeout = 5 * time.Second
+	commitTimeout    = 25 * time.Second
+	commitTryTimeout = 5 * time.Second
 	// spikeInterval is the time between batches during a traffic spike. Fewer, larger batches save CPU time: committing
 	// a batch costs about as much as handling ten join requests.
-	spikeInterval  = 100 * time.Millisecond
-	joinRetryPause = 100 * time.Millisecond
+	spikeInterval    = 100 * time.Millisecond
+	commitRetryPause = 100 * time.Millisecond
 )
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
 func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, event client.EventRef) *JoinBatcher {
-	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, byKey: map[holdfast.QueueKey]*pendingJoin{},
-		joinBatch: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
+	return &JoinBatcher{event: event.ID, ctx: ctx, wg: wg, pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
+		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			firstNumber, _, err := c.JoinBatch(ctx, client.JoinBatchRequest{CommandID: id, Event: event, Count: count, Root: root})
 			return firstNumber, err
 		},
-		joinOnce: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
+		sendKeys: func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) {
 			return c.JoinOnce(ctx, event, keys...)
 		}}
 }
@@ -102,17 +102,17 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, once bool
 		j.mu.Unlock()
 		return entry, nil
 	}
-	pending := j.byKey[key]
+	pending := j.pendingByKey[key]
 	if pending == nil || once {
-		if len(j.waiting) >= waitingMax {
+		if len(j.backlog) >= backlogMax {
 			j.mu.Unlock()
-			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetry, Message: TooManyJoins}
+			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetryAfter, Message: TooManyJoinsMessage}
 		}
-		pending = &pendingJoin{key: key, once: once, done: make(chan struct{})}
+		pending = &pendingJoin{key: key, idempotent: once, done: make(chan struct{})}
 		if !once {
-			j.byKey[key] = pending
+			j.pendingByKey[key] = pending
 		}
-		j.waiting = append(j.waiting, pending)
+		j.backlog = append(j.backlog, pending)
 		if !j.running {
 			j.running = true
 			j.wg.Go(j.run)
@@ -124,21 +124,21 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, once bool
 		return pending.entry, pending.err
 	case <-ctx.Done():
 		// Only this request was cancelled. The join stays in its batch, so a retry will find the queue entry.
-		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetry, Message: "you are not in the queue yet", Err: ctx.Err()}
+		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetryAfter, Message: "you are not in the queue yet", Err: ctx.Err()}
 	}
 }
 
-// TooManyJoins is the message of a join that is refused because of load.
-const TooManyJoins = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
+// TooManyJoinsMessage is the message of a join that is refused because of load.
+const TooManyJoinsMessage = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
-// SetBatches records how many batches the queue has so far, from all frontends.
-func (j *JoinBatcher) SetBatches(n uint32) { j.batches.Store(n) }
+// SetBatchCount records how many batches the queue has so far, from all frontends.
+func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }
 
 func (j *JoinBatcher) Stats() JoinStats {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	stats := j.stats
-	stats.Waiting = len(j.waiting)
+	stats.Backlog = len(j.backlog)
 	return stats
 }
 
@@ -160,9 +160,9 @@ func batchInterval(batches uint32) time.Duration {
 	return batchIntervals[len(batchIntervals)-1].interval
 }
 
-// BatchIntervalAfter predicts how long a join waits for its batch, after each frontend has received perSecond joins per
+// PredictBatchInterval predicts how long a join waits for its batch, after each frontend has received perSecond joins per
 // second for the duration d. ok is false if the queue has run out of batches by then.
-func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
+func PredictBatchInterval(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
 	seconds, used := d.Seconds(), uint32(0)
 	for _, b := range batchIntervals {
 		interval = max(b.interval, spikeInterval)
@@ -177,30 +177,30 @@ func BatchIntervalAfter(d time.Duration, frontends int, perSecond float64) (inte
 // run commits batches until there are no more pending joins.
 func (j *JoinBatcher) run() {
 	for pause := time.Duration(0); ; {
-		if wait := max(batchInterval(j.batches.Load()), pause) - time.Since(j.lastBatch); wait > 0 {
+		if wait := max(batchInterval(j.batchCount.Load()), pause) - time.Since(j.lastBatchAt); wait > 0 {
 			timing.Sleep(j.ctx, wait) // on shutdown, go on: the commit below fails and tells the visitors
 		}
-		j.lastBatch = time.Now()
+		j.lastBatchAt = time.Now()
 		j.mu.Lock()
-		n := len(j.waiting)
+		n := len(j.backlog)
 		if n == 0 {
 			j.running = false
 			j.mu.Unlock()
 			return
 		}
-		limit := batchEntries
-		if n > batchEntriesMax {
-			limit = batchEntriesMax
+		limit := batchSizeNormal
+		if n > batchSizeMax {
+			limit = batchSizeMax
 		}
 		n = min(n, limit)
-		batch := slices.Clone(j.waiting[:n])
-		j.waiting = append(j.waiting[:0], j.waiting[n:]...)
+		batch := slices.Clone(j.backlog[:n])
+		j.backlog = append(j.backlog[:0], j.backlog[n:]...)
 		j.mu.Unlock()
 		if pause = 0; n > 1 && n < limit {
 			pause = spikeInterval
 		}
 		j.commit(batch)
-		answerInGroups(batch, pause-time.Since(j.lastBatch))
+		answerInGroups(batch, pause-time.Since(j.lastBatchAt))
 	}
 }
 
@@ -208,7 +208,7 @@ func (j *JoinBatcher) run() {
 func (j *JoinBatcher) commit(joins []*pendingJoin) {
 	var listed, others []*pendingJoin
 	for _, pending := range joins {
-		if pending.once {
+		if pending.idempotent {
 			listed = append(listed, pending)
 		} else {
 			others = append(others, pending)
@@ -216,7 +216,7 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 	}
 	var commands sync.WaitGroup
 	for batch := range slices.Chunk(listed, holdfast.JoinLeavesMax) {
-		commands.Go(func() { j.commitList(batch) })
+		commands.Go(func() { j.commitKeys(batch) })
 	}
 	if len(others) > 0 {
 		j.commitRoot(others)
@@ -224,18 +224,18 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 	commands.Wait()
 }
 
-// commitList commits a batch whose visitors the shard remembers.
-func (j *JoinBatcher) commitList(batch []*pendingJoin) {
+// commitKeys commits a batch whose visitors the shard remembers.
+func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	keys := make([]holdfast.QueueKey, len(batch))
 	for i, pending := range batch {
 		keys[i] = pending.key
 	}
-	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
+	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
-	entries, err := j.joinOnce(ctx, keys...)
+	entries, err := j.sendKeys(ctx, keys...)
 	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 { // those who have joined before must still get their entries
-		j.commitList(batch[:len(batch)/2])
-		j.commitList(batch[len(batch)/2:])
+		j.commitKeys(batch[:len(batch)/2])
+		j.commitKeys(batch[len(batch)/2:])
 		return
 	}
 	for i, pending := range batch {
@@ -258,7 +258,7 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 		leaves[i] = draw.Leaf(j.event, pending.key)
 	}
 	tree := draw.NewTree(leaves)
-	firstNumber, err := j.commitWithRetries(len(batch), tree.Root())
+	firstNumber, err := j.sendRootWithRetries(len(batch), tree.Root())
 	j.mu.Lock()
 	if err == nil {
 		j.recent.add(firstNumber, tree, batch)
@@ -266,7 +266,7 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 		j.stats.Entries += uint64(len(batch))
 	}
 	for i, pending := range batch {
-		delete(j.byKey, pending.key)
+		delete(j.pendingByKey, pending.key)
 		if pending.err = err; err == nil {
 			pending.entry = Entry{Number: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Path: tree.Path(i)}
 		}
@@ -289,29 +289,29 @@ func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	}
 }
 
-// commitWithRetries sends a batch to the shard and retries while the outcome is unknown. Every attempt uses the same
+// sendRootWithRetries sends a batch to the shard and retries while the outcome is unknown. Every attempt uses the same
 // command id, so the batch is committed at most once.
-func (j *JoinBatcher) commitWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
-	ctx, cancel := context.WithTimeout(j.ctx, joinTimeout)
+func (j *JoinBatcher) sendRootWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
+	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
 	var id holdfast.CommandID
 	for {
-		attemptCtx, stop := context.WithTimeout(ctx, joinAttemptTimeout)
-		firstNumber, err := j.joinBatch(attemptCtx, id, count, root)
+		attemptCtx, stop := context.WithTimeout(ctx, commitTryTimeout)
+		firstNumber, err := j.sendRoot(attemptCtx, id, count, root)
 		stop()
 		failure, ok := errors.AsType[*holdfast.Error](err)
 		if !ok || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
 			return firstNumber, err
 		}
 		id = failure.Command
-		if !timing.Sleep(ctx, joinRetryPause) {
+		if !timing.Sleep(ctx, commitRetryPause) {
 			return 0, err
 		}
 	}
 }
 
-// Remove forgets the cached entry of a visitor who left the queue, so that the same key can join again.
-func (j *JoinBatcher) Remove(key holdfast.QueueKey) {
+// EvictEntry forgets the cached entry of a visitor who left the queue, so that the same key can join again.
+func (j *JoinBatcher) EvictEntry(key holdfast.QueueKey) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	delete(j.recent.byKey, key)
@@ -322,7 +322,7 @@ func (j *JoinBatcher) Reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.recent = recentEntries{}
-	j.batches.Store(0)
+	j.batchCount.Store(0)
 }
 
 // recentEntries caches the queue entries that this frontend has created, so that a visitor who joins again (in a second
@@ -342,9 +342,9 @@ type recentEntry struct {
 	tree        *draw.Tree
 }
 
-// recentMax limits the size of an event's recentEntries cache; each entry takes about 200 bytes. A small cache is
+// recentEntriesMax limits the size of an event's recentEntries cache; each entry takes about 200 bytes. A small cache is
 // enough, because a visitor who has received a queue token presents that instead.
-const recentMax = 1 << 12
+const recentEntriesMax = 1 << 12
 
 func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	e, ok := r.byKey[key]
@@ -364,7 +364,7 @@ func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *draw.Tree, b
 		r.byKey[pending.key] = recentEntry{firstNumber: firstNumber, index: uint16(i), tree: tree}
 	}
 	r.batches = append(r.batches, keys)
-	for len(r.byKey) > recentMax && len(r.batches) > 1 {
+	for len(r.byKey) > recentEntriesMax && len(r.batches) > 1 {
 		for _, key := range r.batches[0] {
 			delete(r.byKey, key)
 		}

@@ -15,17 +15,17 @@ import (
 
 // fakeShard stands in for a shard: it commits batches of queue entries, and remembers them by command ID.
 type fakeShard struct {
-	mu      sync.Mutex
-	next    holdfast.QueueNumber
-	byID    map[holdfast.CommandID]holdfast.QueueNumber
-	sizes   []int
-	roots   [][32]byte
-	fail    []error       // the errors that the next commands return
-	entered []bool        // for each error in fail: whether the batch is committed nevertheless
-	gate    chan struct{} // if not nil, enter blocks until it can receive from gate
+	mu            sync.Mutex
+	next          holdfast.QueueNumber
+	byID          map[holdfast.CommandID]holdfast.QueueNumber
+	sizes         []int
+	roots         [][32]byte
+	failures      []error       // the errors that the next commands return
+	commitsAnyway []bool        // for each error in fail: whether the batch is committed nevertheless
+	gate          chan struct{} // if not nil, enter blocks until it can receive from gate
 }
 
-func (b *fakeShard) enter(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
+func (b *fakeShard) sendRoot(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 	if b.gate != nil {
 		<-b.gate
 	}
@@ -36,9 +36,9 @@ func (b *fakeShard) enter(ctx context.Context, id holdfast.CommandID, count int,
 	}
 	var failure error
 	entered := true
-	if len(b.fail) > 0 {
-		failure, entered = b.fail[0], b.entered[0]
-		b.fail, b.entered = b.fail[1:], b.entered[1:]
+	if len(b.failures) > 0 {
+		failure, entered = b.failures[0], b.commitsAnyway[0]
+		b.failures, b.commitsAnyway = b.failures[1:], b.commitsAnyway[1:]
 		var e *holdfast.Error
 		if errors.As(failure, &e) && e.Kind == holdfast.Unknown {
 			e.Command = id
@@ -58,8 +58,8 @@ func newTestJoins(t *testing.T, b *fakeShard) *JoinBatcher {
 	b.byID = map[holdfast.CommandID]holdfast.QueueNumber{}
 	var wg sync.WaitGroup
 	t.Cleanup(wg.Wait)
-	return &JoinBatcher{event: 7, joinBatch: b.enter, ctx: t.Context(), wg: &wg,
-		byKey: map[holdfast.QueueKey]*pendingJoin{}}
+	return &JoinBatcher{event: 7, sendRoot: b.sendRoot, ctx: t.Context(), wg: &wg,
+		pendingByKey: map[holdfast.QueueKey]*pendingJoin{}}
 }
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
@@ -113,7 +113,7 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lost := func() error { return &holdfast.Error{Kind: holdfast.Unknown} }
-		b := &fakeShard{fail: []error{lost(), lost(), lost()}, entered: []bool{true, false, false}}
+		b := &fakeShard{failures: []error{lost(), lost(), lost()}, commitsAnyway: []bool{true, false, false}}
 		d := newTestJoins(t, b)
 		p, err := d.Join(t.Context(), key(1), false)
 		if err != nil || p.Number != 0 || b.next != 1 {
@@ -147,7 +147,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		if err != nil || first.Number != second.Number || b.next != 1 || len(b.sizes) != 1 {
 			t.Fatalf("numbers %d and %d, %d in total, %v", first.Number, second.Number, b.next, err)
 		}
-		d.Remove(key(1))
+		d.EvictEntry(key(1))
 		if third, _ := d.Join(t.Context(), key(1), false); third.Number != 1 {
 			t.Errorf("joining after leaving gave number %d", third.Number)
 		}
@@ -158,7 +158,7 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
-		b := &fakeShard{gate: make(chan struct{}), fail: []error{refused, refused}, entered: []bool{false, false}}
+		b := &fakeShard{gate: make(chan struct{}), failures: []error{refused, refused}, commitsAnyway: []bool{false, false}}
 		d := newTestJoins(t, b)
 		var told, full sync.WaitGroup
 		var mu sync.Mutex
@@ -180,7 +180,7 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 		}
 		told.Go(func() { _, err := d.Join(t.Context(), key(0), false); count(err) })
 		synctest.Wait()
-		for i := 1; i <= waitingMax; i++ {
+		for i := 1; i <= backlogMax; i++ {
 			told.Go(func() { _, err := d.Join(t.Context(), key(i), false); count(err) })
 		}
 		synctest.Wait()
@@ -190,7 +190,7 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 		full.Wait()
 		close(b.gate)
 		told.Wait()
-		if counts["come again"] != 10 || counts["refused"] != 1+batchEntriesMax || counts["placed"] != waitingMax-batchEntriesMax || len(counts) != 3 {
+		if counts["come again"] != 10 || counts["refused"] != 1+batchSizeMax || counts["placed"] != backlogMax-batchSizeMax || len(counts) != 3 {
 			t.Errorf("%v", counts)
 		}
 	})
@@ -202,7 +202,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
 		d, gate, longest := newTestJoins(t, &fakeShard{}), make(chan struct{}), 0
-		d.joinOnce = func(_ context.Context, keys ...holdfast.QueueKey) (entries []Entry, err error) {
+		d.sendKeys = func(_ context.Context, keys ...holdfast.QueueKey) (entries []Entry, err error) {
 			<-gate
 			longest = max(longest, len(keys))
 			for _, k := range keys {
@@ -239,7 +239,7 @@ func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{}
 		d := newTestJoins(t, b)
-		d.SetBatches(holdfast.JoinBatchesMax / 2)
+		d.SetBatchCount(holdfast.JoinBatchesMax / 2)
 		began := time.Now()
 		if _, err := d.Join(t.Context(), key(0), false); err != nil || time.Since(began) > 0 {
 			t.Errorf("the first join waited %v, %v", time.Since(began), err)
@@ -284,7 +284,7 @@ func TestMerkleTreeEqualsTheDrawsTree(t *testing.T) {
 func TestRecentEntriesAreBounded(t *testing.T) {
 	var p recentEntries
 	const size = 4096
-	for base := 0; base < recentMax+3*size; base += size {
+	for base := 0; base < recentEntriesMax+3*size; base += size {
 		block := make([]*pendingJoin, size)
 		leaves := make([]draw.Hash, size)
 		for i := range block {
@@ -292,13 +292,13 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 		}
 		p.add(holdfast.QueueNumber(base), draw.NewTree(leaves), block)
 	}
-	if len(p.byKey) > recentMax || len(p.byKey) < recentMax-size {
-		t.Errorf("%d entries are remembered, at most %d", len(p.byKey), recentMax)
+	if len(p.byKey) > recentEntriesMax || len(p.byKey) < recentEntriesMax-size {
+		t.Errorf("%d entries are remembered, at most %d", len(p.byKey), recentEntriesMax)
 	}
 	if _, ok := p.find(key(0)); ok {
 		t.Error("the oldest entry is still remembered")
 	}
-	if got, ok := p.find(key(recentMax + 2*size)); !ok || got.Number != recentMax+2*size {
+	if got, ok := p.find(key(recentEntriesMax + 2*size)); !ok || got.Number != recentEntriesMax+2*size {
 		t.Errorf("the newest entry is %v %v", got, ok)
 	}
 }

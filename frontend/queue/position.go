@@ -26,7 +26,7 @@ func (t *Token) Status(q *client.QueueSummary) Status {
 		return s
 	}
 	s.Drawn, s.Position = true, t.Position
-	if t.Position == AsDrawn {
+	if t.Position == NotRequeued {
 		s.Position = draw.Position(q.Seed, q.DrawnEntries, t.Number, t.Key)
 	}
 	switch {
@@ -34,7 +34,7 @@ func (t *Token) Status(q *client.QueueSummary) Status {
 		s.State = holdfast.EntryAdmitted
 	case s.Position < q.CalledUpTo:
 		s.State = holdfast.EntryCalled
-	case t.State == TokenRequeued, t.State == TokenWaitlisted && t.Position != AsDrawn:
+	case t.State == TokenRequeued, t.State == TokenWaitlisted && t.Position != NotRequeued:
 		s.State = holdfast.EntryRequeued
 	}
 	return s

@@ -23,17 +23,17 @@ import (
 // For polls and holds, only the MAC is checked. The signature is also checked when a visitor starts a session, leaves
 // the queue or joins the waitlist.
 type Token struct {
-	Event    holdfast.EventID // the token is refused for any other event
-	Number   holdfast.QueueNumber
-	Position holdfast.QueuePosition // new position after a missed turn; otherwise AsDrawn
-	Index    uint16                 // index among the visitors who joined in the same command
-	State    TokenState
-	Key      holdfast.QueueKey
-	Session  holdfast.Clock // always 0; unused, but existing tokens contain the field
-	Issued   time.Time      // truncated to seconds
-	Expires  time.Time
-	Signer   holdfast.KeyID
-	Proof    [][32]byte // the Merkle path from the entry to its batch's root
+	Event         holdfast.EventID // the token is refused for any other event
+	Number        holdfast.QueueNumber
+	Position      holdfast.QueuePosition // new position after a missed turn; otherwise AsDrawn
+	IndexInBatch  uint16                 // index among the visitors who joined in the same command
+	State         TokenState
+	Key           holdfast.QueueKey
+	unusedSession holdfast.Clock // always 0; unused, but existing tokens contain the field
+	IssuedAt      time.Time      // truncated to seconds
+	ExpiresAt     time.Time
+	SignerID      holdfast.KeyID
+	Proof         [][32]byte // the Merkle path from the entry to its batch's root
 }
 
 // TokenState is the state that the queue entry had when the token was issued, so it may be out of date. When the
@@ -48,20 +48,20 @@ const (
 	TokenWaitlisted TokenState = 4 // waits in the queue and on the waitlist
 )
 
-// AsDrawn is the Token.Position of an entry that was never requeued, and so still has the position given by the draw.
-const AsDrawn = ^holdfast.QueuePosition(0)
+// NotRequeued is the Token.Position of an entry that was never requeued, and so still has the position given by the draw.
+const NotRequeued = ^holdfast.QueuePosition(0)
 
 const (
 	tokenPrefix = "hf1."
-	// TokenLife is how long a token is accepted. Polls renew it once half of this time has passed, so it expires only
+	// TokenLifetime is how long a token is accepted. Polls renew it once half of this time has passed, so it expires only
 	// for visitors who do not poll.
-	TokenLife = 10 * time.Minute
-	// proofMax is the maximum length of a token's Merkle proof: a batch has at most 2¹² = 4,096 entries.
-	proofMax = 12
+	TokenLifetime = 10 * time.Minute
+	// proofHashesMax is the maximum length of a token's Merkle proof: a batch has at most 2¹² = 4,096 entries.
+	proofHashesMax = 12
 
-	payloadMin   = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
-	payloadMax   = payloadMin + proofMax*32
-	tokenTextMax = len(tokenPrefix) + (payloadMax+mac.Size+ed25519.SignatureSize)*4/3 + 8
+	payloadBytesMin = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
+	payloadBytesMax = payloadBytesMin + proofHashesMax*32
+	tokenCharsMax   = len(tokenPrefix) + (payloadBytesMax+mac.Size+ed25519.SignatureSize)*4/3 + 8
 )
 
 // ErrTokenInvalid is returned for a queue token that is malformed, altered or meant for another event.
@@ -69,17 +69,17 @@ var ErrTokenInvalid = apierror.New(http.StatusUnauthorized, "token_invalid", "th
 
 var b64 = base64.RawURLEncoding
 
-func (t *Token) append(b []byte) []byte {
+func (t *Token) appendPayload(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Event))
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Number))
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Position))
-	b = binary.LittleEndian.AppendUint16(b, t.Index)
+	b = binary.LittleEndian.AppendUint16(b, t.IndexInBatch)
 	b = append(b, byte(t.State))
 	b = append(b, t.Key[:]...)
-	b = binary.LittleEndian.AppendUint64(b, uint64(t.Session))
-	b = binary.LittleEndian.AppendUint64(b, uint64(t.Issued.Unix()))
-	b = binary.LittleEndian.AppendUint64(b, uint64(t.Expires.Unix()))
-	b = append(b, t.Signer[:]...)
+	b = binary.LittleEndian.AppendUint64(b, uint64(t.unusedSession))
+	b = binary.LittleEndian.AppendUint64(b, uint64(t.IssuedAt.Unix()))
+	b = binary.LittleEndian.AppendUint64(b, uint64(t.ExpiresAt.Unix()))
+	b = append(b, t.SignerID[:]...)
 	b = append(b, byte(len(t.Proof)))
 	for _, node := range t.Proof {
 		b = append(b, node[:]...)
@@ -87,24 +87,24 @@ func (t *Token) append(b []byte) []byte {
 	return b
 }
 
-// decode parses a token's payload into t and reports whether it is well-formed. The caller must have verified the MAC.
-func (t *Token) decode(b []byte) bool {
-	if len(b) < payloadMin || len(b) > payloadMax {
+// decodePayload parses a token's payload into t and reports whether it is well-formed. The caller must have verified the MAC.
+func (t *Token) decodePayload(b []byte) bool {
+	if len(b) < payloadBytesMin || len(b) > payloadBytesMax {
 		return false
 	}
 	t.Event = holdfast.EventID(binary.LittleEndian.Uint32(b))
 	t.Number = holdfast.QueueNumber(binary.LittleEndian.Uint32(b[4:]))
 	t.Position = holdfast.QueuePosition(binary.LittleEndian.Uint32(b[8:]))
-	t.Index = binary.LittleEndian.Uint16(b[12:])
+	t.IndexInBatch = binary.LittleEndian.Uint16(b[12:])
 	t.State = TokenState(b[14])
 	copy(t.Key[:], b[15:])
 	b = b[47:]
-	t.Session = holdfast.Clock(binary.LittleEndian.Uint64(b))
-	t.Issued = time.Unix(int64(binary.LittleEndian.Uint64(b[8:])), 0)
-	t.Expires = time.Unix(int64(binary.LittleEndian.Uint64(b[16:])), 0)
-	copy(t.Signer[:], b[24:])
+	t.unusedSession = holdfast.Clock(binary.LittleEndian.Uint64(b))
+	t.IssuedAt = time.Unix(int64(binary.LittleEndian.Uint64(b[8:])), 0)
+	t.ExpiresAt = time.Unix(int64(binary.LittleEndian.Uint64(b[16:])), 0)
+	copy(t.SignerID[:], b[24:])
 	n := int(b[32])
-	if b = b[33:]; n > proofMax || len(b) != n*32 {
+	if b = b[33:]; n > proofHashesMax || len(b) != n*32 {
 		return false
 	}
 	t.Proof = make([][32]byte, n)
@@ -122,10 +122,10 @@ func signedMessage(payload []byte) []byte {
 
 // Issue sets a new expiry, signs the token and returns it as text.
 func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
-	t.Issued, t.Expires, t.Signer = now.Truncate(time.Second), now.Add(TokenLife).Truncate(time.Second), signer.ID
-	payload := t.append(make([]byte, 0, payloadMax))
+	t.IssuedAt, t.ExpiresAt, t.SignerID = now.Truncate(time.Second), now.Add(TokenLifetime).Truncate(time.Second), signer.ID
+	payload := t.appendPayload(make([]byte, 0, payloadBytesMax))
 	signature := ed25519.Sign(signer.private, signedMessage(payload))
-	b := make([]byte, 0, tokenTextMax)
+	b := make([]byte, 0, tokenCharsMax)
 	b = append(b, tokenPrefix...)
 	b = b64.AppendEncode(b, payload)
 	b = append(b, '.')
@@ -134,29 +134,29 @@ func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 	return string(b64.AppendEncode(b, signature))
 }
 
-// OpenToken decodes a token, after verifying its MAC, and checks that it belongs to the event. It does not check the
-// expiry time; use Fresh for that.
-func OpenToken(text string, keys mac.Keys, event holdfast.EventID) (Token, error) {
+// ParseToken decodes a token, after verifying its MAC, and checks that it belongs to the event. It does not check the
+// expiry time; use Expired for that.
+func ParseToken(text string, keys mac.Keys, event holdfast.EventID) (Token, error) {
 	var t Token
-	payload, code, _, ok := cutToken(text)
+	payload, code, _, ok := splitToken(text)
 	if !ok {
 		return t, ErrTokenInvalid
 	}
-	var payloadBuf [payloadMax]byte
+	var payloadBuf [payloadBytesMax]byte
 	var codeBuf [mac.Size + 2]byte
 	raw, err := b64.AppendDecode(payloadBuf[:0], []byte(payload))
 	if err != nil {
 		return t, ErrTokenInvalid
 	}
 	given, err := b64.AppendDecode(codeBuf[:0], []byte(code))
-	if err != nil || !keys.Valid(given, raw) || !t.decode(raw) || t.Event != event {
+	if err != nil || !keys.Valid(given, raw) || !t.decodePayload(raw) || t.Event != event {
 		return Token{}, ErrTokenInvalid
 	}
 	return t, nil
 }
 
-func cutToken(text string) (payload, code, signature string, ok bool) {
-	if len(text) > tokenTextMax {
+func splitToken(text string) (payload, code, signature string, ok bool) {
+	if len(text) > tokenCharsMax {
 		return "", "", "", false
 	}
 	rest, ok := strings.CutPrefix(text, tokenPrefix)
@@ -171,20 +171,20 @@ func cutToken(text string) (payload, code, signature string, ok bool) {
 	return payload, code, signature, !strings.Contains(signature, ".")
 }
 
-// Fresh reports whether the token has not expired.
-func (t *Token) Fresh(now time.Time) bool { return now.Before(t.Expires) }
+// Expired reports whether the token has expired.
+func (t *Token) Expired(now time.Time) bool { return !now.Before(t.ExpiresAt) }
 
 // NeedsRenewal reports whether more than half of the token's lifetime has passed, so that it should be reissued.
-func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.Issued.Add(TokenLife / 2)) }
+func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.Add(TokenLifetime / 2)) }
 
-// Ref returns what the shard needs to find and verify the entry.
-func (t *Token) Ref(event client.EventRef) client.QueueEntryRef {
+// EntryRef returns what the shard needs to find and verify the entry.
+func (t *Token) EntryRef(event client.EventRef) client.QueueEntryRef {
 	return client.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
 }
 
 // verifySignature checks the signature of a token whose MAC was already verified.
 func verifySignature(text string, public ed25519.PublicKey) bool {
-	payload, _, signature, ok := cutToken(text)
+	payload, _, signature, ok := splitToken(text)
 	if !ok {
 		return false
 	}

@@ -12,16 +12,16 @@ import (
 // gives no estimate until it has enough measurements. The more the measured rates vary, the wider the range. When the
 // estimated wait gets longer, it also reports a WaitReason to show to visitors.
 type WaitEstimator struct {
-	mu       sync.Mutex
-	samples  []waitSample // sorted by time, at most one a second, none older than the longest window
-	lastRate float64      // lower rate bound of the last estimate, in entries per second; 0 if none
-	reason   WaitReason
-	since    time.Time // when the reason was noticed
+	mu           sync.Mutex
+	samples      []waitSample // sorted by time, at most one a second, none older than the longest window
+	baselineRate float64      // lower rate bound of the last estimate, in entries per second; 0 if none
+	reason       WaitReason
+	reasonAt     time.Time // when the reason was noticed
 }
 
 type waitSample struct {
-	at     time.Time
-	called uint64
+	at    time.Time
+	turns uint64
 }
 
 // WaitReason says why visitors must wait longer than was estimated before.
@@ -53,13 +53,13 @@ var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute
 const (
 	sampleInterval = time.Second
 	// There is no estimate until this much time has passed and this many entries have had their turn.
-	observedTimeMin   = 10 * time.Second
-	observedCalledMin = 5
-	// reasonLife is how long visitors are shown a WaitReason after their estimated wait has increased.
-	reasonLife = time.Minute
+	observedTimeMin  = 10 * time.Second
+	observedTurnsMin = 5
+	// reasonLifetime is how long visitors are shown a WaitReason after their estimated wait has increased.
+	reasonLifetime = time.Minute
 	// WaitSlower is reported only if the admission rate falls below rateTolerance times the previous rate. Smaller
 	// drops are treated as noise.
-	rateTolerance = 0.85
+	slowdownFactor = 0.85
 	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
 )
@@ -69,8 +69,8 @@ const (
 func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if n := len(e.samples); n > 0 && (now.Sub(e.samples[n-1].at) < sampleInterval || called < e.samples[n-1].called) {
-		if called >= e.samples[n-1].called {
+	if n := len(e.samples); n > 0 && (now.Sub(e.samples[n-1].at) < sampleInterval || called < e.samples[n-1].turns) {
+		if called >= e.samples[n-1].turns {
 			return
 		}
 		e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
@@ -79,29 +79,29 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 		// The queue has stopped. Discard the samples, so that the idle time does not lower the rate measured after it
 		// resumes.
 		e.samples = e.samples[:0]
-		e.reason, e.since = stopped, now
+		e.reason, e.reasonAt = stopped, now
 		return
 	}
 	longest := rateWindows[len(rateWindows)-1]
 	e.samples = slices.DeleteFunc(e.samples, func(s waitSample) bool { return now.Sub(s.at) > longest })
 	e.samples = append(e.samples, waitSample{now, called})
-	slow, _, ok := e.rates(now)
+	slow, _, ok := e.measureRates(now)
 	switch {
 	case !ok:
-	case e.lastRate == 0 || slow >= e.lastRate:
-		e.lastRate = slow
-	case slow < e.lastRate*rateTolerance:
-		e.lastRate, e.reason, e.since = slow, WaitSlower, now
+	case e.baselineRate == 0 || slow >= e.baselineRate:
+		e.baselineRate = slow
+	case slow < e.baselineRate*slowdownFactor:
+		e.baselineRate, e.reason, e.reasonAt = slow, WaitSlower, now
 	}
 }
 
-// rates returns the slowest and the fastest rate over the windows, in entries a second.
-func (e *WaitEstimator) rates(now time.Time) (slow, fast float64, ok bool) {
+// measureRates returns the slowest and the fastest rate over the windows, in entries a second.
+func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool) {
 	if len(e.samples) < 2 {
 		return 0, 0, false
 	}
 	last, first := e.samples[len(e.samples)-1], e.samples[0]
-	if last.at.Sub(first.at) < observedTimeMin || last.called-first.called < observedCalledMin {
+	if last.at.Sub(first.at) < observedTimeMin || last.turns-first.turns < observedTurnsMin {
 		return 0, 0, false
 	}
 	for _, window := range rateWindows {
@@ -113,7 +113,7 @@ func (e *WaitEstimator) rates(now time.Time) (slow, fast float64, ok bool) {
 		if span < observedTimeMin/2 {
 			continue
 		}
-		rate := float64(last.called-from.called) / span.Seconds()
+		rate := float64(last.turns-from.turns) / span.Seconds()
 		if !ok || rate < slow {
 			slow = rate
 		}
@@ -129,16 +129,16 @@ func (e *WaitEstimator) rates(now time.Time) (slow, fast float64, ok bool) {
 func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.reason != WaitNormal && now.Sub(e.since) < reasonLife {
+	if e.reason != WaitNormal && now.Sub(e.reasonAt) < reasonLifetime {
 		reason = e.reason
 	}
-	slow, fast, ok := e.rates(now)
+	slow, fast, ok := e.measureRates(now)
 	if !ok || fast <= 0 {
 		return 0, 0, reason
 	}
 	// Keep the slow rate at or above a twentieth of the fast one, so that a brief stall does not produce an absurdly
 	// long estimate.
-	return max(min(slow, e.lastRate), fast/20), fast, reason
+	return max(min(slow, e.baselineRate), fast/20), fast, reason
 }
 
 // Jitter varies an interval by up to ±20%. The low 16 bits of spread select the amount.

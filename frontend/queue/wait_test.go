@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// drain advances the queue at a constant rate, and lets the estimator observe the queue once a second.
-func drain(o *WaitEstimator, from time.Time, served, rate float64, seconds int) (time.Time, float64) {
+// advanceQueue advances the queue at a constant rate, and lets the estimator observe the queue once a second.
+func advanceQueue(o *WaitEstimator, from time.Time, served, rate float64, seconds int) (time.Time, float64) {
 	for range seconds {
 		from, served = from.Add(time.Second), served+rate
 		o.Observe(from, uint64(served), WaitNormal)
@@ -22,11 +22,11 @@ func TestWaitIsUnknownAtFirst(t *testing.T) {
 	if low, high, cause := o.estimate(noon, 100); low != 0 || high != 0 || cause != WaitNormal {
 		t.Errorf("without observations the estimate is %v to %v, cause %q", low, high, cause)
 	}
-	at, _ := drain(&o, noon, 0, 10, 9)
+	at, _ := advanceQueue(&o, noon, 0, 10, 9)
 	if _, high, _ := o.estimate(at, 100); high != 0 {
 		t.Errorf("after 9 seconds the estimate is %v", high)
 	}
-	at, _ = drain(&o, at, 90, 10, 10)
+	at, _ = advanceQueue(&o, at, 90, 10, 10)
 	if low, high, _ := o.estimate(at, 100); low < 9*time.Second || high > 12*time.Second || low > high {
 		t.Errorf("100 visitors ahead at 10 per second: %v to %v", low, high)
 	}
@@ -43,12 +43,12 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 		seconds int
 	}{{20, 60}, {40, 60}, {15, 60}, {14, 60}, {30, 30}, {2, 60}} {
 		for range phase.seconds {
-			at, served = drain(&o, at, served, phase.rate, 1)
+			at, served = advanceQueue(&o, at, served, phase.rate, 1)
 			_, high, cause := o.estimate(at, uint64(mine-served))
 			if high == 0 {
 				continue
 			}
-			if end := at.Add(high); cause == WaitNormal && !due.IsZero() && end.After(due.Add(time.Duration(float64(high)*(1/rateTolerance-1))+time.Second)) {
+			if end := at.Add(high); cause == WaitNormal && !due.IsZero() && end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
 				t.Fatalf("at %v per second the end moved from %v to %v without a cause", phase.rate, due, end)
 			} else {
 				due = end
@@ -62,7 +62,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 
 func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	var o WaitEstimator
-	at, served := drain(&o, noon, 0, 20, 60)
+	at, served := advanceQueue(&o, noon, 0, 20, 60)
 	before, _, _ := o.estimate(at, 1000)
 	for range 30 {
 		at = at.Add(time.Second)
@@ -71,7 +71,7 @@ func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	if low, high, cause := o.estimate(at, 1000); low != 0 || high != 0 || cause != WaitPaused {
 		t.Errorf("while paused: %v to %v, cause %q", low, high, cause)
 	}
-	at, _ = drain(&o, at, served, 20, 60)
+	at, _ = advanceQueue(&o, at, served, 20, 60)
 	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
 		t.Errorf("the wait is %v after the pause and was %v before it: the pause must not count as a lower rate", after, before)
 	}
@@ -95,8 +95,8 @@ func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 // estimate returns the estimated time until the given number of visitors have had their turn. It uses Document.Outlook,
 // as a visitor would.
 func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
-	d := Document{Seed: "00"}
-	d.CallsMinPerS, d.CallsMaxPerS, reason = e.Rates(now)
+	d := StatusDocument{Seed: "00"}
+	d.TurnsPerSecondMin, d.TurnsPerSecondMax, reason = e.Rates(now)
 	o := d.Outlook(holdfast.QueuePosition(entries - 1))
 	return o.WaitMin, o.WaitMax, reason
 }
@@ -104,8 +104,8 @@ func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.
 func TestPollsStayWithinTheBudget(t *testing.T) {
 	for _, c := range []struct{ waiting, budget int }{{100, 5000}, {100_000, 5000}, {700_000, 5000}, {14_000_000, 100_000}} {
 		for _, seed := range []string{"", "00"} {
-			d := Document{Seed: seed, Joined: uint32(c.waiting + 500), CalledUpTo: 500, CallsMinPerS: 30, CallsMaxPerS: 40}
-			d.PlanPolls(c.budget, 2*time.Minute, time.Hour)
+			d := StatusDocument{Seed: seed, Joined: uint32(c.waiting + 500), CalledUpTo: 500, TurnsPerSecondMin: 30, TurnsPerSecondMax: 40}
+			d.SetPollIntervals(c.budget, 2*time.Minute, time.Hour)
 			perSecond := 0.0
 			for ahead := 0; ahead < c.waiting; ahead += 20 {
 				perSecond += 20 / d.Outlook(holdfast.QueuePosition(500+ahead)).NextPoll.Seconds()
@@ -120,12 +120,12 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 // Even with a tiny poll budget, every visitor polls in time for their turn.
 func TestPollsComeBeforeTheTurn(t *testing.T) {
 	const turn = 2 * time.Minute
-	d := Document{Joined: 5_000_000}
-	if d.PlanPolls(10, turn, time.Minute); Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
+	d := StatusDocument{Joined: 5_000_000}
+	if d.SetPollIntervals(10, turn, time.Minute); Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
 		t.Errorf("a minute before the draw, the interval is %v", d.Outlook(0).NextPoll)
 	}
-	d.Seed, d.CallsMinPerS, d.CallsMaxPerS = "00", 500, 800
-	d.PlanPolls(10, turn, 0)
+	d.Seed, d.TurnsPerSecondMin, d.TurnsPerSecondMax = "00", 500, 800
+	d.SetPollIntervals(10, turn, 0)
 	for position := holdfast.QueuePosition(1); position < 5_000_000; position *= 2 {
 		if o := d.Outlook(position); o.NextPoll > max(o.WaitMin/2, time.Second) {
 			t.Errorf("position %d: %+v", position, o)

@@ -91,8 +91,8 @@ func New(s Sale, c Costs) Plan {
 	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
-	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollLongest/2).Seconds()), queue.PollBudgetDefault)
-	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.FrontPollsMax) // the back gets half of the budget
+	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()), queue.PollBudgetDefault)
+	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax) // the back gets half of the budget
 	shared := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
 	if s.CDN {
@@ -120,7 +120,7 @@ func New(s Sale, c Costs) Plan {
 // wait for their batch.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
-	wait, ok := queue.BatchIntervalAfter(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
+	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))
 	if !ok {
 		p.warn("a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends", holdfast.JoinBatchesMax)
 	}

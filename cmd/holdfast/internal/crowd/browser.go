@@ -21,7 +21,7 @@ import (
 type resource struct {
 	visitor.Resource
 	expires  time.Time
-	document func() (*queue.Document, error)
+	document func() (*queue.StatusDocument, error)
 }
 
 // cdn simulates a CDN's cache. While one request refreshes an expired response, the others get the stale one.
@@ -66,8 +66,8 @@ func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	r := &resource{}
 	err := b.request(ctx, func(ctx context.Context) (err error) { r.Resource, err = b.Get(ctx, path); return err })
 	r.expires = time.Now().Add(r.SharedFor)
-	r.document = sync.OnceValues(func() (*queue.Document, error) {
-		d := &queue.Document{}
+	r.document = sync.OnceValues(func() (*queue.StatusDocument, error) {
+		d := &queue.StatusDocument{}
 		return d, json.Unmarshal(r.Body, d)
 	})
 	return r, err

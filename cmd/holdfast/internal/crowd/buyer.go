@@ -38,9 +38,9 @@ const (
 	// With Config.Eager, a buyer polls every eagerPoll once fewer than eagerAhead people are ahead in the queue.
 	eagerAhead     = 10
 	eagerPoll      = 200 * time.Millisecond
-	reconnectDelay = 4 * time.Second       // pause after a poll has failed
-	patience       = 30 * time.Second      // see visitor.Config.Patience
-	queueTimeout   = 2 * queue.PollLongest // buyers give up if the queue does not move for this long
+	reconnectDelay = 4 * time.Second           // pause after a poll has failed
+	patience       = 30 * time.Second          // see visitor.Config.Patience
+	queueTimeout   = 2 * queue.PollIntervalMax // buyers give up if the queue does not move for this long
 )
 
 // buyerHold is a hold and the earliest time at which it may expire: the time the request was sent, plus the remaining

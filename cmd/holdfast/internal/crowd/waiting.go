@@ -148,7 +148,7 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	}
 	o, err := b.readDocument(ctx)
 	eager := b.cfg.EagerPolling && o.Ahead >= 0 && o.Ahead < eagerAhead
-	if err == nil && (o.Called || eager) {
+	if err == nil && (o.TurnHasCome || eager) {
 		if o, err = b.askFrontend(ctx); eager {
 			o.NextPoll = eagerPoll
 		}
@@ -159,7 +159,7 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 		return 0, entryLost
 	case err != nil:
 		return reconnectDelay, ongoing
-	case o.Called:
+	case o.TurnHasCome:
 		return 0, ongoing
 	case b.screen.saleOver:
 		return 0, soldOut
@@ -172,16 +172,16 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
-// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If Called
+// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If TurnHasCome
 // is set in the result, the buyer must next ask a frontend directly.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noSharedStatus.Load() {
-		return queue.Outlook{Called: true}, nil
+		return queue.Outlook{TurnHasCome: true}, nil
 	}
 	r, err := b.load(ctx, b.apiPath("/queue"))
 	if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Status == http.StatusMethodNotAllowed {
 		b.noSharedStatus.Store(true)
-		return queue.Outlook{Called: true}, nil
+		return queue.Outlook{TurnHasCome: true}, nil
 	} else if err != nil {
 		return queue.Outlook{}, err
 	}
@@ -193,7 +193,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		b.position, b.hasPosition = d.Position(b.queueNumber, b.key)
 	}
 	o := d.Outlook(b.position)
-	if now := newScreen(d.Page, d.Sale, d.Paused, d.Leaderless); now != b.screen && !o.Called {
+	if now := newScreen(d.Screen, d.SaleState, d.Paused, d.Leaderless); now != b.screen && !o.TurnHasCome {
 		b.screen = now
 		_, err = b.load(ctx, b.pagePath("/queue/shared?lang=en"))
 	}
@@ -201,7 +201,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 }
 
 // askFrontend asks a frontend for the buyer's own queue entry. If it is the buyer's turn, this starts the shopping
-// session, and Called is set in the result.
+// session, and TurnHasCome is set in the result.
 func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	var entry visitor.QueueEntry
 	err := b.request(ctx, func(ctx context.Context) (err error) {
@@ -218,7 +218,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))
 	}
-	return queue.Outlook{Called: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Availability),
+	return queue.Outlook{TurnHasCome: !visitor.IsWaiting(entry.State), Ahead: entry.Ahead, Availability: queue.Availability(entry.Availability),
 		NextPoll: time.Duration(entry.NextPollMs) * time.Millisecond}, err
 }
 

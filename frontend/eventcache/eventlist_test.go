@@ -14,30 +14,30 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// catalogue stands in for the cluster's directory of events.
-type catalogue struct {
-	mu     sync.Mutex
-	names  []string
-	strict int           // number of linearizable reads that were answered
-	takes  time.Duration // response time
-	silent bool          // simulates a lost leader: only stale reads succeed
+// fakeDirectory stands in for the cluster's directory of events.
+type fakeDirectory struct {
+	mu          sync.Mutex
+	names       []string
+	leaderReads int           // number of linearizable reads that were answered
+	delay       time.Duration // response time
+	leaderless  bool          // simulates a lost leader: only stale reads succeed
 }
 
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
 
-func (c *catalogue) events(ctx context.Context, opts ...client.ReadOption) (list []client.EventSummary, err error) {
+func (c *fakeDirectory) events(ctx context.Context, opts ...client.ReadOption) (list []client.EventSummary, err error) {
 	select {
-	case <-time.After(c.takes):
+	case <-time.After(c.delay):
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(opts) == 0 && c.silent {
+	if len(opts) == 0 && c.leaderless {
 		return nil, errNoDirectory
 	}
 	if len(opts) == 0 {
-		c.strict++
+		c.leaderReads++
 	}
 	for i, name := range c.names {
 		list = append(list, client.EventSummary{EventRef: client.EventRef{ID: holdfast.EventID(i + 1), Name: name}})
@@ -45,24 +45,24 @@ func (c *catalogue) events(ctx context.Context, opts ...client.ReadOption) (list
 	return list, nil
 }
 
-func (c *catalogue) add(name string) {
+func (c *fakeDirectory) add(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.names = append(c.names, name)
 }
 
-func (c *catalogue) asked() int {
+func (c *fakeDirectory) leaderReadCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.strict
+	return c.leaderReads
 }
 
-// inDirectory runs f in virtual time, with a Directory that has just loaded its event list from a fake cluster.
-func inDirectory(t *testing.T, f func(t *testing.T, c *catalogue, k *Directory)) {
+// withEventList runs f in virtual time, with a EventList that has just loaded its event list from a fake cluster.
+func withEventList(t *testing.T, f func(t *testing.T, c *fakeDirectory, k *EventList)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &catalogue{names: []string{"old"}, takes: 2 * time.Millisecond}
-		k := &Directory{ctx: t.Context(), now: time.Now, reading: make(chan struct{}, 1)}
-		k.events = c.events
+		c := &fakeDirectory{names: []string{"old"}, delay: 2 * time.Millisecond}
+		k := &EventList{ctx: t.Context(), now: time.Now, readLock: make(chan struct{}, 1)}
+		k.readCluster = c.events
 		if _, err := k.Find(t.Context(), "old"); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +71,7 @@ func inDirectory(t *testing.T, f func(t *testing.T, c *catalogue, k *Directory))
 }
 
 func TestNewEventIsFoundAtTheFirstRequest(t *testing.T) {
-	inDirectory(t, func(t *testing.T, c *catalogue, k *Directory) {
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
 		for i := range 5 { // new events must be found even when created in quick succession
 			name := fmt.Sprint("new-", i)
 			c.add(name)
@@ -83,9 +83,9 @@ func TestNewEventIsFoundAtTheFirstRequest(t *testing.T) {
 }
 
 func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
-	inDirectory(t, func(t *testing.T, c *catalogue, k *Directory) {
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
 		const people, seconds = 100, 5
-		before, began := c.asked(), time.Now()
+		before, began := c.leaderReadCount(), time.Now()
 		var all sync.WaitGroup
 		for i := range people {
 			all.Go(func() {
@@ -98,7 +98,7 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 					if _, err := k.Find(t.Context(), name); !errors.Is(err, holdfast.NotFound) {
 						t.Errorf("%s: %v", name, err)
 					}
-					if took := time.Since(at); took > 2*(missInterval+c.takes) {
+					if took := time.Since(at); took > 2*(reloadIntervalMin+c.delay) {
 						t.Errorf("%s took %v", name, took)
 					}
 					time.Sleep(10 * time.Millisecond)
@@ -106,26 +106,26 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if asked, most := c.asked()-before, int(time.Since(began)/missInterval)+1; asked > most {
+		if asked, most := c.leaderReadCount()-before, int(time.Since(began)/reloadIntervalMin)+1; asked > most {
 			t.Errorf("the directory was asked %d times in %v, want %d at most", asked, time.Since(began), most)
 		}
-		if len(k.absent) > absentMax {
-			t.Errorf("%d absent names are remembered", len(k.absent))
+		if len(k.notFoundUntil) > notFoundMax {
+			t.Errorf("%d absent names are remembered", len(k.notFoundUntil))
 		}
 
 		// Repeated requests for one unknown name cause only one cluster read per second. Once that event is created, it
 		// must be found soon.
 		time.Sleep(time.Minute)
-		before = c.asked()
+		before = c.leaderReadCount()
 		for range 100 {
 			_, _ = k.Find(t.Context(), "wrong")
 			time.Sleep(10 * time.Millisecond)
 		}
-		if asked := c.asked() - before; asked > 2 {
+		if asked := c.leaderReadCount() - before; asked > 2 {
 			t.Errorf("the directory was asked %d times in a second for one name", asked)
 		}
 		c.add("wrong")
-		time.Sleep(absentLife)
+		time.Sleep(notFoundLifetime)
 		if _, err := k.Find(t.Context(), "wrong"); err != nil {
 			t.Error(err)
 		}
@@ -133,8 +133,8 @@ func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 }
 
 func TestDirectoryWithoutLeaderDoesNotSayNotFound(t *testing.T) {
-	inDirectory(t, func(t *testing.T, c *catalogue, k *Directory) {
-		c.silent = true
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
+		c.leaderless = true
 		began := time.Now()
 		for range 20 {
 			if _, err := k.Find(t.Context(), "new"); !errors.Is(err, holdfast.Unavailable) {
@@ -148,7 +148,7 @@ func TestDirectoryWithoutLeaderDoesNotSayNotFound(t *testing.T) {
 			t.Errorf("lookups waited repeatedly for a missing leader: %v", took)
 		}
 		c.add("new")
-		c.silent = false
+		c.leaderless = false
 		time.Sleep(listMaxAge)
 		if _, err := k.Find(t.Context(), "new"); err != nil {
 			t.Error(err)
@@ -157,8 +157,8 @@ func TestDirectoryWithoutLeaderDoesNotSayNotFound(t *testing.T) {
 }
 
 func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
-	inDirectory(t, func(t *testing.T, c *catalogue, k *Directory) {
-		c.takes = 500 * time.Millisecond
+	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
+		c.delay = 500 * time.Millisecond
 		impatient, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		c.add("new")
@@ -166,8 +166,8 @@ func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
 		if _, err := k.Find(t.Context(), "new"); err != nil {
 			t.Errorf("after a cancelled lookup: %v", err)
 		}
-		if k.noLeader != nil || k.failure != nil {
-			t.Errorf("a cancelled lookup counts as a failure of the cluster: %v, %v", k.noLeader, k.failure)
+		if k.leaderFailure != nil || k.failure != nil {
+			t.Errorf("a cancelled lookup counts as a failure of the cluster: %v, %v", k.leaderFailure, k.failure)
 		}
 	})
 }
