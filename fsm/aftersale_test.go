@@ -300,7 +300,7 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 		s.finishEffects()
 		l := s.m.Ledger(theEvent)
 		equal(t, "ledger", l, Ledger{Captured: l.Captured, Refunded: l.Captured})
-		equal(t, "holds and waitlist", s.m.liveHolds()+s.m.state.waitlist.Len(), 0)
+		equal(t, "holds and waitlist", s.m.unsoldHoldCount()+s.m.state.waitlist.Len(), 0)
 	}
 }
 

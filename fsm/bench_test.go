@@ -45,7 +45,7 @@ func (c *crowd) newID() holdfast.CommandID {
 	var random [10]byte
 	binary.LittleEndian.PutUint64(random[:], c.random.Uint64())
 	binary.LittleEndian.PutUint16(random[8:], uint16(c.random.Uint32()))
-	return holdfast.NewCommandID(c.clock+fromMs(c.validMs), random)
+	return holdfast.NewCommandID(c.clock+clockFromMs(c.validMs), random)
 }
 
 func (c *crowd) newBuyer() (id holdfast.BuyerID) {

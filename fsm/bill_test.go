@@ -15,10 +15,10 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 88)
 	s := newSale(t)
 	plain, refunded := s.order(0, "pi_plain"), s.order(1, "pi_refunded")
-	equal(t, "totals stored for orders that cost the sum of their seats", s.m.state.totals.Len(), 0)
+	equal(t, "totals stored for orders that cost the sum of their seats", s.m.state.orderDetails.Len(), 0)
 
 	s.must(holdfast.OK, &command.Refund{Order: refunded.Hold.Order(), Reason: holdfast.RefundOrganizer, ReturnSeats: true})
-	equal(t, "totals stored after a refund", s.m.state.totals.Len(), 1)
+	equal(t, "totals stored after a refund", s.m.state.orderDetails.Len(), 1)
 	s.must(holdfast.OK, &command.Refund{Order: plain.Hold.Order(), Reason: holdfast.RefundOrganizer, Seats: nil})
 	twin := restored(t, snapshot(t, s.m))
 	if !bytes.Equal(snapshot(t, twin), snapshot(t, s.m)) {
@@ -36,10 +36,10 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	other := newSale(t)
 	slot := other.m.state.holds.At(other.m.findHold(other.order(0, "pi_plain").Hold)).Order
 	before := snapshot(t, other.m)
-	other.m.editTotals(slot)
-	equal(t, "bills", other.m.state.totals.Len(), 1)
+	other.m.editDetails(slot)
+	equal(t, "bills", other.m.state.orderDetails.Len(), 1)
 	if !bytes.Equal(snapshot(t, other.m), before) {
 		t.Error("default totals are visible in the snapshot")
 	}
-	equal(t, "totals stored after a restore", restored(t, before).state.totals.Len(), 0)
+	equal(t, "totals stored after a restore", restored(t, before).state.orderDetails.Len(), 0)
 }

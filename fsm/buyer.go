@@ -24,7 +24,7 @@ func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 // hashBuyer returns the hash for the buyerByID index. It includes the event's index, because a buyer has one
 // record per event.
 func (m *Machine) hashBuyer(index uint16, id holdfast.BuyerID) uint64 {
-	return container.HashID(m.seed+uint64(index), id)
+	return container.HashID(m.hashSeed+uint64(index), id)
 }
 
 // addBuyer creates a buyer's record for the event and returns its slot.
@@ -34,14 +34,14 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	return slot
 }
 
-// checkBuyer returns OK if the buyer may have a new hold of count tickets. buyerSlot is 0 if the buyer has no record.
-func (m *Machine) checkBuyer(e *event, buyerSlot uint32, count uint32) holdfast.Outcome {
+// checkMayHold returns OK if the buyer may have a new hold of count tickets. buyerSlot is 0 if the buyer has no record.
+func (m *Machine) checkMayHold(e *event, buyerSlot uint32, count uint32) holdfast.Outcome {
 	var b buyerRecord
 	if buyerSlot != 0 {
 		b = *m.state.buyers.At(buyerSlot)
 	}
 	if faultinject.Active(faultinject.LimitLate) {
-		b.Tickets = ticketsBeforeEntry(m, e, &b)
+		b.Tickets = faultTicketsBeforeEntry(m, e, &b)
 	}
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
@@ -54,8 +54,8 @@ func (m *Machine) checkBuyer(e *event, buyerSlot uint32, count uint32) holdfast.
 	return holdfast.OK
 }
 
-// checkChange returns OK if the buyer may change the hold.
-func (m *Machine) checkChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
+// checkMayChange returns OK if the buyer may change the hold.
+func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {
 	case m.state.buyers.At(h.Buyer).ID != buyer && !faultinject.Active(faultinject.OwnerUnchecked):
 		return holdfast.HoldNotYours
@@ -76,9 +76,9 @@ func (e *event) remainingLimit(units uint32) uint32 {
 	return uint32(e.rules.SeatsPerBuyer) - min(units, uint32(e.rules.SeatsPerBuyer))
 }
 
-// coolDown blocks new holds of a buyer for a while after a hold expired.
-func (m *Machine) coolDown(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
-	m.coolDownUntil(buyerSlot, expiredAt+fromMs(e.rules.CoolDownMs))
+// coolDownAfterExpiry blocks new holds of a buyer for a while after a hold expired.
+func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
+	m.extendCoolDown(buyerSlot, expiredAt+clockFromMs(e.rules.CoolDownMs))
 }
 
 // coolDownAfterRelease blocks a buyer's new holds after they release one, so that they cannot keep seats by releasing
@@ -92,19 +92,19 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 	left := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
 	passed := all - min(left, all) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * passed / max(all, 1) / 1000
-	m.coolDownUntil(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
+	m.extendCoolDown(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
 
-func (m *Machine) coolDownUntil(buyerSlot uint32, until holdfast.Clock) {
+func (m *Machine) extendCoolDown(buyerSlot uint32, until holdfast.Clock) {
 	if until > m.state.buyers.At(buyerSlot).CoolDownUntil {
 		m.state.buyers.Edit(buyerSlot).CoolDownUntil = until
-		m.coolDownsUntil = max(m.coolDownsUntil, until)
+		m.lastCoolDownEnd = max(m.lastCoolDownEnd, until)
 	}
 }
 
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
-	return m.personByHold.Find(container.HashID(m.seed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
+	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
 }
 
 // putPerson stores or replaces personal data.
@@ -120,7 +120,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
 	m.deletePerson(hold)
 	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
-	m.personByHold.Add(container.HashID(m.seed, hold), slot)
+	m.personByHold.Add(container.HashID(m.hashSeed, hold), slot)
 }
 
 // erasePerson deletes personal data. It succeeds even if there is none.
@@ -134,7 +134,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	// a buyer who can no longer be told about them.
 	if c.Hold.IsMailedOffer() {
 		if i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold }); i >= 0 {
-			m.leaveWaitlistSlot(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
+			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
 	}
 	late := m.findLateCapture(c.Hold)
@@ -150,7 +150,7 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 		return
 	}
 	m.state.dropChunks(m.state.persons.At(slot).First)
-	m.personByHold.Remove(container.HashID(m.seed, hold), slot)
+	m.personByHold.Remove(container.HashID(m.hashSeed, hold), slot)
 	m.state.persons.Remove(slot)
 }
 
@@ -204,16 +204,16 @@ func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
 // for those it looks for stored personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.paymentRules.Enabled() {
-		return m.state.totalsOf(o).Contact != holdfast.ContactID{}
+		return m.state.detailsOf(o).Contact != holdfast.ContactID{}
 	}
 	return m.rulesVersion >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }
 
 // The functions below maintain waitlist entries. The waitlist's commands and offers are in waitlist.go.
 
-// leaveWaitlistSlot removes a buyer's waitlist entry, if there is one.
-func (m *Machine) leaveWaitlistSlot(e *event, buyerSlot uint32) {
-	slot := m.state.buyers.At(buyerSlot).Waitlist
+// removeFromWaitlist removes a buyer's waitlist entry, if there is one.
+func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
+	slot := m.state.buyers.At(buyerSlot).WaitlistSlot
 	if slot == 0 {
 		return
 	}
@@ -244,14 +244,14 @@ func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
 
 func (m *Machine) deleteWaitlistRecord(buyerSlot uint32) {
 	b := m.state.buyers.Edit(buyerSlot)
-	m.deleteUnneededPerson(m.state.waitlist.At(b.Waitlist).Offer)
-	m.state.waitlist.Remove(b.Waitlist)
-	b.Waitlist = 0
+	m.deleteUnneededPerson(m.state.waitlist.At(b.WaitlistSlot).Offer)
+	m.state.waitlist.Remove(b.WaitlistSlot)
+	b.WaitlistSlot = 0
 }
 
 // usesWaitlist reports whether a buyer is on the waitlist or holds seats that the waitlist offered them by mail.
 func (m *Machine) usesWaitlist(b *buyerRecord) bool {
-	return b.Waitlist != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
+	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
 }
 
 // findWaitlistEntry returns the index of an entry in the waitlist.

@@ -22,7 +22,7 @@ func (m *Machine) Check() []Violation {
 	c.checkEvents()
 	c.checkDedupTable()
 	c.checkQueues()
-	for _, wrong := range c.state.codes.Check(func(id holdfast.HoldID) bool {
+	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
 		slot := c.findHold(id)
 		return slot != 0 && c.state.holds.At(slot).UsesCode
 	}) {
@@ -137,8 +137,8 @@ func (c *checker) checkEffects() {
 		byHand[r.Order] += r.AmountMinor
 	}
 	for slot, o := range c.state.orders.All() {
-		if c.state.totals.Has(o.Totals) {
-			b := c.state.totalsOf(o)
+		if c.state.orderDetails.Has(o.Details) {
+			b := c.state.detailsOf(o)
 			c.require(b.ManuallyRefunded == byHand[slot] && b.ManualRefundDue >= 0, RuleMoney,
 				"order %d has manual refunds of %d and owes %d, but the records have %d",
 				slot, b.ManuallyRefunded, b.ManualRefundDue, byHand[slot])
@@ -164,8 +164,8 @@ func (c *checker) checkEffects() {
 		ready++
 		return true
 	})
-	c.require(deadLettered == c.deadLettered && ready == c.dueEffects.Len() && deadLettered+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
-		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), deadLettered, c.deadLettered)
+	c.require(deadLettered == c.deadLetterCount && ready == c.dueEffects.Len() && deadLettered+ready+c.delayedEffects.Len() == c.state.effects.Len(), RuleOutbox,
+		"%d effects: %d due, %d delayed, %d dead-lettered, but the counter says %d", c.state.effects.Len(), ready, c.delayedEffects.Len(), deadLettered, c.deadLetterCount)
 }
 
 // checkOrderMoney checks that the amounts and state of each order match its seats and its payment.
@@ -177,13 +177,13 @@ func (c *checker) checkOrderMoney() {
 		h := c.state.holds.At(o.Hold)
 		rules := c.state.events[h.Event].paymentRules.Enabled()
 		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
-		if o.Totals != 0 && !c.state.totals.Has(o.Totals) {
+		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
 			continue // checkOrders reports the missing totals record
 		}
-		b := c.state.totalsOf(o)
+		b := c.state.detailsOf(o)
 		live := int(h.Count) - bits.OnesCount64(b.RefundedUnits)
-		c.require(b.Fee >= 0 && b.Fee <= b.Remaining && bits.Len64(b.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), b.Remaining, b.Fee, b.RefundedUnits, h.Count)
-		c.require(live > 0 || b.Remaining == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), b.Remaining)
+		c.require(b.RemainingFeeMinor >= 0 && b.RemainingFeeMinor <= b.RemainingMinor && bits.Len64(b.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), b.RemainingMinor, b.RemainingFeeMinor, b.RefundedUnits, h.Count)
+		c.require(live > 0 || b.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), b.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
@@ -199,7 +199,7 @@ func (c *checker) checkOrderMoney() {
 		case holdfast.OrderRefunded:
 			ok = live == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
 		case holdfast.OrderCancelled:
-			ok = o.Payment == 0 && h.Count == 0 && b.Remaining == 0
+			ok = o.Payment == 0 && h.Count == 0 && b.RemainingMinor == 0
 		}
 		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, live, o.Kind, o.Payment, state)
 		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d", h.ID.Order(), o.State, h.Deadline)
@@ -216,8 +216,8 @@ func (c *checker) checkPromos() {
 		}
 	}
 	for _, o := range c.state.orders.All() {
-		if o.CountsPromo && c.state.holds.Has(o.Hold) && (o.Totals == 0 || c.state.totals.Has(o.Totals)) {
-			uses[promoRecord{Code: c.state.totalsOf(o).Promo, Event: c.state.holds.At(o.Hold).Event}]++
+		if o.CountsPromo && c.state.holds.Has(o.Hold) && (o.Details == 0 || c.state.orderDetails.Has(o.Details)) {
+			uses[promoRecord{Code: c.state.detailsOf(o).Promo, Event: c.state.holds.At(o.Hold).Event}]++
 		}
 	}
 	for slot, p := range c.state.promos.All() {
@@ -266,7 +266,7 @@ func (c *checker) checkQueues() {
 	}
 	waiting := 0
 	for i, e := range c.state.events {
-		c.require(e.needsSession == e.queueSpec.Enabled && e.phase == e.spec.PhaseAt(c.state.wallMs), RuleEvent, "%s requires a session: %t", e.id, e.needsSession)
+		c.require(e.needsSession == e.queueSpec.Enabled && e.phaseIndex == e.spec.PhaseAt(c.state.wallMs), RuleEvent, "%s requires a session: %t", e.id, e.needsSession)
 		c.checkWaitlist(e)
 		waiting += len(e.waitlist)
 		if e.queue == nil {
@@ -274,17 +274,17 @@ func (c *checker) checkQueues() {
 		}
 		c.checkDraw(e)
 		l, t := e.queue, &tallies[i]
-		c.require(l.counts == t.counts && l.idleSessions == t.idleSessions, RuleQueue, "%s counts the entries %v and %d idle sessions, recount %v and %d", e.id, l.counts, l.idleSessions, t.counts, t.idleSessions)
-		known := l.purged
-		for _, n := range l.counts {
+		c.require(l.entriesByState == t.counts && l.idleSessions == t.idleSessions, RuleQueue, "%s counts the entries %v and %d idle sessions, recount %v and %d", e.id, l.entriesByState, l.idleSessions, t.counts, t.idleSessions)
+		known := l.purgedCount
+		for _, n := range l.entriesByState {
 			known += n
 		}
-		c.require(known <= l.joined, RuleQueue, "%s has %d entries, but knows the state of %d", e.id, l.joined, known)
+		c.require(known <= l.entryCount, RuleQueue, "%s has %d entries, but knows the state of %d", e.id, l.entryCount, known)
 		sum := uint32(0)
 		for _, n := range l.countEntries(l.expectedArrivals(c.state.clock, e.queueRules().CallMs)) {
 			sum += n
 		}
-		c.require(sum == l.joined, RuleQueue, "%s has %d entries, but the counts by state add up to %d", e.id, l.joined, sum)
+		c.require(sum == l.entryCount, RuleQueue, "%s has %d entries, but the counts by state add up to %d", e.id, l.entryCount, sum)
 		c.require(!l.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
 	}
 	c.require(waiting == c.state.waitlist.Len(), RuleWaitlist, "%d waitlist entries, but %d in the lists", c.state.waitlist.Len(), waiting)
@@ -292,7 +292,7 @@ func (c *checker) checkQueues() {
 	for i := range tallies {
 		browsing += tallies[i].idleSessions
 	}
-	c.require(c.idleSessions.Len() == int(browsing), RuleSession, "%d sessions without a hold, but %d in the wheel", browsing, c.idleSessions.Len())
+	c.require(c.sessionTimers.Len() == int(browsing), RuleSession, "%d sessions without a hold, but %d in the wheel", browsing, c.sessionTimers.Len())
 }
 
 // queueRecount holds an event's queue entry counts, recomputed from scratch.
@@ -305,7 +305,7 @@ type queueRecount struct {
 // checkQueueEntry checks the queue entry of one buyer.
 func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) {
 	e := c.state.events[b.Event]
-	c.require(b.Waitlist == 0 || c.state.waitlist.Has(b.Waitlist) && c.state.waitlist.At(b.Waitlist).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.Waitlist)
+	c.require(b.WaitlistSlot == 0 || c.state.waitlist.Has(b.WaitlistSlot) && c.state.waitlist.At(b.WaitlistSlot).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.WaitlistSlot)
 	state, ok := b.queueState()
 	if !ok {
 		c.require(b.SessionEnds == 0 && b.IdleEnds == 0, RuleQueue, "%s has no queue entry, but a session", b.ID)
@@ -316,15 +316,15 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) 
 		return
 	}
 	t.counts[state]++
-	c.require(uint32(b.Number) < e.queue.joined && !t.numbers[b.Number], RuleQueue, "%s has the entry %d of %d, which is invalid or used twice", b.ID, b.Number, e.queue.joined)
-	t.numbers[b.Number] = true
-	c.require(b.Position < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d", b.ID, b.Position, e.queue.tail)
+	c.require(uint32(b.QueueNumber) < e.queue.entryCount && !t.numbers[b.QueueNumber], RuleQueue, "%s has the entry %d of %d, which is invalid or used twice", b.ID, b.QueueNumber, e.queue.entryCount)
+	t.numbers[b.QueueNumber] = true
+	c.require(b.QueuePosition < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d", b.ID, b.QueuePosition, e.queue.tail)
 	looks := state == holdfast.EntryAdmitted && b.NewestHold == 0
 	if looks {
 		t.idleSessions++
 		c.require(b.sessionDeadline() > c.state.clock, RuleOverdue, "the session of %s should have ended at %d, and the clock is at %d", b.ID, b.sessionDeadline(), c.state.clock)
 	}
-	c.require(c.idleSessions.Has(slot) == looks && (!looks || c.idleSessions.Deadline(slot) <= b.sessionDeadline()), RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none", b.ID, state, b.sessionDeadline())
+	c.require(c.sessionTimers.Has(slot) == looks && (!looks || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()), RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none", b.ID, state, b.sessionDeadline())
 	c.require(state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession, "%s is %s, but has a session", b.ID, state)
 	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
 }
@@ -336,30 +336,30 @@ func (c *checker) checkDraw(e *event) {
 	for i := range uint32(l.batches.Len()) {
 		h := l.batches.At(i)
 		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: batch %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
-		if leaves := l.listed.Batch(h.Base); leaves != nil {
+		if leaves := l.listedJoins.Batch(h.Base); leaves != nil {
 			c.require(len(leaves) == int(h.Count) && draw.Root(leaves) == h.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
 		}
-		if !l.frozen || issued < l.cohort {
+		if !l.pastCutOff || issued < l.drawSize {
 			chain = draw.Extend(chain, h)
 		}
 		issued += h.Count
 	}
-	c.require(issued == l.joined && l.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d batches have %d", e.id, l.joined, l.batches.Len(), issued)
-	c.require(chain == l.chain && l.cohort <= issued, RuleQueue, "%s: the hash chain of the %d participants differs", e.id, l.cohort)
+	c.require(issued == l.entryCount && l.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d batches have %d", e.id, l.entryCount, l.batches.Len(), issued)
+	c.require(chain == l.batchChain && l.drawSize <= issued, RuleQueue, "%s: the hash chain of the %d participants differs", e.id, l.drawSize)
 	c.require(l.commitment == draw.Commitment(e.id, l.secret), RuleQueue, "%s: the commitment does not fit the secret", e.id)
 	if l.drawn {
-		c.require(l.seed == draw.Seed(l.secret, l.chain, l.cohort, l.beaconRound()), RuleQueue, "%s was drawn from another seed", e.id)
+		c.require(l.seed == draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound()), RuleQueue, "%s was drawn from another seed", e.id)
 	}
 	drawn := l.drawn
-	c.require((l.state != holdfast.QueueDrawn || drawn) && (l.state >= holdfast.QueueDrawn || !drawn) && (l.state <= holdfast.QueueOpen) == !l.frozen || l.state == holdfast.QueueOver,
-		RuleQueue, "%s has a queue in state %s, frozen at %d, drawn at %d", e.id, l.state, l.frozenMs, l.drawnMs)
-	c.require(l.calledUpTo <= l.tail && uint32(l.tail) >= l.joined && (drawn || l.calledUpTo == 0), RuleQueue, "%s has called %d of %d positions for %d entries", e.id, l.calledUpTo, l.tail, l.joined)
-	before := l.history.expiredBefore
-	for i, call := range l.history.calls {
+	c.require((l.state != holdfast.QueueDrawn || drawn) && (l.state >= holdfast.QueueDrawn || !drawn) && (l.state <= holdfast.QueueOpen) == !l.pastCutOff || l.state == holdfast.QueueOver,
+		RuleQueue, "%s has a queue in state %s, frozen at %d, drawn at %d", e.id, l.state, l.cutOffMs, l.drawnMs)
+	c.require(l.calledUpTo <= l.tail && uint32(l.tail) >= l.entryCount && (drawn || l.calledUpTo == 0), RuleQueue, "%s has called %d of %d positions for %d entries", e.id, l.calledUpTo, l.tail, l.entryCount)
+	before := l.admission.expiredBefore
+	for i, call := range l.admission.calledGroups {
 		c.require(call.endPosition > before, RuleQueue, "%s: call %d ends at position %d, after %d", e.id, i, call.endPosition, before)
 		before = call.endPosition
 	}
-	c.require(before == l.calledUpTo && len(l.history.calls) <= callsMax, RuleQueue, "%s has called %d positions, but its last call ends at %d", e.id, l.calledUpTo, before)
+	c.require(before == l.calledUpTo && len(l.admission.calledGroups) <= calledGroupsMax, RuleQueue, "%s has called %d positions, but its last call ends at %d", e.id, l.calledUpTo, before)
 }
 
 // checkWaitlist checks that e.waitlist lists exactly the event's waitlist records, in the right order.
@@ -368,7 +368,7 @@ func (c *checker) checkWaitlist(e *event) {
 	for slot, r := range c.state.waitlist.All() {
 		if r.Event == e.index {
 			want = append(want, slot)
-			c.require(c.state.buyers.Has(r.Buyer) && c.state.buyers.At(r.Buyer).Waitlist == slot, RuleWaitlist, "%s: waitlist entry %d belongs to a buyer who has another", e.id, slot)
+			c.require(c.state.buyers.Has(r.Buyer) && c.state.buyers.At(r.Buyer).WaitlistSlot == slot, RuleWaitlist, "%s: waitlist entry %d belongs to a buyer who has another", e.id, slot)
 		}
 	}
 	slices.SortFunc(want, c.compareWaitlist)

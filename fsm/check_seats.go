@@ -66,13 +66,13 @@ func (c *checker) checkHolds() {
 		}
 		e := c.state.events[h.Event]
 		c.require(c.findHold(h.ID) == slot, RuleIndex, "%s is in slot %d, but the index says %d", h.ID, slot, c.findHold(h.ID))
-		c.checkChain(e, slot, h)
+		c.checkHoldUnits(e, slot, h)
 		buyer := c.state.buyers.At(h.Buyer)
 		c.require(buyer.Event == h.Event, RuleHold, "%s is of event %d, but its buyer of event %d", h.ID, h.Event, buyer.Event)
 		if h.Deadline != 0 {
 			timed++
 			c.require(h.Deadline > c.state.clock, RuleOverdue, "%s should have ended at %d, and the clock is at %d", h.ID, h.Deadline, c.state.clock)
-			c.require(c.deadlines.Has(slot) && c.deadlines.Deadline(slot) == h.Deadline, RuleWheel, "%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
+			c.require(c.holdTimers.Has(slot) && c.holdTimers.Deadline(slot) == h.Deadline, RuleWheel, "%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
 		}
 		if h.State == holdfast.HoldSold {
 			c.require(c.state.orders.Has(h.Order) && c.state.orders.At(h.Order).Hold == slot, RuleHold, "%s is sold, but order %d belongs to another hold", h.ID, h.Order)
@@ -84,16 +84,16 @@ func (c *checker) checkHolds() {
 		c.require(h.State == holdfast.HoldHeld || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
 	}
 	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.holdByID.Len())
-	c.require(c.deadlines.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.deadlines.Len())
+	c.require(c.holdTimers.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.holdTimers.Len())
 }
 
-// checkChain checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which proves
+// checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which proves
 // that no seat is in two holds.
-func (c *checker) checkChain(e *event, slot uint32, h *holdRecord) {
-	state, ok := unitState(h.State)
+func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
+	state, ok := unitStateFor(h.State)
 	c.require(ok && (h.Count > 0 || h.State == holdfast.HoldSold) && h.Count <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.Count)
-	if int(h.Prices) >= len(e.prices) {
-		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.Prices, len(e.prices))
+	if int(h.Prices) >= len(e.priceLists) {
+		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.Prices, len(e.priceLists))
 		return
 	}
 	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.First
@@ -175,7 +175,7 @@ func (c *checker) checkBuyers() {
 	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
-			units[h.Buyer] += c.state.events[h.Event].tickets(h)
+			units[h.Buyer] += c.state.events[h.Event].ticketCount(h)
 		}
 		if h.State != holdfast.HoldSold {
 			live[h.Buyer]++
@@ -208,9 +208,9 @@ func (c *checker) checkBuyers() {
 func (c *checker) checkOrders() {
 	paid, billed := 0, map[uint32]bool{}
 	for slot, o := range c.state.orders.All() {
-		if o.Totals != 0 {
-			c.require(c.state.totals.Has(o.Totals) && !billed[o.Totals], RuleHold, "order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Totals)
-			billed[o.Totals] = true
+		if o.Details != 0 {
+			c.require(c.state.orderDetails.Has(o.Details) && !billed[o.Details], RuleHold, "order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Details)
+			billed[o.Details] = true
 		}
 		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold, "order %d has the hold in slot %d, which has another order", slot, o.Hold)
 		c.require(o.Kind >= command.SoldByPayment && o.Kind <= command.SoldByInvoice, RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
@@ -220,8 +220,8 @@ func (c *checker) checkOrders() {
 			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d", o.ref(), slot, found)
 		}
 	}
-	c.require(len(billed) == c.state.totals.Len(), RuleHold, "%d orders have totals, but there are %d", len(billed), c.state.totals.Len())
-	c.require(c.orderByRef.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByRef.Len())
+	c.require(len(billed) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d", len(billed), c.state.orderDetails.Len())
+	c.require(c.orderByPaymentRef.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByPaymentRef.Len())
 }
 
 // checkEvents checks that each event's rules, prices and counters agree with its spec and its holds.
@@ -240,19 +240,19 @@ func (c *checker) checkEvents() {
 		index, ok := c.eventIndex[e.id]
 		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d", e.id, i, index)
 		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d", e.id, e.units.Len(), e.spec.Units())
-		rules, _ := e.spec.RulesIn(e.phase)
+		rules, _ := e.spec.RulesIn(e.phaseIndex)
 		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent, "%s has the wrong rules %v", e.id, e.rules)
-		c.require(int(e.currentPrices) < len(e.prices) && slices.Equal(e.prices[e.currentPrices], e.spec.NormalPrices()), RuleEvent, "%s uses price list %d of %v", e.id, e.currentPrices, e.prices)
-		c.require(e.holds == holds[i] && e.orders == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holds, e.orders, holds[i], orders[i])
-		c.require(e.sale <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.sale, e.version)
+		c.require(int(e.regularPriceList) < len(e.priceLists) && slices.Equal(e.priceLists[e.regularPriceList], e.spec.NormalPrices()), RuleEvent, "%s uses price list %d of %v", e.id, e.regularPriceList, e.priceLists)
+		c.require(e.holdCount == holds[i] && e.orderCount == orders[i], RuleEvent, "%s counts %d holds and %d orders, but there are %d and %d", e.id, e.holdCount, e.orderCount, holds[i], orders[i])
+		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d", e.id, e.saleState, e.version)
 	}
 	c.require(len(c.eventIndex) == len(c.state.events), RuleIndex, "%d events, but %d in the map", len(c.state.events), len(c.eventIndex))
 }
 
 // checkDedupTable checks the deduplication table.
 func (c *checker) checkDedupTable() {
-	stale, lost := c.state.outcomes.Check(c.state.clock)
-	staleRequests, lostRequests := c.state.requests.Check(c.state.clock)
+	stale, lost := c.state.commandOutcomes.Check(c.state.clock)
+	staleRequests, lostRequests := c.state.requestOutcomes.Check(c.state.clock)
 	stale, lost = append(stale, staleRequests...), append(lost, lostRequests...)
 	for _, wrong := range stale {
 		c.require(false, RuleDedup, "%s", wrong)

@@ -55,12 +55,12 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"an outcome is kept too long": {RuleDedup, func(m *Machine, e *event, slots []uint32) {
 			m.state.clock += holdfast.Clock(31_000_000)
 		}},
-		"an outcome is missing from the index": {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.state.outcomes.SetSeed(m.seed + 1) }},
+		"an outcome is missing from the index": {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.state.commandOutcomes.SetSeed(m.hashSeed + 1) }},
 		"a payment has two orders": {RulePayment, func(m *Machine, e *event, slots []uint32) {
 			h := m.state.holds.At(slots[sold])
 			m.state.orders.Add(*m.state.orders.At(h.Order))
 		}},
-		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByRef = container.Index{} }},
+		"a payment is missing from the index": {RulePayment, func(m *Machine, e *event, slots []uint32) { m.orderByPaymentRef = container.Index{} }},
 		"an order belongs to another hold": {RuleHold, func(m *Machine, e *event, slots []uint32) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Hold = slots[open]
 		}},
@@ -88,11 +88,11 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold is missing from the index":                      {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.holdByID = container.Index{} }},
 		"a buyer is missing from the index":                     {RuleIndex, func(m *Machine, e *event, slots []uint32) { m.buyerByID = container.Index{} }},
 		"an event is missing from the index":                    {RuleIndex, func(m *Machine, e *event, slots []uint32) { delete(m.eventIndex, theEvent) }},
-		"a hold has no timer":                                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.deadlines.Remove(slots[open]) }},
+		"a hold has no timer":                                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.holdTimers.Remove(slots[open]) }},
 		"a hold's timer has another deadline":                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Deadline++ }},
-		"an order has a timer":                                  {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.deadlines.Add(slots[sold], m.Clock()+1) }},
-		"an event counts too many holds":                        {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.holds++ }},
-		"an event's price list is outdated":                     {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.prices[0] = []int64{1, 2, 3} }},
+		"an order has a timer":                                  {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.holdTimers.Add(slots[sold], m.Clock()+1) }},
+		"an event counts too many holds":                        {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.holdCount++ }},
+		"an event's price list is outdated":                     {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.priceLists[0] = []int64{1, 2, 3} }},
 		"an event applies other rules than its description has": {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.rules.SeatsPerHold++ }},
 		"an event has no version":                               {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.version = 0 }},
 	} {

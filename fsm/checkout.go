@@ -57,7 +57,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		if c.Capture == holdfast.CaptureAutomatic {
 			window = e.paymentRules.AtOnceMs
 		}
-		deadline := m.state.clock + fromMs(window)
+		deadline := m.state.clock + clockFromMs(window)
 		if m.rulesVersion >= 1 {
 			deadline = max(deadline, m.state.holds.At(slot).Deadline)
 		}
@@ -75,7 +75,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 		return o
 	}
 	h := *m.state.holds.At(slot)
-	if o := m.checkChange(&h, c.Buyer); o != holdfast.HoldInPayment {
+	if o := m.checkMayChange(&h, c.Buyer); o != holdfast.HoldInPayment {
 		return o
 	}
 
@@ -112,7 +112,7 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	case m.state.pausedAfterRestore:
 		return q, holdfast.PaymentsPaused
 	case again:
-		return q, m.repeatAttempt(current, c)
+		return q, m.checkRepeatedAttempt(current, c)
 	case c.Attempt > holdfast.AttemptsMax:
 		return q, holdfast.AttemptsExhausted
 	case known && q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(m.rulesVersion):
@@ -138,15 +138,15 @@ func (e *event) smallestCharge(rules uint8) int64 {
 // order's remaining value.
 func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uint8) command.Quote {
 	if h.State == holdfast.HoldSold {
-		live := m.state.totalsOf(m.state.orders.At(h.Order)).Remaining
+		live := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
 		return command.Quote{SeatsMinor: live, TotalMinor: live}
 	}
-	return e.paymentRules.Quote(h.Amount, e.paidUnits(h, rules), promo)
+	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rules), promo)
 }
 
-// repeatAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if the
+// checkRepeatedAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if the
 // payment details are the same and the attempt has not ended.
-func (m *Machine) repeatAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
+func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
 	if payment == 0 {
 		return holdfast.AttemptOver
 	}
@@ -211,7 +211,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 	h := m.state.holds.At(slot)
 	payment := m.currentPayment(h)
 	if h.State == holdfast.HoldSold && !m.paysUnpaidOrder(h, c) {
-		return m.repeatSale(e, h, c)
+		return m.checkRepeatedSale(e, h, c)
 	}
 	if o := m.checkSale(e, h, c, payment); o != holdfast.OK {
 		return o
@@ -222,7 +222,7 @@ func (m *Machine) sell(c *command.Sell) holdfast.Outcome {
 		m.replacePayment(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
 	case !e.paymentRules.Enabled():
-		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultTotals(h.Amount), c.Payment)
+		m.makeOrder(e, slot, orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}, defaultDetails(h.Amount), c.Payment)
 	case c.SaleKind == command.SoldByPayment:
 		m.sellPaid(e, slot, payment, c.Payment)
 		m.setCaptureDeadline(payment, c.CaptureBeforeMs)
@@ -242,7 +242,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	paid, rules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
 	// free is true for an attempt with nothing to pay. A paid sale of such an attempt is refused below, so that any
 	// money reported for it gets refunded.
-	free := payment != 0 && m.state.payments.At(payment).isFree() && m.state.payments.At(payment).Captured == 0
+	free := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
 	promo := e.paymentRules.Promo(c.Promo)
 	known := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
@@ -296,7 +296,7 @@ func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *comm
 func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	p := m.state.payments.At(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(p), ref)
+	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, detailsFromPayment(p), ref)
 	m.attachPaymentToOrder(order, payment)
 }
 
@@ -304,16 +304,16 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
-	m.orderByRef.Remove(container.Hash(m.seed, m.state.orders.At(order).ref()), order)
+	m.orderByPaymentRef.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
 	o := m.state.orders.Edit(order)
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
-	m.orderByRef.Add(container.Hash(m.seed, o.ref()), order)
+	m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// A corrected address stays, because the payment may have begun before the correction.
-	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.totalsOf(o).Serial == 0 {
-		m.editTotals(order).Contact = c
+	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.detailsOf(o).TicketVersion == 0 {
+		m.editDetails(order).Contact = c
 	}
-	m.deadlines.Remove(slot)
+	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	m.attachPaymentToOrder(order, payment)
 }
@@ -351,11 +351,11 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	totals := orderTotals{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
+	totals := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
-		totals, o.CountsPromo = totalsOfPayment(&p), p.CountsPromo
+		totals, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
 		// The order has taken over the use of the promotion code, so dropping the payment must not release it.
 		m.state.payments.Edit(payment).CountsPromo = false
 		m.dropEffect(p.Effect)
@@ -368,23 +368,23 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// totalsOfPayment returns the totals of an order that this payment buys.
-func totalsOfPayment(p *paymentRecord) orderTotals {
-	return orderTotals{Quote: p.Quote, Promo: p.Promo, Contact: p.Contact}
+// detailsFromPayment returns the totals of an order that this payment buys.
+func detailsFromPayment(p *paymentRecord) orderDetails {
+	return orderDetails{Quote: p.Quote, Promo: p.Promo, Contact: p.Contact}
 }
 
 // makeOrder turns a hold into an order and marks its seats as sold.
-func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTotals, ref string) (order uint32) {
+func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderDetails, ref string) (order uint32) {
 	h := m.state.holds.At(slot)
-	from, _ := unitState(h.State)
+	from, _ := unitStateFor(h.State)
 	o.SoldAtMs, o.Hold, o.RefBytes = m.state.wallMs, slot, uint8(len(ref))
 	copy(o.Ref[:], ref)
-	totals.Remaining, totals.Fee = totals.Quote.TotalMinor, totals.Quote.FeeMinor
+	totals.RemainingMinor, totals.RemainingFeeMinor = totals.Quote.TotalMinor, totals.Quote.FeeMinor
 	if taxed := totals.Quote.SeatsMinor - totals.Quote.DiscountMinor + totals.Quote.FeeMinor; taxed > 0 {
 		// Add the share of the tax that falls on the fees.
-		totals.Fee += proportionalShare(totals.Quote.TaxMinor, totals.Quote.FeeMinor, taxed)
+		totals.RemainingFeeMinor += proportionalShare(totals.Quote.TaxMinor, totals.Quote.FeeMinor, taxed)
 	}
-	m.state.setTotals(&o, &totals, h.Amount)
+	m.state.setDetails(&o, &totals, h.Amount)
 
 	m.unlinkHold(slot)
 	sold := m.state.holds.Edit(slot)
@@ -395,14 +395,14 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderTo
 	return order
 }
 
-// repeatSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original sale.
-func (m *Machine) repeatSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
+// checkRepeatedSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original sale.
+func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
 	order := m.state.orders.At(h.Order)
 	attempt := h.Attempt
 	if c.SaleKind != command.SoldByPayment {
 		attempt = 0
 	}
-	total := m.state.totalsOf(order).Quote.TotalMinor
+	total := m.state.detailsOf(order).Quote.TotalMinor
 	if order.Payment != 0 {
 		total = m.state.payments.At(order.Payment).Quote.TotalMinor
 	}
@@ -419,21 +419,21 @@ func (m *Machine) repeatSale(e *event, h *holdRecord, c *command.Sell) holdfast.
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByPaymentRef.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
 // addOrder adds an order to the table.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {
-		m.orderByRef.Add(container.Hash(m.seed, o.ref()), slot)
+		m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
-	e.orders++
+	e.orderCount++
 	buyerSlot := m.state.holds.At(o.Hold).Buyer
 	m.orderCounts.increment(buyerSlot)
-	if m.state.buyers.At(buyerSlot).EntryState != notInQueue {
+	if m.state.buyers.At(buyerSlot).QueueEntryState != notInQueue {
 		m.finishQueueEntry(m.state.holds.At(o.Hold))
 	}
-	m.leaveWaitlistSlot(e, buyerSlot)
+	m.removeFromWaitlist(e, buyerSlot)
 	return slot
 }

@@ -12,53 +12,53 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// commands maps each kind of command to its handler, which is built from three functions: one decodes the command, one
+// handlers maps each kind of command to its handler, which is built from three functions: one decodes the command, one
 // executes it, and an optional one adds details to the result. To add a command, write its method, and add a row here
 // and in the kinds table in command/kind.go.
-var commands = [256]handler{
-	command.KindHold:          handle((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
-	command.KindSwap:          handle((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
-	command.KindExtend:        withHold(handle((*command.Decoder).Extend, (*Machine).extend, nil)),
-	command.KindRelease:       withHold(handle((*command.Decoder).Release, (*Machine).release, nil)),
-	command.KindBeginPayment:  withHold(handle((*command.Decoder).BeginPayment, (*Machine).beginPayment, nil)),
-	command.KindCancelPayment: withHold(handle((*command.Decoder).CancelPayment, (*Machine).cancelPayment, nil)),
-	command.KindSetPriceTypes: withHold(handle((*command.Decoder).SetPriceTypes, (*Machine).setPriceTypes, nil)),
-	command.KindSell:          withHold(handle((*command.Decoder).Sell, (*Machine).sell, nil)),
+var handlers = [256]handler{
+	command.KindHold:          newHandler((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
+	command.KindSwap:          newHandler((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
+	command.KindExtend:        withHoldInResult(newHandler((*command.Decoder).Extend, (*Machine).extend, nil)),
+	command.KindRelease:       withHoldInResult(newHandler((*command.Decoder).Release, (*Machine).release, nil)),
+	command.KindBeginPayment:  withHoldInResult(newHandler((*command.Decoder).BeginPayment, (*Machine).beginPayment, nil)),
+	command.KindCancelPayment: withHoldInResult(newHandler((*command.Decoder).CancelPayment, (*Machine).cancelPayment, nil)),
+	command.KindSetPriceTypes: withHoldInResult(newHandler((*command.Decoder).SetPriceTypes, (*Machine).setPriceTypes, nil)),
+	command.KindSell:          withHoldInResult(newHandler((*command.Decoder).Sell, (*Machine).sell, nil)),
 
-	command.KindPutEvent:     withEvent(handle((*command.Decoder).PutEvent, (*Machine).putEvent, nil)),
-	command.KindCorrectEvent: withEvent(handle((*command.Decoder).CorrectEvent, (*Machine).correctEvent, nil)),
-	command.KindSetSale:      withEvent(handle((*command.Decoder).SetSale, (*Machine).setSale, nil)),
-	command.KindPutPicture:   handle((*command.Decoder).PutPicture, (*Machine).putPicture, nil),
-	command.KindMoveEvent:    handle((*command.Decoder).MoveEvent, (*Machine).moveEvent, nil),
-	command.KindBlock:        handle((*command.Decoder).Block, (*Machine).block, (*Machine).fillBlockResult),
-	command.KindPutCodes:     handle((*command.Decoder).PutCodes, (*Machine).putCodes, nil),
+	command.KindPutEvent:     withEventInResult(newHandler((*command.Decoder).PutEvent, (*Machine).putEvent, nil)),
+	command.KindCorrectEvent: withEventInResult(newHandler((*command.Decoder).CorrectEvent, (*Machine).correctEvent, nil)),
+	command.KindSetSale:      withEventInResult(newHandler((*command.Decoder).SetSale, (*Machine).setSale, nil)),
+	command.KindPutPicture:   newHandler((*command.Decoder).PutPicture, (*Machine).putPicture, nil),
+	command.KindMoveEvent:    newHandler((*command.Decoder).MoveEvent, (*Machine).moveEvent, nil),
+	command.KindBlock:        newHandler((*command.Decoder).Block, (*Machine).block, (*Machine).fillBlockResult),
+	command.KindPutCodes:     newHandler((*command.Decoder).PutCodes, (*Machine).putCodes, nil),
 
-	command.KindOpenQueue:     withEvent(handle((*command.Decoder).OpenQueue, (*Machine).openQueue, nil)),
-	command.KindJoinBatch:     handle((*command.Decoder).JoinBatch, (*Machine).joinQueue, (*Machine).fillJoinBatchResult),
-	command.KindDraw:          handle((*command.Decoder).Draw, (*Machine).drawQueue, (*Machine).fillDrawResult),
-	command.KindStartSession:  handle((*command.Decoder).StartSession, (*Machine).startSession, (*Machine).fillStartSessionResult),
-	command.KindAdvanceQueue:  handle((*command.Decoder).AdvanceQueue, (*Machine).advanceQueue, (*Machine).fillAdvanceQueueResult),
-	command.KindSetQueue:      withEvent(handle((*command.Decoder).SetQueue, (*Machine).setQueue, nil)),
-	command.KindLeaveQueue:    handle((*command.Decoder).LeaveQueue, (*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
-	command.KindJoinWaitlist:  handle((*command.Decoder).JoinWaitlist, (*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
-	command.KindLeaveWaitlist: handle((*command.Decoder).LeaveWaitlist, (*Machine).leaveWaitlist, nil),
-	command.KindClaimOffer:    handle((*command.Decoder).ClaimOffer, (*Machine).claimOffer, nil),
+	command.KindOpenQueue:     withEventInResult(newHandler((*command.Decoder).OpenQueue, (*Machine).openQueue, nil)),
+	command.KindJoinBatch:     newHandler((*command.Decoder).JoinBatch, (*Machine).joinQueue, (*Machine).fillJoinBatchResult),
+	command.KindDraw:          newHandler((*command.Decoder).Draw, (*Machine).drawQueue, (*Machine).fillDrawResult),
+	command.KindStartSession:  newHandler((*command.Decoder).StartSession, (*Machine).startSession, (*Machine).fillStartSessionResult),
+	command.KindAdvanceQueue:  newHandler((*command.Decoder).AdvanceQueue, (*Machine).advanceQueue, (*Machine).fillAdvanceQueueResult),
+	command.KindSetQueue:      withEventInResult(newHandler((*command.Decoder).SetQueue, (*Machine).setQueue, nil)),
+	command.KindLeaveQueue:    newHandler((*command.Decoder).LeaveQueue, (*Machine).leaveQueue, (*Machine).fillLeaveQueueResult),
+	command.KindJoinWaitlist:  newHandler((*command.Decoder).JoinWaitlist, (*Machine).joinWaitlist, (*Machine).fillJoinWaitlistResult),
+	command.KindLeaveWaitlist: newHandler((*command.Decoder).LeaveWaitlist, (*Machine).leaveWaitlist, nil),
+	command.KindClaimOffer:    newHandler((*command.Decoder).ClaimOffer, (*Machine).claimOffer, nil),
 
-	command.KindAttachPayment:          withHold(handle((*command.Decoder).AttachPayment, (*Machine).attachPayment, nil)),
-	command.KindFailPayment:            withHold(handle((*command.Decoder).FailPayment, (*Machine).failPayment, nil)),
-	command.KindAckEffect:              handle((*command.Decoder).AckEffect, (*Machine).ackEffect, (*Machine).fillAckEffectResult),
-	command.KindRefund:                 handle((*command.Decoder).Refund, (*Machine).refund, (*Machine).fillRefundResult),
-	command.KindReportUnmatchedPayment: handle((*command.Decoder).ReportUnmatchedPayment, (*Machine).reportUnmatchedPayment, (*Machine).fillUnmatchedPaymentResult),
-	command.KindDispute:                handle((*command.Decoder).Dispute, (*Machine).dispute, (*Machine).fillDisputeResult),
-	command.KindRetryEffect:            handle((*command.Decoder).RetryEffect, (*Machine).retryEffect, (*Machine).fillRetryEffectResult),
-	command.KindReportRefunds:          handle((*command.Decoder).ReportRefunds, (*Machine).reportRefunds, nil),
-	command.KindMarkRefunded:           handle((*command.Decoder).MarkRefunded, (*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
-	command.KindSetRestoreEpoch:        handle((*command.Decoder).SetRestoreEpoch, (*Machine).setRestoreEpoch, nil),
-	command.KindPutPerson:              handle((*command.Decoder).PutPerson, (*Machine).putPerson, nil),
-	command.KindErasePerson:            handle((*command.Decoder).ErasePerson, (*Machine).erasePerson, nil),
-	command.KindMailOrder:              handle((*command.Decoder).MailOrder, (*Machine).mailOrder, nil),
-	command.KindReseatOrder:            handle((*command.Decoder).ReseatOrder, (*Machine).reseatOrder, (*Machine).fillReseatResult),
-	command.KindReturnOrder:            handle((*command.Decoder).ReturnOrder, (*Machine).returnOrder, nil),
+	command.KindAttachPayment:          withHoldInResult(newHandler((*command.Decoder).AttachPayment, (*Machine).attachPayment, nil)),
+	command.KindFailPayment:            withHoldInResult(newHandler((*command.Decoder).FailPayment, (*Machine).failPayment, nil)),
+	command.KindAckEffect:              newHandler((*command.Decoder).AckEffect, (*Machine).ackEffect, (*Machine).fillAckEffectResult),
+	command.KindRefund:                 newHandler((*command.Decoder).Refund, (*Machine).refund, (*Machine).fillRefundResult),
+	command.KindReportUnmatchedPayment: newHandler((*command.Decoder).ReportUnmatchedPayment, (*Machine).reportUnmatchedPayment, (*Machine).fillUnmatchedPaymentResult),
+	command.KindDispute:                newHandler((*command.Decoder).Dispute, (*Machine).dispute, (*Machine).fillDisputeResult),
+	command.KindRetryEffect:            newHandler((*command.Decoder).RetryEffect, (*Machine).retryEffect, (*Machine).fillRetryEffectResult),
+	command.KindReportRefunds:          newHandler((*command.Decoder).ReportRefunds, (*Machine).reportRefunds, nil),
+	command.KindMarkRefunded:           newHandler((*command.Decoder).MarkRefunded, (*Machine).markRefunded, (*Machine).fillMarkRefundedResult),
+	command.KindSetRestoreEpoch:        newHandler((*command.Decoder).SetRestoreEpoch, (*Machine).setRestoreEpoch, nil),
+	command.KindPutPerson:              newHandler((*command.Decoder).PutPerson, (*Machine).putPerson, nil),
+	command.KindErasePerson:            newHandler((*command.Decoder).ErasePerson, (*Machine).erasePerson, nil),
+	command.KindMailOrder:              newHandler((*command.Decoder).MailOrder, (*Machine).mailOrder, nil),
+	command.KindReseatOrder:            newHandler((*command.Decoder).ReseatOrder, (*Machine).reseatOrder, (*Machine).fillReseatResult),
+	command.KindReturnOrder:            newHandler((*command.Decoder).ReturnOrder, (*Machine).returnOrder, nil),
 
 	command.KindHashState: func(m *Machine, _ []byte, _ holdfast.Outcome) holdfast.Outcome {
 		m.output.hashRequested = true
@@ -73,10 +73,10 @@ type handler func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Out
 // undecided is passed to a handler for a command that has no outcome yet.
 const undecided holdfast.Outcome = 0
 
-// handle builds the handler for one kind of command. The execute function applies or refuses the command. The optional
+// newHandler builds the handler for one kind of command. The execute function applies or refuses the command. The optional
 // fill function adds details to the result. It must not change the state, because it runs only on a replica where a
 // client is waiting for the result.
-func handle[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
+func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
 	fill func(*Machine, *C, holdfast.Outcome)) handler {
 	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
 		c, err := decode(&m.decoder, cmd)
@@ -93,8 +93,8 @@ func handle[C any](decode func(*command.Decoder, []byte) (*C, error), execute fu
 	}
 }
 
-// withHold wraps a handler so that the result also describes the hold that the command refers to.
-func withHold(next handler) handler {
+// withHoldInResult wraps a handler so that the result also describes the hold that the command refers to.
+func withHoldInResult(next handler) handler {
 	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, decided)
 		if m.output.wantResults {
@@ -104,19 +104,19 @@ func withHold(next handler) handler {
 	}
 }
 
-// withEvent wraps a handler so that the result also describes the event that the command refers to.
-func withEvent(next handler) handler {
+// withEventInResult wraps a handler so that the result also describes the event that the command refers to.
+func withEventInResult(next handler) handler {
 	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
 		outcome := next(m, cmd, decided)
 		if m.output.wantResults {
-			m.fillEvent(command.EventOf(cmd))
+			m.addEventToResult(command.EventOf(cmd))
 		}
 		return outcome
 	}
 }
 
 func (m *Machine) execute(cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
-	run := commands[command.KindOf(cmd)]
+	run := handlers[command.KindOf(cmd)]
 	if run == nil {
 		invariant.Fail("the log has a command of kind %s, which a shard does not execute", command.KindOf(cmd))
 	}
@@ -135,18 +135,18 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	}
 
 	if m.state.index == 0 {
-		m.seed = container.SeedFrom(entry)
-		m.state.outcomes.SetSeed(m.seed)
-		m.state.requests.SetSeed(m.seed)
-		m.state.endedHolds.SetSeed(m.seed)
-		m.state.codes.SetSeed(m.seed)
+		m.hashSeed = container.SeedFrom(entry)
+		m.state.commandOutcomes.SetSeed(m.hashSeed)
+		m.state.requestOutcomes.SetSeed(m.hashSeed)
+		m.state.endedHolds.SetSeed(m.hashSeed)
+		m.state.accessCodes.SetSeed(m.hashSeed)
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
 	out.Reset()
 	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
 	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rulesVersion)
 	m.picker.IgnoreRemoved = m.rulesVersion >= 3
-	if m.rulesVersion >= firstStoredRules {
+	if m.rulesVersion >= firstStoredRulesVersion {
 		m.state.rulesVersion = m.rulesVersion
 	}
 	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
@@ -154,10 +154,10 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.expireHolds()
 	m.expireSessions()
 	m.applyDueSchedules()
-	m.offerWaitlist()
+	m.makeWaitlistOffers()
 	m.activateDelayedEffects()
-	m.state.outcomes.Expire(m.state.clock)
-	m.state.requests.Expire(m.state.clock)
+	m.state.commandOutcomes.Expire(m.state.clock)
+	m.state.requestOutcomes.Expire(m.state.clock)
 
 	m.applyCommands(e, out)
 	m.continueAnnouncements()
@@ -182,11 +182,11 @@ func (m *Machine) expireHolds() {
 	if faultinject.Active(faultinject.EarlyExpiry) {
 		now += faultEarlyExpiry
 	}
-	m.expired = m.deadlines.Due(now, m.expired[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
+	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID })
 	if faultinject.Active(faultinject.MapOrder) {
-		m.expired = shuffledByMap(m.expired)
+		m.expiredSlots = faultShuffle(m.expiredSlots)
 	}
-	for _, slot := range m.expired {
+	for _, slot := range m.expiredSlots {
 		h := m.state.holds.At(slot)
 		switch h.State {
 		case holdfast.HoldHeld:
@@ -206,7 +206,7 @@ func (m *Machine) expireHolds() {
 // applyCommands applies the commands of an entry in order. It prefetches for several commands at a time: see
 // the comment on prefetching below.
 func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
-	var cmds [prefetchCommands][]byte
+	var cmds [prefetchBatchSize][]byte
 	m.author = ""
 	rest := e.Commands
 	for slot := 0; slot < e.Count; {
@@ -226,8 +226,8 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 			if out.Answer {
 				out.Add(&m.output.result)
 			}
-			if len(m.offersDue) > 0 {
-				m.offerWaitlist()
+			if len(m.eventsWithOffersDue) > 0 {
+				m.makeWaitlistOffers()
 			}
 		}
 		slot += n
@@ -240,13 +240,13 @@ func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
 	hasKey := command.HasKey(cmd)
-	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseMoved(cmd) {
+	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
 		return
 	}
 	hasKey = hasKey && !command.KindOf(cmd).Prepares() // a preparation leaves the key to the command that follows
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
-	firstOutcome, found, same := m.state.outcomes.Find(id, fingerprint)
+	firstOutcome, found, same := m.state.commandOutcomes.Find(id, fingerprint)
 	switch validUntil := id.ValidUntil(); {
 	case validUntil < m.state.clock:
 		r.Outcome = holdfast.CommandExpired
@@ -257,7 +257,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 	case found:
 		r.Repeated = true
 		r.Outcome = m.execute(cmd, firstOutcome)
-	case m.state.outcomes.Full() || hasKey && m.state.requests.Full(command.KeyOf(cmd).Buyer()):
+	case m.state.commandOutcomes.Full() || hasKey && m.state.requestOutcomes.Full(command.KeyOf(cmd).Buyer()):
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		if m.author != "" && command.Audited(cmd) {
@@ -273,7 +273,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 			r.Outcome = holdfast.DedupTableFull
 			return
 		}
-		m.state.outcomes.Add(id, fingerprint, r.Outcome)
+		m.state.commandOutcomes.Add(id, fingerprint, r.Outcome)
 	}
 }
 
@@ -284,8 +284,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 // answerRepeatedRequest answers a command whose idempotency key already has a stored outcome, and reports whether it
 // did. It ignores the command's id, which may even have expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
-	first := m.state.requests.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !sameFaultInterval(command.IDOf(cmd), first.Command) {
+	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
+	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.Command) {
 		return false
 	}
 	r := &m.output.result
@@ -305,10 +305,10 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 // refusal and the table has no room for more refusals. The caller can then safely report the request as undecided,
 // since a refusal changes nothing.
 func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
-	if o != holdfast.OK && m.state.requests.FullForRefusals() {
+	if o != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
 		return false
 	}
-	m.state.requests.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), Command: command.IDOf(cmd),
+	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), Command: command.IDOf(cmd),
 		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: o}, m.state.clock)
 	return true
 }
@@ -323,48 +323,48 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
 	reads := &m.toPrefetch
-	reads.indexReads, reads.holds, reads.slots, reads.units = reads.indexReads[:0], reads.holds[:0], reads.slots[:0], reads.units[:0]
+	reads.indexReads, reads.holdHashes, reads.holdSlots, reads.units = reads.indexReads[:0], reads.holdHashes[:0], reads.holdSlots[:0], reads.units[:0]
 	for _, cmd := range cmds {
 		m.planReads(cmd)
 	}
 
 	for _, c := range reads.indexReads {
-		reads.checksum += c.index.Prefetch(c.hash)
+		reads.sink += c.index.Prefetch(c.hash)
 	}
-	for _, hash := range reads.holds {
+	for _, hash := range reads.holdHashes {
 		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
-			reads.slots = append(reads.slots, slot)
+			reads.holdSlots = append(reads.holdSlots, slot)
 		}
 	}
-	for _, slot := range reads.slots {
-		reads.checksum += uint64(m.state.holds.At(slot).First)
+	for _, slot := range reads.holdSlots {
+		reads.sink += uint64(m.state.holds.At(slot).First)
 	}
-	for _, slot := range reads.slots {
+	for _, slot := range reads.holdSlots {
 		h := m.state.holds.At(slot)
 		if h.First == NoSeat { // nothing to prefetch: all seats of this order were returned
 			continue
 		}
-		reads.checksum += m.state.events[h.Event].units.Prefetch(h.First)
-		reads.checksum += uint64(m.state.buyers.At(h.Buyer).Tickets)
+		reads.sink += m.state.events[h.Event].units.Prefetch(h.First)
+		reads.sink += uint64(m.state.buyers.At(h.Buyer).Tickets)
 		if h.State == holdfast.HoldPaying {
-			reads.checksum += uint64(m.orderCounts.get(h.Buyer))
+			reads.sink += uint64(m.orderCounts.get(h.Buyer))
 		}
 	}
 	for _, u := range reads.units {
-		reads.checksum += u.event.units.Prefetch(u.unit)
+		reads.sink += u.event.units.Prefetch(u.unit)
 	}
 }
 
 // planReads adds the memory locations that cmd will need to m.toPrefetch, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
 	reads, id, hold := &m.toPrefetch, command.IDOf(cmd), command.HoldOf(cmd)
-	if index := m.state.outcomes.IndexFor(id); index != nil {
-		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.seed, id)})
+	if index := m.state.commandOutcomes.IndexFor(id); index != nil {
+		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.hashSeed, id)})
 	}
-	hash := container.HashID(m.seed, hold)
+	hash := container.HashID(m.hashSeed, hold)
 	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
 	if command.KindOf(cmd) != command.KindHold {
-		reads.holds = append(reads.holds, hash)
+		reads.holdHashes = append(reads.holdHashes, hash)
 		return
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
@@ -384,7 +384,7 @@ func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	// Keep the draw's secret out of the audit log: anyone who read it could predict the queue order.
 	if command.KindOf(cmd) == command.KindOpenQueue {
 		if c, err := m.decoder.OpenQueue(cmd); err == nil {
-			record.Command = packed(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
+			record.Command = encodeWithoutLength(&command.OpenQueue{Header: c.Header, Secret: redactedSecret})
 		}
 	}
 	m.state.audit.Add(record)

@@ -21,13 +21,13 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	if _, published := s.m.Listing(theEvent); published || s.m.event(theEvent).sale != holdfast.SaleDraft || len(s.m.EventsWithQueue()) > 0 {
+	if _, published := s.m.Listing(theEvent); published || s.m.event(theEvent).saleState != holdfast.SaleDraft || len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}
 	published := draft()
 	published.Stage = command.StagePublished
 	s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: published})
-	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).sale != holdfast.SaleOpen {
+	if _, published := s.m.Listing(theEvent); !published || s.m.event(theEvent).saleState != holdfast.SaleOpen {
 		t.Error("the event is not visible, or its sale is not open although its time has come")
 	}
 }
@@ -41,12 +41,12 @@ func TestPhasesOfADraftStartWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	if e := s.m.event(theEvent); e.sale != holdfast.SaleDraft || e.phase != 1 {
-		t.Errorf("sale state %v in phase %d", e.sale, e.phase)
+	if e := s.m.event(theEvent); e.saleState != holdfast.SaleDraft || e.phaseIndex != 1 {
+		t.Errorf("sale state %v in phase %d", e.saleState, e.phaseIndex)
 	}
 	spec.Stage = command.StagePublished
 	s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: spec})
-	if e := s.m.event(theEvent); e.sale != holdfast.SaleOpen {
+	if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 		t.Error("the sale is not open although its phase has come")
 	}
 }

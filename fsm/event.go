@@ -22,7 +22,7 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	if e.queue != nil {
 		queue = e.queue.state
 	}
-	return e.spec.Title, e.spec.Published(e.sale, queue)
+	return e.spec.Title, e.spec.Published(e.saleState, queue)
 }
 
 // putEvent creates an event or replaces its spec (seats, prices and rules). Sending the current spec again succeeds
@@ -52,18 +52,18 @@ func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.
 	}
 
 	e := &event{
-		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, prices: [][]int64{spec.NormalPrices()},
+		id: id, index: uint16(len(m.state.events)), version: 1, spec: spec, priceLists: [][]int64{spec.NormalPrices()},
 	}
-	e.phase = spec.PhaseAt(m.state.wallMs)
+	e.phaseIndex = spec.PhaseAt(m.state.wallMs)
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
-	m.announce(e, &command.EventSpec{})
+	m.startAnnouncement(e, &command.EventSpec{})
 	m.publishEventChange(e)
 	m.applySchedule(e)
-	m.planWake()
+	m.updateNextScheduled()
 	return holdfast.OK
 }
 
@@ -75,7 +75,7 @@ func (m *Machine) updateEvent(e *event, expect uint32, spec *command.EventSpec) 
 		return holdfast.EventChanged
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
-	case e.sale != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.keepsUnits(e, spec, false):
+	case e.saleState != holdfast.SaleDraft && !samePaymentAccount(spec, e.spec), !m.isCompatibleSpec(e, spec, false):
 		return holdfast.EventConflict
 	}
 	return m.setSpec(e, spec, 0)
@@ -96,27 +96,27 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	case c.Expect != e.version:
 		return holdfast.EventChanged
 	}
-	restart, layout := m.canRestart(e, &spec), e.units.Layout(e.spec)
+	restart, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
 	switch {
 	case restart:
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
-	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.keepsUnits(e, &spec, m.rulesVersion >= 3):
+	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
 		return holdfast.EventConflict
 	case c.KeepTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
 		return holdfast.SeatTaken
 	}
 
 	numbers, renumberCodes, ok := layout.Renumber(&spec, restart), func() {}, true
-	if m.rulesVersion >= 3 && m.state.codes.Len(e.index) > 0 {
+	if m.rulesVersion >= 3 && m.state.accessCodes.Len(e.index) > 0 {
 		private := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
-		if renumberCodes, ok = m.state.codes.Renumber(e.index, numbers, private); !ok {
+		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, numbers, private); !ok {
 			return holdfast.EventConflict
 		}
 	}
 	var blocked []holdfast.SeatIndex
 	if restart {
-		blocked = e.restart(&spec, numbers)
+		blocked = e.resetSeats(&spec, numbers)
 	}
 	outcome := m.setSpec(e, &spec, 1, blocked...)
 	if outcome == holdfast.OK {
@@ -125,23 +125,23 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	return outcome
 }
 
-// canRestart reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers the
+// canResetSeats reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers the
 // seats, so the event must still be a draft without a queue, holds or orders.
-func (m *Machine) canRestart(e *event, next *command.EventSpec) bool {
+func (m *Machine) canResetSeats(e *event, next *command.EventSpec) bool {
 	deleted := next.Stage == command.StageDeleted
 	switch {
-	case e.sale != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holds > 0 || e.orders > 0,
+	case e.saleState != holdfast.SaleDraft || e.queue != nil || len(e.waitlist) > 0 || e.holdCount > 0 || e.orderCount > 0,
 		next.Name != e.spec.Name || len(next.RemovedUnits()) > 0:
 		return false
 	case m.rulesVersion < 3:
-		return m.state.codes.Len(e.index) == 0 && (deleted || e.units.Total()[holdfast.Blocked] == 0)
+		return m.state.accessCodes.Len(e.index) == 0 && (deleted || e.units.Total()[holdfast.Blocked] == 0)
 	}
 	return !m.hasPayments(e) && (deleted || len(e.spec.RemovedUnits()) == 0)
 }
 
-// restart discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
+// resetSeats discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
 // indexes of the seats that were blocked, so that the caller can block them again.
-func (e *event) restart(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
+func (e *event) resetSeats(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Blocked {
 			if to, kept := numbers.Unit(unit); kept {
@@ -149,9 +149,9 @@ func (e *event) restart(next *command.EventSpec, numbers *command.Renumbering) (
 			}
 		}
 	}
-	e.units, e.prices = seating.Inventory{}, nil
+	e.units, e.priceLists = seating.Inventory{}, nil
 	if next.Stage == command.StageDeleted {
-		e.sale, blocked = holdfast.SaleClosed, nil
+		e.saleState, blocked = holdfast.SaleClosed, nil
 	}
 	slices.Sort(blocked)
 	return slices.Compact(blocked)
@@ -175,20 +175,20 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// keepsUnits reports whether spec can replace the event's current spec without changing existing seats or the rules of
+// isCompatibleSpec reports whether spec can replace the event's current spec without changing existing seats or the rules of
 // the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or tier; the
 // caller must then update the indexes stored in access codes.
-func (m *Machine) keepsUnits(e *event, spec *command.EventSpec, relabel bool) bool {
+func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bool) bool {
 	field, _ := e.spec.FixedField(spec)
 	if relabel {
 		field, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
-	} else if field == "" && m.state.codes.Len(e.index) > 0 {
+	} else if field == "" && m.state.accessCodes.Len(e.index) > 0 {
 		field, _ = e.spec.FieldOfCodes(spec)
 	}
 	if field != "" {
 		return false
 	}
-	_, queue := spec.RulesIn(e.phase)
+	_, queue := spec.RulesIn(e.phaseIndex)
 	return e.queue == nil || queue.SameDraw(&e.queueSpec)
 }
 
@@ -208,7 +208,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	e.spec = spec
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
-	e.prices, e.currentPrices = prices, current
+	e.priceLists, e.regularPriceList = prices, current
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	for _, unit := range append(block, blocked...) {
 		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
@@ -216,12 +216,12 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	for _, unit := range free {
 		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
 	}
-	m.announce(e, old)
+	m.startAnnouncement(e, old)
 	e.revision += gap
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 	m.applySchedule(e)
-	m.planWake()
+	m.updateNextScheduled()
 	return holdfast.OK
 }
 
@@ -257,16 +257,16 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == c.State:
+	case e.saleState == c.State:
 		return holdfast.OK
-	case e.sale == holdfast.SaleDraft && c.State == holdfast.SalePaused:
+	case e.saleState == holdfast.SaleDraft && c.State == holdfast.SalePaused:
 		return holdfast.EventNotOpen
-	case e.sale == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	}
 	to := c.State
 	if to == holdfast.SaleOpen && !e.phaseOpen(m.state.wallMs) {
-		if e.sale == holdfast.SaleDraft {
+		if e.saleState == holdfast.SaleDraft {
 			return e.saleRefusal()
 		}
 		// No phase is open now, so put the sale back into draft. It opens automatically with the next phase.
@@ -274,7 +274,7 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 	}
 
 	m.setSaleState(e, to)
-	m.planWake()
+	m.updateNextScheduled()
 	return holdfast.OK
 }
 
@@ -332,8 +332,8 @@ func belongsToHold(s holdfast.SeatState) bool {
 // redactedSecret replaces the secret of a draw in the audit log.
 var redactedSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
 
-// packed returns the binary encoding of c without its length prefix.
-func packed(c command.Command) []byte {
+// encodeWithoutLength returns the binary encoding of c without its length prefix.
+func encodeWithoutLength(c command.Command) []byte {
 	cmd, _, err := command.Split(c.Append(nil))
 	invariant.Require(err == nil, "a command of the audit log cannot be packed: %v", err)
 	return cmd
@@ -353,8 +353,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	case command.KindCorrectEvent:
 		old = &command.CorrectEvent{Spec: *e.spec}
 	case command.KindSetSale:
-		if e.sale != holdfast.SaleDraft {
-			old = &command.SetSale{State: e.sale}
+		if e.saleState != holdfast.SaleDraft {
+			old = &command.SetSale{State: e.saleState}
 		}
 	case command.KindSetQueue:
 		if c, err := m.decoder.SetQueue(cmd); err == nil && e.queue != nil {
@@ -365,7 +365,7 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 		return nil
 	}
 	old.Head().Event = e.id
-	return packed(old)
+	return encodeWithoutLength(old)
 }
 
 // queueSetting returns a command that sets one queue setting to its current value, and can therefore undo a later
@@ -380,9 +380,9 @@ func (e *event) queueSetting(change command.QueueChange) command.Command {
 		}
 		return &command.SetQueue{Change: command.QueueResume}
 	case command.QueueCeiling:
-		return &command.SetQueue{Change: change, Value: q.ceiling}
+		return &command.SetQueue{Change: change, Value: q.ceilingOverride}
 	case command.QueueRate:
-		return &command.SetQueue{Change: change, Value: q.rate}
+		return &command.SetQueue{Change: change, Value: q.rateOverride}
 	}
 	return nil
 }

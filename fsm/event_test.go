@@ -61,14 +61,14 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 		s.must(holdfast.OK, &command.PutEvent{Expect: uint32(1 + i), Spec: spec})
 	}
 	e := s.m.event(theEvent)
-	equal(t, "lists", len(e.prices), 3)
-	equal(t, "current list", e.currentPrices, 1)
+	equal(t, "lists", len(e.priceLists), 3)
+	equal(t, "current list", e.regularPriceList, 1)
 	equal(t, "amount of a new hold", s.hold(2, 2).Amount, eur(1))
 	view, _ := s.m.Hold(old.Hold)
 	equal(t, "amount of the old hold", view.Amount, eur(5000))
 
-	for len(e.prices) < priceListsMax {
-		e.prices = append(e.prices, []int64{int64(len(e.prices)), 0, 0})
+	for len(e.priceLists) < priceListsMax {
+		e.priceLists = append(e.priceLists, []int64{int64(len(e.priceLists)), 0, 0})
 	}
 	spec.Tiers[0].PriceMinor = 7777777
 	s.must(holdfast.EventConflict, &command.PutEvent{Expect: 4, Spec: spec})

@@ -50,8 +50,8 @@ func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
 	}
 	s := &m.state
 	for part, n := range map[string]int{"events": len(s.events), "holds": s.holds.Len(), "orders": s.orders.Len(), "buyers": s.buyers.Len(), "who waits": s.waitlist.Len(),
-		"ended holds": s.endedHolds.Len(), "outcomes": s.outcomes.Len(), "payments": s.payments.Len(), "effects": s.effects.Len(), "promotions": s.promos.Len(),
-		"persons": s.persons.Len(), "chunks": s.chunks.Len(), "calls": len(s.events[0].queue.history.calls)} {
+		"ended holds": s.endedHolds.Len(), "outcomes": s.commandOutcomes.Len(), "payments": s.payments.Len(), "effects": s.effects.Len(), "promotions": s.promos.Len(),
+		"persons": s.persons.Len(), "chunks": s.chunks.Len(), "calls": len(s.events[0].queue.admission.calledGroups)} {
 		if n == 0 {
 			t.Errorf("the stored snapshot contains no %s", part)
 		}
@@ -102,7 +102,7 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 		cmds := []command.Command{r.command(s), r.command(s)}
 		r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))
 	}
-	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.history.calls) == 0 {
+	for s.m.state.persons.Len() == 0 || s.m.state.waitlist.Len() == 0 || s.m.state.effects.Len() == 0 || len(s.m.event(theEvent).queue.admission.calledGroups) == 0 {
 		cmds := []command.Command{r.command(s)}
 		r.after(s, cmds, s.entry(3, cmds...))
 	}

@@ -23,7 +23,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if e.sale != holdfast.SaleOpen {
+	if e.saleState != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
 	if m.state.pausedAfterRestore {
@@ -46,13 +46,13 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return holdfast.SelectionInvalid
 	}
 	if faultinject.Active(faultinject.PartialHold) {
-		c.Selections = freeOnly(e, c.Selections)
+		c.Selections = faultKeepFreeSeats(e, c.Selections)
 	}
 	tickets := seating.SelectedTickets(c.Selections)
 	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	if o := m.checkBuyer(e, buyerSlot, tickets); o != holdfast.OK {
+	if o := m.checkMayHold(e, buyerSlot, tickets); o != holdfast.OK {
 		return o
 	}
 	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
@@ -63,10 +63,10 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		return o
 	}
 
-	m.applyCodePrice(e, codeSlot, 0)
-	priceListIndex := m.pricesNow(e)
-	amount := e.price(priceListIndex, m.picker.Units)
-	deadline := m.state.clock + fromMs(e.rules.HoldTTLMs)
+	m.applyCodePriceType(e, codeSlot, 0)
+	priceListIndex := m.priceListForNewHold(e)
+	amount := e.totalPrice(priceListIndex, m.picker.Units)
+	deadline := m.state.clock + clockFromMs(e.rules.HoldTTLMs)
 
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, c.Buyer)
@@ -78,7 +78,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	m.assignUnits(e, slot, m.picker.Units) // sets Count to the number of units, which includes extras
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	if codeSlot != 0 {
-		m.useCode(codeSlot, slot)
+		m.useAccessCode(codeSlot, slot)
 	}
 	return holdfast.OK
 }
@@ -91,8 +91,8 @@ func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
 	}
 	if e := m.event(c.Event); e != nil {
 		m.addBuyerToResult(e, c.Buyer, o)
-		allocation := m.allocationFor(e, c.Allocation, m.state.codes.Find(e.index, c.Code))
-		m.fillSeatConflicts(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
+		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
+		m.addSeatConflictsToResult(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
 	}
 }
 
@@ -103,7 +103,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	if e.sale != holdfast.SaleOpen {
+	if e.saleState != holdfast.SaleOpen {
 		return e.saleRefusal()
 	}
 	if m.state.pausedAfterRestore {
@@ -112,7 +112,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	codeSlot := uint32(0)
 	if c.Code != (holdfast.AccessCode{}) {
 		var o holdfast.Outcome
-		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, m.codeOf(m.findHold(c.Hold))); o != holdfast.OK {
+		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, m.accessCodeOf(m.findHold(c.Hold))); o != holdfast.OK {
 			return o
 		}
 	}
@@ -128,14 +128,14 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 		return o
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
+	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
-	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.tickets(h)) < tickets {
+	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.ticketCount(h)) < tickets {
 		return holdfast.BuyerOverLimit
 	}
 	if codeSlot == 0 {
-		codeSlot = m.codeOf(slot)
+		codeSlot = m.accessCodeOf(slot)
 	}
 	request := m.swapRequest(e, h, c, codeSlot)
 	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
@@ -146,11 +146,11 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 
 	m.transferPriceTypes(e)
-	m.applyCodePrice(e, codeSlot, m.codeOf(slot))
-	amount := e.price(h.Prices, m.picker.Units)
-	oldTickets, newTickets := e.tickets(h), e.units.TicketsAmong(m.picker.Units)
+	m.applyCodePriceType(e, codeSlot, m.accessCodeOf(slot))
+	amount := e.totalPrice(h.Prices, m.picker.Units)
+	oldTickets, newTickets := e.ticketCount(h), e.units.TicketsAmong(m.picker.Units)
 
-	for _, unit := range m.ownUnits {
+	for _, unit := range m.holdUnits {
 		if !slices.Contains(m.picker.Units, unit) {
 			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
 		}
@@ -160,8 +160,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	changed.Amount = amount
 	buyer := m.state.buyers.Edit(changed.Buyer)
 	buyer.Tickets = buyer.Tickets - oldTickets + newTickets
-	if codeSlot != m.codeOf(slot) {
-		m.useCode(codeSlot, slot)
+	if codeSlot != m.accessCodeOf(slot) {
+		m.useAccessCode(codeSlot, slot)
 	}
 	return holdfast.OK
 }
@@ -169,11 +169,11 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // swapRequest converts a Swap command into a request for the seat picker. If the hold h is open, its current seats may
 // be picked again. h may be nil. codeSlot identifies the access code that the hold will use.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
-	m.ownUnits = m.ownUnits[:0]
+	m.holdUnits = m.holdUnits[:0]
 	if h != nil && h.State == holdfast.HoldHeld {
-		m.ownUnits = e.unitsOf(h, m.ownUnits)
+		m.holdUnits = e.unitsOf(h, m.holdUnits)
 	}
-	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.ownUnits}
+	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdUnits}
 }
 
 // fillSwapResult fills in the result of a Swap command. It reveals the hold's details only to the hold's owner. It
@@ -194,12 +194,12 @@ func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
 		m.addHoldToResultIfOwned(c.Hold, o)
 	}
 	m.addBuyerToResult(e, c.Buyer, o)
-	codeSlot := m.state.codes.Find(e.index, c.Code)
+	codeSlot := m.state.accessCodes.Find(e.index, c.Code)
 	if codeSlot == 0 && h != nil {
-		codeSlot = m.codeOf(slot)
+		codeSlot = m.accessCodeOf(slot)
 	}
 	request := m.swapRequest(e, h, c, codeSlot)
-	m.fillSeatConflicts(e, &request, o)
+	m.addSeatConflictsToResult(e, &request, o)
 }
 
 // extend postpones the deadline of an open hold. Each hold can be extended only once.
@@ -209,14 +209,14 @@ func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 		return o
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
+	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
 	if h.Extended {
 		return holdfast.HoldNotExtendable
 	}
 
-	deadline := h.Deadline + fromMs(e.rules.ExtensionMs)
+	deadline := h.Deadline + clockFromMs(e.rules.ExtensionMs)
 
 	m.setDeadline(slot, deadline)
 	m.state.holds.Edit(slot).Extended = true
@@ -237,7 +237,7 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 		return o
 	}
 	h := *m.state.holds.At(slot)
-	if o := m.checkChange(&h, c.Buyer); o != holdfast.OK {
+	if o := m.checkMayChange(&h, c.Buyer); o != holdfast.OK {
 		return o
 	}
 
@@ -288,8 +288,8 @@ func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bo
 	return slices.ContainsFunc(selections, func(selection command.SeatSelection) bool { return slices.Contains(selection.Seats, unit) })
 }
 
-// fillSeatConflicts adds the unavailable seats and alternatives to the result.
-func (m *Machine) fillSeatConflicts(e *event, request *seating.Request, o holdfast.Outcome) {
+// addSeatConflictsToResult adds the unavailable seats and alternatives to the result.
+func (m *Machine) addSeatConflictsToResult(e *event, request *seating.Request, o holdfast.Outcome) {
 	m.picker.Explain(&e.units, request, o)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
@@ -304,7 +304,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	}
 	for i, s := range c.Seats {
 		named := func(other command.SeatPriceType) bool { return other.Seat == s.Seat }
-		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypes || slices.ContainsFunc(c.Seats[:i], named) {
+		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypeCount || slices.ContainsFunc(c.Seats[:i], named) {
 			return holdfast.SelectionInvalid
 		}
 	}
@@ -313,7 +313,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		return o
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkChange(h, c.Buyer); o != holdfast.OK {
+	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
 		return o
 	}
 	for _, s := range c.Seats {
@@ -322,7 +322,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		}
 	}
 	locked := func(s command.SeatPriceType) bool {
-		return e.needsCode(s.Type) && s.Type != m.codePrice(m.codeOf(slot))
+		return e.needsCode(s.Type) && s.Type != m.codePriceType(m.accessCodeOf(slot))
 	}
 	if !e.withinTypeLimits(h, c.Seats) || slices.ContainsFunc(c.Seats, locked) {
 		return holdfast.PriceTypeLimit
@@ -331,8 +331,8 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	for _, s := range c.Seats {
 		e.units.SetPriceType(s.Seat, s.Type)
 	}
-	m.ownUnits = e.unitsOf(h, m.ownUnits[:0])
-	m.state.holds.Edit(slot).Amount = e.price(h.Prices, m.ownUnits)
+	m.holdUnits = e.unitsOf(h, m.holdUnits[:0])
+	m.state.holds.Edit(slot).Amount = e.totalPrice(h.Prices, m.holdUnits)
 	return holdfast.OK
 }
 
@@ -348,8 +348,8 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 		counts[t]++
 		unit = e.units.Next(unit)
 	}
-	for t, count := range counts[:e.priceTypes] {
-		if e.priceTypes > 1 && e.spec.Prices.Types[t].PerOrderMax > 0 && count > e.spec.Prices.Types[t].PerOrderMax {
+	for t, count := range counts[:e.priceTypeCount] {
+		if e.priceTypeCount > 1 && e.spec.Prices.Types[t].PerOrderMax > 0 && count > e.spec.Prices.Types[t].PerOrderMax {
 			return false
 		}
 	}
@@ -359,21 +359,21 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 // transferPriceTypes copies price types (such as "child"), in order, from the seats that a swap releases to the seats
 // that it adds. If the swap adds more seats than it releases, the rest get the default type.
 func (m *Machine) transferPriceTypes(e *event) {
-	if e.priceTypes == 1 {
+	if e.priceTypeCount == 1 {
 		return
 	}
 	next := 0
 	for _, unit := range m.picker.Units {
-		if slices.Contains(m.ownUnits, unit) || e.units.IsExtra(unit) {
+		if slices.Contains(m.holdUnits, unit) || e.units.IsExtra(unit) {
 			continue
 		}
-		for next < len(m.ownUnits) && slices.Contains(m.picker.Units, m.ownUnits[next]) {
+		for next < len(m.holdUnits) && slices.Contains(m.picker.Units, m.holdUnits[next]) {
 			next++
 		}
-		if next == len(m.ownUnits) {
+		if next == len(m.holdUnits) {
 			return
 		}
-		e.units.SetPriceType(unit, e.units.PriceType(m.ownUnits[next]))
+		e.units.SetPriceType(unit, e.units.PriceType(m.holdUnits[next]))
 		next++
 	}
 }
@@ -401,7 +401,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 			units[index] = c.To[i]
 		}
 	}
-	lists, prices, ok := e.priceListFor(h.Prices, units, paid)
+	lists, prices, ok := e.priceListForReseat(h.Prices, units, paid)
 	if !ok {
 		return holdfast.MoveMixesPrices
 	}
@@ -420,7 +420,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
-	e.prices, m.state.holds.Edit(slot).Prices = lists, prices
+	e.priceLists, m.state.holds.Edit(slot).Prices = lists, prices
 	m.notify(h.Order, holdfast.NotificationMoved)
 	return holdfast.OK
 }
@@ -444,12 +444,12 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	})
 }
 
-// priceListFor finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for the
+// priceListForReseat finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for the
 // old ones. This keeps refunds and reports correct if the tier changes. An event can have only priceListsMax lists;
 // this function stops adding at half that number, to leave room for price changes.
-func (e *event) priceListFor(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
-	list := slices.Clone(e.prices[old])
-	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypes+int(paid[i].Type)] }
+func (e *event) priceListForReseat(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+	list := slices.Clone(e.priceLists[old])
+	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypeCount+int(paid[i].Type)] }
 	for i := range units {
 		*price(i) = paid[i].AmountMinor
 	}
@@ -458,6 +458,6 @@ func (e *event) priceListFor(old uint16, units []holdfast.SeatIndex, paid []comm
 			return nil, 0, false
 		}
 	}
-	lists, at, _ := addPriceList(e.prices, list)
-	return lists, at, len(lists) <= max(len(e.prices), priceListsMax/2)
+	lists, at, _ := addPriceList(e.priceLists, list)
+	return lists, at, len(lists) <= max(len(e.priceLists), priceListsMax/2)
 }

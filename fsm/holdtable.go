@@ -15,7 +15,7 @@ import (
 // addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
 func (m *Machine) addHold(h holdRecord) uint32 {
 	slot := m.state.holds.Add(h)
-	m.holdByID.Add(container.HashID(m.seed, h.ID), slot)
+	m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 	m.linkHold(slot)
 	return slot
 }
@@ -28,11 +28,11 @@ func (m *Machine) linkHold(slot uint32) {
 		m.state.holds.Edit(h.Older).Newer = slot
 	}
 	buyer.NewestHold = slot
-	if buyer.EntryState != notInQueue {
+	if buyer.QueueEntryState != notInQueue {
 		m.stopIdleTimer(h)
 	}
-	m.deadlines.Add(slot, h.Deadline)
-	m.state.events[h.Event].holds++
+	m.holdTimers.Add(slot, h.Deadline)
+	m.state.events[h.Event].holdCount++
 }
 
 // unlinkHold stops a hold's expiry timer and removes the hold from its buyer's linked list. It is called when the hold
@@ -48,42 +48,42 @@ func (m *Machine) unlinkHold(slot uint32) {
 		m.state.buyers.Edit(h.Buyer).NewestHold = h.Older
 	}
 	h.Newer, h.Older = 0, 0
-	if m.deadlines.Has(slot) { // false in state HoldCancelling, which has no deadline
-		m.deadlines.Remove(slot)
+	if m.holdTimers.Has(slot) { // false in state HoldCancelling, which has no deadline
+		m.holdTimers.Remove(slot)
 	}
-	m.state.events[h.Event].holds--
+	m.state.events[h.Event].holdCount--
 }
 
 // endHold frees the hold's seats and deletes its record. It remembers endReason in state.endedHolds, so that a later
 // command on this hold can be told why the hold is gone.
 func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
-	from, _ := unitState(h.State)
+	from, _ := unitStateFor(h.State)
 
 	m.abandonAttempt(&h)
 	if h.UsesCode {
-		m.state.codes.Release(h.ID)
+		m.state.accessCodes.Release(h.ID)
 	}
 	m.unlinkHold(slot)
-	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].tickets(&h)
+	m.state.buyers.Edit(h.Buyer).Tickets -= m.state.events[h.Event].ticketCount(&h)
 	m.transitionUnits(m.state.events[h.Event], slot, from, holdfast.Free)
-	m.holdByID.Remove(container.HashID(m.seed, h.ID), slot)
+	m.holdByID.Remove(container.HashID(m.hashSeed, h.ID), slot)
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, endReason)
 	if m.rulesVersion >= 3 {
 		m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	}
-	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
+	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
 		m.updateEntryAfterHold(&h, endReason)
 	}
 }
 
 // setDeadline changes a hold's deadline.
 func (m *Machine) setDeadline(slot uint32, deadline holdfast.Clock) {
-	m.deadlines.Remove(slot)
+	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = deadline
-	m.deadlines.Add(slot, deadline)
+	m.holdTimers.Add(slot, deadline)
 }
 
 // assignUnits gives the hold exactly these units, in this order. It may own some of them already.
@@ -117,7 +117,7 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	if to == holdfast.Free {
 		m.markOffersDue(e)
 	}
-	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.sale})
+	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.saleState})
 }
 
 // unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.
@@ -174,7 +174,7 @@ func (m *Machine) beginGrace(slot uint32) {
 	}
 	m.setDeadline(slot, h.Deadline.Add(holdfast.GraceMax))
 	m.state.holds.Edit(slot).State = holdfast.HoldClosing
-	if payment != 0 && !m.state.payments.At(payment).isFree() {
+	if payment != 0 && !m.state.payments.At(payment).costsNothing() {
 		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)
 	}
 }
@@ -184,11 +184,11 @@ func (m *Machine) beginGrace(slot uint32) {
 // has answered the void.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
-	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).isFree() {
+	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
 		m.expireHold(slot)
 		return
 	}
-	m.deadlines.Remove(slot)
+	m.holdTimers.Remove(slot)
 	h := m.state.holds.Edit(slot)
 	h.State, h.Deadline = holdfast.HoldCancelling, 0
 	m.dropEffect(m.state.payments.At(payment).Effect)
@@ -200,12 +200,12 @@ func (m *Machine) endGrace(slot uint32) {
 func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.endHold(slot, holdfast.HoldExpired)
-	m.expiredHolds++
+	m.expiredHoldCount++
 	// The cool-down normally starts at the deadline. If the provider's answer ended the hold instead, it starts now.
 	if h.Deadline == 0 || h.Deadline > m.state.clock {
 		h.Deadline = m.state.clock
 	}
-	m.coolDown(m.state.events[h.Event], h.Buyer, h.Deadline)
+	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
 }
 
 // addBuyerToResult adds to the result how many more tickets the buyer may hold. If the command was refused because of an
@@ -230,8 +230,8 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.
 	}
 }
 
-// unitState returns the state that the units of a hold must have.
-func unitState(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
+// unitStateFor returns the state that the units of a hold must have.
+func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 	switch h {
 	case holdfast.HoldHeld:
 		return holdfast.Held, true
@@ -260,23 +260,23 @@ func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
 // the price list to use.
 func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
 	at := int(e.units.Tier(unit))
-	if e.priceTypes > 1 {
-		at = at*e.priceTypes + int(e.units.PriceType(unit))
+	if e.priceTypeCount > 1 {
+		at = at*e.priceTypeCount + int(e.units.PriceType(unit))
 	}
-	return e.prices[prices][at]
+	return e.priceLists[prices][at]
 }
 
-// price returns the total price of the given seats and extras, in minor currency units such as cents. prices is the
+// totalPrice returns the total price of the given seats and extras, in minor currency units such as cents. prices is the
 // index of the price list to use.
-func (e *event) price(prices uint16, units []holdfast.SeatIndex) (amount int64) {
+func (e *event) totalPrice(prices uint16, units []holdfast.SeatIndex) (amount int64) {
 	for _, unit := range units {
 		amount += e.unitPrice(prices, unit)
 	}
 	return amount
 }
 
-// paidUnits returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
-func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
+// pricedTicketCount returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
+func (e *event) pricedTicketCount(h *holdRecord, rules uint8) (count int) {
 	if rules < 2 {
 		return int(h.Count)
 	}
@@ -290,17 +290,17 @@ func (e *event) paidUnits(h *holdRecord, rules uint8) (count int) {
 	return count
 }
 
-// pricesNow returns the index of the price list for a new hold, taking price steps (such as early-bird prices) into
+// priceListForNewHold returns the index of the price list for a new hold, taking price steps (such as early-bird prices) into
 // account. A step is ignored if it needs a new list and the event already has priceListsMax lists.
-func (m *Machine) pricesNow(e *event) uint16 {
+func (m *Machine) priceListForNewHold(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
-		return e.currentPrices
+		return e.regularPriceList
 	}
-	lists, current, ok := addPriceList(e.prices, e.spec.PriceList(m.state.wallMs, e.units.TakenInTier))
+	lists, current, ok := addPriceList(e.priceLists, e.spec.PriceList(m.state.wallMs, e.units.TakenInTier))
 	if !ok {
-		return e.currentPrices
+		return e.regularPriceList
 	}
-	e.prices = lists
+	e.priceLists = lists
 	return current
 }
 
@@ -308,10 +308,10 @@ func (m *Machine) pricesNow(e *event) uint16 {
 // Old prices are unchanged. This lets existing holds switch to a new tier or price type.
 func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
 	types, next := spec.PriceTypes(), spec.NormalPrices()
-	for _, list := range e.prices {
+	for _, list := range e.priceLists {
 		extended := slices.Clone(next)
 		for at, price := range list {
-			extended[at/e.priceTypes*types+at%e.priceTypes] = price
+			extended[at/e.priceTypeCount*types+at%e.priceTypeCount] = price
 		}
 		lists = append(lists, extended)
 	}

@@ -166,24 +166,24 @@ type Machine struct {
 
 	// Indexes, derived from the state. Each container.Index finds the slot of a record. Ref is the provider's id of a
 	// payment.
-	eventIndex       map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
-	holdByID         container.Index
-	buyerByID        container.Index // by event and buyer ID
-	orderByRef       container.Index // only orders with a payment reference
-	paymentByRef     container.Index
-	paymentByAttempt container.Index // by hold and attempt number
-	effectByID       container.Index
-	promoByCode      container.Index // by event and promotion code
-	personByHold     container.Index // the personal data of a hold or order
+	eventIndex        map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	holdByID          container.Index
+	buyerByID         container.Index // by event and buyer ID
+	orderByPaymentRef container.Index // only orders with a payment reference
+	paymentByRef      container.Index
+	paymentByAttempt  container.Index // by hold and attempt number
+	effectByID        container.Index
+	promoByCode       container.Index // by event and promotion code
+	personByHold      container.Index // the personal data of a hold or order
 
 	// Timers and counters, also derived from the state.
-	deadlines       container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
-	idleSessions    container.Wheel         // expiry timers of sessions that have no hold, by buyer slot
+	holdTimers      container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
+	sessionTimers   container.Wheel         // expiry timers of sessions that have no hold, by buyer slot
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	coolDownsUntil  holdfast.Clock          // time by which the cool-downs of all buyers have ended
+	lastCoolDownEnd holdfast.Clock          // time by which the cool-downs of all buyers have ended
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
-	deadLettered    int                     // number of effects that have failed permanently
+	deadLetterCount int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
 	// announcementsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
 	announcementsPending bool
@@ -194,24 +194,24 @@ type Machine struct {
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
-	expiredHolds uint64 // number of holds that expired since New or Restore
+	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
-	seed uint64 // hash seed: see container.SeedFrom
+	hashSeed uint64 // hash seed: see container.SeedFrom
 
 	output applyOutput // results of the current entry
 	author string      // who sent the current command; empty for buyers
 
 	// Scratch memory, reused between commands.
-	toPrefetch       prefetchList // records to load into the CPU cache for the next commands
-	decoder          command.Decoder
-	picker           seating.Picker
-	ownUnits         []holdfast.SeatIndex // units of the hold that is being changed
-	expired          []uint32             // slots of the holds or buyers that expire
-	changedQueues    []*event             // queues to publish at the end of the entry
-	offersDue        []*event             // events with free units to offer to their waitlist
-	unmetSelections  []unmetSelection     // waitlist requests that failed in this round of offers: equal ones are skipped
-	repeatedCommand  []byte               // a retried request, rewritten with the command id of its first try
-	activatedEffects []uint32             // slots of the effects that became due
+	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
+	decoder             command.Decoder
+	picker              seating.Picker
+	holdUnits           []holdfast.SeatIndex // units of the hold that is being changed
+	expiredSlots        []uint32             // slots of the holds or buyers that expire
+	changedQueues       []*event             // queues to publish at the end of the entry
+	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
+	unmetSelections     []unmetSelection     // waitlist requests that failed in this round of offers: equal ones are skipped
+	repeatedCommand     []byte               // a retried request, rewritten with the command id of its first try
+	activatedEffects    []uint32             // slots of the effects that became due
 }
 
 // applyOutput collects the output of one call to Apply.
@@ -240,10 +240,10 @@ func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
 // between replicas.
-func (m *Machine) ExpiredHolds() uint64 { return m.expiredHolds }
+func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }
 
-// fromMs converts milliseconds to the unit of the hold clock.
-func fromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
+// clockFromMs converts milliseconds to the unit of the hold clock.
+func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
 // orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. A
 // buyer with orders is never deleted. The counts are derived from the orders, and kept outside buyerRecord so that it
@@ -272,18 +272,18 @@ type unmetSelection struct {
 	count   uint8
 }
 
-// prefetchCommands is the number of commands for which data is prefetched at a time. Their data, some 20 cache lines
+// prefetchBatchSize is the number of commands for which data is prefetched at a time. Their data, some 20 cache lines
 // each, fits into the L2 cache.
-const prefetchCommands = 32
+const prefetchBatchSize = 32
 
 // prefetchList lists the records that the next commands will need, so that they can be loaded into the CPU cache in
 // advance.
 type prefetchList struct {
 	indexReads []indexRead
-	holds      []uint64 // hashed IDs of the holds that the commands refer to
-	slots      []uint32 // positions of those holds in state.holds
+	holdHashes []uint64 // hashed IDs of the holds that the commands refer to
+	holdSlots  []uint32 // positions of those holds in state.holds
 	units      []unitRead
-	checksum   uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
+	sink       uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
 }
 
 type indexRead struct {
@@ -341,7 +341,7 @@ func (m *Machine) event(id holdfast.EventID) *event {
 
 // findHold returns the slot of a hold or order; 0 if there is none.
 func (m *Machine) findHold(id holdfast.HoldID) uint32 {
-	return m.holdByID.Find(container.HashID(m.seed, id), func(slot uint32) bool {
+	return m.holdByID.Find(container.HashID(m.hashSeed, id), func(slot uint32) bool {
 		return m.state.holds.At(slot).ID == id
 	})
 }
@@ -368,8 +368,8 @@ func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, o ho
 	return 0, holdfast.HoldUnknown
 }
 
-// fillEvent adds the event's id, shard and version to the result.
-func (m *Machine) fillEvent(id holdfast.EventID) {
+// addEventToResult adds the event's id, shard and version to the result.
+func (m *Machine) addEventToResult(id holdfast.EventID) {
 	if e := m.event(id); e != nil {
 		r := &m.output.result
 		r.Event, r.Shard, r.Version = e.id, m.shard, e.version
@@ -381,9 +381,9 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: amountMinor, Currency: e.spec.Currency}
 }
 
-// tickets returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
+// ticketCount returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
 // towards purchase limits. A hold's units are a linked list, which starts at h.First.
-func (e *event) tickets(h *holdRecord) uint32 { return e.units.TicketsInHold(h.First, h.Count) }
+func (e *event) ticketCount(h *holdRecord) uint32 { return e.units.TicketsInHold(h.First, h.Count) }
 
 // isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
@@ -392,24 +392,24 @@ func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 
 // phaseOpen reports whether a phase is open at wallMs. It is always true for an event without phases.
 func (e *event) phaseOpen(wallMs int64) bool {
-	return len(e.spec.Phases) == 0 || e.phase < len(e.spec.Phases) && e.spec.Phases[e.phase].Opens.UnixMs <= wallMs
+	return len(e.spec.Phases) == 0 || e.phaseIndex < len(e.spec.Phases) && e.spec.Phases[e.phaseIndex].Opens.UnixMs <= wallMs
 }
 
 // currentPhase returns the event's phase; nil if it has none, or the last one has ended.
 func (e *event) currentPhase() *command.Phase {
-	if e.phase >= len(e.spec.Phases) {
+	if e.phaseIndex >= len(e.spec.Phases) {
 		return nil
 	}
-	return &e.spec.Phases[e.phase]
+	return &e.spec.Phases[e.phaseIndex]
 }
 
 // saleRefusal returns the reason why nothing can be held while the sale is not open.
 func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
-	case e.sale == holdfast.SalePaused:
+	case e.saleState == holdfast.SalePaused:
 		return holdfast.EventPaused
 	// SaleDraft means that the sale has not opened yet. It can still open, unless the last phase is over.
-	case e.sale == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
+	case e.saleState == holdfast.SaleDraft && (len(e.spec.Phases) == 0 || e.currentPhase() != nil):
 		return holdfast.EventNotOpen
 	}
 	return holdfast.EventClosed
@@ -418,7 +418,7 @@ func (e *event) saleRefusal() holdfast.Outcome {
 // publishEventChange tells watchers about a change of the event itself.
 func (m *Machine) publishEventChange(e *event) {
 	e.revision++
-	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.sale})
+	m.output.changes = append(m.output.changes, Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.saleState})
 }
 
 // markQueueChanged marks the queue as changed. Watchers are told once, at the end of the log entry.
@@ -435,7 +435,7 @@ func (m *Machine) markOffersDue(e *event) {
 		return
 	}
 	e.offersDue = true
-	m.offersDue = append(m.offersDue, e)
+	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
 }
 
 // The code below implements deliberate bugs that the tests must detect. It is used only in builds with the tag
@@ -444,8 +444,8 @@ func (m *Machine) markOffersDue(e *event) {
 // faultEarlyExpiry is how much too early one of these bugs lets holds expire.
 const faultEarlyExpiry holdfast.Clock = 250_000
 
-// freeOnly drops unavailable seats from the selections, unless that would drop all of them.
-func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelection {
+// faultKeepFreeSeats drops unavailable seats from the selections, unless that would drop all of them.
+func faultKeepFreeSeats(e *event, selections []command.SeatSelection) []command.SeatSelection {
 	selections = slices.Clone(selections)
 	for i := range selections {
 		var some []holdfast.SeatIndex
@@ -461,19 +461,19 @@ func freeOnly(e *event, selections []command.SeatSelection) []command.SeatSelect
 	return selections
 }
 
-// ticketsBeforeEntry returns the buyer's number of tickets, ignoring holds that the current log entry created.
-func ticketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
+// faultTicketsBeforeEntry returns the buyer's number of tickets, ignoring holds that the current log entry created.
+func faultTicketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
 	units := b.Tickets
 	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
-		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+fromMs(e.rules.HoldTTLMs) {
+		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+clockFromMs(e.rules.HoldTTLMs) {
 			units -= min(units, uint32(h.Count))
 		}
 	}
 	return units
 }
 
-// shuffledByMap returns the slots in an order that differs between replicas.
-func shuffledByMap(slots []uint32) (mixed []uint32) {
+// faultShuffle returns the slots in an order that differs between replicas.
+func faultShuffle(slots []uint32) (mixed []uint32) {
 	all := map[uint32]bool{}
 	for _, slot := range slots {
 		all[slot] = true
@@ -484,8 +484,8 @@ func shuffledByMap(slots []uint32) (mixed []uint32) {
 	return mixed
 }
 
-// sameFaultInterval reports whether the ids of two commands expire in the same 20 s interval of the hold clock.
-func sameFaultInterval(one, other holdfast.CommandID) bool {
+// faultSameInterval reports whether the ids of two commands expire in the same 20 s interval of the hold clock.
+func faultSameInterval(one, other holdfast.CommandID) bool {
 	const epoch = 20_000_000
 	return one.ValidUntil()/epoch == other.ValidUntil()/epoch
 }

@@ -240,7 +240,7 @@ func TestHoldExpiresAndReturnsSeats(t *testing.T) {
 	s.wait(1)
 	equalAll(t, "states", s.states(1, 2), holdfast.Free, holdfast.Free)
 	equal(t, "changes", len(s.m.Changes()), 2)
-	endReason, _ := s.m.OutcomeOf(hold)
+	endReason, _ := s.m.HoldEndReason(hold)
 	equal(t, "end", endReason, holdfast.HoldExpired)
 	s.must(holdfast.HoldExpired, &command.Extend{Buyer: buyerNo(1), Hold: hold})
 
@@ -310,7 +310,7 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 // and the outcomes of old ones are kept. Neither one buyer nor refused requests can fill the table.
 func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s := newSale(t)
-	s.m.state.requests.Max, s.m.state.requests.PerBuyerMax = 8, 3
+	s.m.state.requestOutcomes.Max, s.m.state.requestOutcomes.PerBuyerMax = 8, 3
 	keyed := func(buyer, key byte, seat holdfast.SeatIndex) *command.Hold {
 		c := wantSeats(buyer, seat)
 		c.IdempotencyKey = holdfast.IdempotencyKey{buyer, 15: key}

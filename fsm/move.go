@@ -53,7 +53,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleOpen, e.holds+e.orders > moveRecordsMax, m.hasRefundEffects(e):
+	case e.saleState == holdfast.SaleOpen, e.holdCount+e.orderCount > moveRecordsMax, m.hasRefundEffects(e):
 		return holdfast.EventNotMovable
 	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
@@ -66,7 +66,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 
 	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
 	exported := old.withoutEvents()
-	exported.outcomes, exported.endedHolds = dedup.NewTable(1), dedup.NewEndedHolds()
+	exported.commandOutcomes, exported.endedHolds = dedup.NewTable(1), dedup.NewEndedHolds()
 	m.state = old.withoutEvents()
 	for _, r := range old.audit.Records() {
 		if command.EventOf(r.Command) == e.id {
@@ -81,11 +81,11 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
 	move.Data = data.Bytes()
 
-	m.state.requests.SetSeed(m.seed)
-	m.state.codes.SetSeed(m.seed)
+	m.state.requestOutcomes.SetSeed(m.hashSeed)
+	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
 	m.state.moves = old.moves.With(move)
-	m.rebuildIndexes(m.seed)
+	m.rebuildIndexes(m.hashSeed)
 	return holdfast.OK
 }
 
@@ -124,8 +124,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	switch {
 	case err != nil, len(from.state.events) != 1, from.event(move.Event) == nil, len(from.Check()) > 0, m.sharesIDs(from):
 		return holdfast.EventConflict
-	case m.state.requests.Len()+from.state.requests.Len() > m.state.requests.Max,
-		!m.state.codes.CanAddAll(&from.state.codes), !m.CanImportEvent():
+	case m.state.requestOutcomes.Len()+from.state.requestOutcomes.Len() > m.state.requestOutcomes.Max,
+		!m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
 		return holdfast.EventsFull
 	}
 
@@ -147,7 +147,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	from.state.wallMs = m.state.wallMs
 	for _, machine := range []*Machine{from, m} {
 		machine.applyDueSchedules()
-		machine.offerWaitlist()
+		machine.makeWaitlistOffers()
 		machine.publishQueueChanges()
 	}
 
@@ -158,7 +158,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	}
 	move.Data = nil
 	m.state.moves = m.state.moves.With(move)
-	m.rebuildIndexes(m.seed)
+	m.rebuildIndexes(m.hashSeed)
 	m.publishEventChange(e)
 	return holdfast.OK
 }
@@ -200,18 +200,18 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 	}
 }
 
-// refuseMoved prevents a command from running twice, once on each shard, when its event moves. This check is needed
+// refuseIfMoved prevents a command from running twice, once on each shard, when its event moves. This check is needed
 // because the deduplication table stays on the old shard. For an event that has ever moved, it refuses the command in
 // three cases: the event is not on this shard, the command's ID names another shard, or an earlier attempt was already
 // redirected with EventMoved.
-func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
+func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
 	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindMoveEvent {
 		return false
 	}
 	r := &m.output.result
 	to, moved := m.MovedTo(event)
-	firstOutcome, found, _ := m.state.outcomes.Find(id, fingerprint)
+	firstOutcome, found, _ := m.state.commandOutcomes.Find(id, fingerprint)
 	switch {
 	case !moved && id.Shard() == m.shard && firstOutcome != holdfast.EventMoved:
 		return false
@@ -220,7 +220,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
-	case !found && m.state.outcomes.Full():
+	case !found && m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		// Redirect the client. If the event has arrived here since the first attempt, redirect it to this shard.
@@ -228,7 +228,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 			r.Shard = m.shard
 		}
 		if !found {
-			m.state.outcomes.Add(id, fingerprint, r.Outcome)
+			m.state.commandOutcomes.Add(id, fingerprint, r.Outcome)
 		}
 	}
 	return true
@@ -238,7 +238,7 @@ func (m *Machine) refuseMoved(cmd []byte) (refused bool) {
 func (s *state) withoutEvents() state {
 	return state{
 		index: s.index, clock: s.clock, wallMs: s.wallMs, restoreEpoch: s.restoreEpoch, lastEffectID: s.lastEffectID,
-		rulesVersion: s.rulesVersion, outcomes: s.outcomes, endedHolds: s.endedHolds, requests: dedup.NewRequests(),
+		rulesVersion: s.rulesVersion, commandOutcomes: s.commandOutcomes, endedHolds: s.endedHolds, requestOutcomes: dedup.NewRequests(),
 	}
 }
 
@@ -274,8 +274,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 			s.pictures.Put(picture)
 		}
 	}
-	s.codes.CopyEvents(&from.codes, c.events)
-	s.requests.CopyEvents(&from.requests, ids, from.clock, s.clock)
+	s.accessCodes.CopyEvents(&from.accessCodes, c.events)
+	s.requestOutcomes.CopyEvents(&from.requestOutcomes, ids, from.clock, s.clock)
 }
 
 // copyRecords copies the events' records into new slots of the target state. linkHolds and linkPayments later update
@@ -295,7 +295,7 @@ func (c *eventCopy) copyRecords() {
 	})
 	c.payments = to.payments.CopyFrom(&from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
 	c.effects = to.effects.CopyFrom(&from.effects, func(x *effectRecord) bool {
-		x.Payment, x.Order, x.NotBefore = c.payments[x.Payment], c.orders[x.Order], c.time(x.NotBefore)
+		x.Payment, x.Order, x.NotBefore = c.payments[x.Payment], c.orders[x.Order], c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
 	to.promos.CopyFrom(&from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
@@ -304,17 +304,17 @@ func (c *eventCopy) copyRecords() {
 func (c *eventCopy) linkHolds() {
 	for h := range c.to.holds.EditEach(c.holds) {
 		h.Buyer, h.Order, h.Newer, h.Older = c.buyers[h.Buyer], c.orders[h.Order], c.holds[h.Newer], c.holds[h.Older]
-		h.Deadline = c.time(h.Deadline)
+		h.Deadline = c.convertTime(h.Deadline)
 	}
 	for o := range c.to.orders.EditEach(c.orders) {
 		o.Hold, o.Payment = c.holds[o.Hold], c.payments[o.Payment]
-		if o.Totals != 0 {
-			o.Totals = c.to.totals.Add(*c.from.totals.At(o.Totals))
+		if o.Details != 0 {
+			o.Details = c.to.orderDetails.Add(*c.from.orderDetails.At(o.Details))
 		}
 	}
 	for b := range c.to.buyers.EditEach(c.buyers) {
-		b.NewestHold, b.Waitlist = c.holds[b.NewestHold], c.waitlist[b.Waitlist]
-		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.time(b.CoolDownUntil), c.time(b.SessionEnds), c.time(b.IdleEnds)
+		b.NewestHold, b.WaitlistSlot = c.holds[b.NewestHold], c.waitlist[b.WaitlistSlot]
+		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.convertTime(b.CoolDownUntil), c.convertTime(b.SessionEnds), c.convertTime(b.IdleEnds)
 	}
 }
 
@@ -371,16 +371,16 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	if q == nil {
 		return
 	}
-	q.stoppedAt, q.history.rateCreditAt = c.time(q.stoppedAt), c.time(q.history.rateCreditAt)
-	q.history.calls = slices.Clone(q.history.calls)
-	for i := range q.history.calls {
-		q.history.calls[i].calledAt = c.time(q.history.calls[i].calledAt)
+	q.timersPausedAt, q.admission.rateCreditAt = c.convertTime(q.timersPausedAt), c.convertTime(q.admission.rateCreditAt)
+	q.admission.calledGroups = slices.Clone(q.admission.calledGroups)
+	for i := range q.admission.calledGroups {
+		q.admission.calledGroups[i].calledAt = c.convertTime(q.admission.calledGroups[i].calledAt)
 	}
 }
 
-// time converts t from the source shard's hold clock to the target's, keeping the time that remains until t. Zero (no
+// convertTime converts t from the source shard's hold clock to the target's, keeping the time that remains until t. Zero (no
 // deadline) stays zero. A time that would fall before the start of the target's clock becomes 1.
-func (c *eventCopy) time(t holdfast.Clock) holdfast.Clock {
+func (c *eventCopy) convertTime(t holdfast.Clock) holdfast.Clock {
 	if t == 0 {
 		return 0
 	}

@@ -182,9 +182,9 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 // fails when a field is added, as a reminder to handle it there.
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
-		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID outcomes endedHolds moves buyerSweepCursor paymentSweepCursor effectSweepCursor
-		pictures events holds orders totals buyers waitlist payments effects promos codes persons manualRefunds chunks
-		requests audit rulesVersion`)
+		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves buyerSweepCursor paymentSweepCursor effectSweepCursor
+		pictures events holds orders orderDetails buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
+		requestOutcomes audit rulesVersion`)
 	for field := range reflect.TypeFor[state]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)

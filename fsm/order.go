@@ -41,8 +41,8 @@ func (m *Machine) markUnpaid(payment uint32) {
 	}
 	o.State = holdfast.OrderUnpaid
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + fromMs(e.paymentRules.PayAgainMs)
-	m.deadlines.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
+	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + clockFromMs(e.paymentRules.PayAgainMs)
+	m.holdTimers.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
 		// The order still counts towards its promotion code's usage limit, unless it is later cancelled. Track that on
 		// the order now, instead of on the failed payment.
@@ -56,11 +56,11 @@ func (m *Machine) markUnpaid(payment uint32) {
 func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
-	m.deadlines.Remove(slot)
+	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	m.releaseOrderUnits(slot, func(int) bool { return true })
-	o, totals := m.state.orders.Edit(h.Order), m.editTotals(h.Order)
-	totals.Remaining, totals.Fee = 0, 0
+	o, totals := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
+	totals.RemainingMinor, totals.RemainingFeeMinor = 0, 0
 	o.State = holdfast.OrderCancelled
 	if o.CountsPromo {
 		o.CountsPromo = false
@@ -74,10 +74,10 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	totals := m.editTotals(h.Order)
-	m.ownUnits = e.unitsOf(&h, m.ownUnits[:0])
-	stay, dead, amount, gone := m.ownUnits[:0:len(m.ownUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
-	for index, unit := range m.ownUnits {
+	totals := m.editDetails(h.Order)
+	m.holdUnits = e.unitsOf(&h, m.holdUnits[:0])
+	stay, dead, amount, gone := m.holdUnits[:0:len(m.holdUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
+	for index, unit := range m.holdUnits {
 		if selected(index) {
 			gone = append(gone, unit)
 			continue
@@ -117,12 +117,12 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
 	// What a cancellation leaves to return is one sum, so it cannot be recorded seat by seat.
-	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.totalsOf(o).ManualRefundDue > 0 {
+	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
 
 	if owed := m.refundUnits(e, slot, chosen, c.Reason); c.ByHand != "" {
-		m.refundByHand(h.Order, owed, c.ByHand)
+		m.recordManualRefund(h.Order, owed, c.ByHand)
 	}
 	if c.ReturnSeats {
 		m.releaseOrderUnits(slot, func(index int) bool { return chosen>>index&1 != 0 })
@@ -140,10 +140,10 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 // selectRefundUnits returns the seats to refund as a bitmask, in which bit i stands for the order's i-th seat. The
 // command may list a seat that is already refunded, in order to put it back on sale.
 func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *command.Refund) (chosen uint64, ok bool) {
-	m.ownUnits = e.unitsOf(h, m.ownUnits[:0])
-	refunded := m.state.totalsOf(o).RefundedUnits
+	m.holdUnits = e.unitsOf(h, m.holdUnits[:0])
+	refunded := m.state.detailsOf(o).RefundedUnits
 	if len(c.Seats) == 0 {
-		if all := ^uint64(0) >> (64 - len(m.ownUnits)); len(m.ownUnits) > 0 {
+		if all := ^uint64(0) >> (64 - len(m.holdUnits)); len(m.holdUnits) > 0 {
 			chosen = all &^ refunded
 			if c.ReturnSeats {
 				chosen = all
@@ -152,7 +152,7 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 		return chosen, true
 	}
 	for _, unit := range c.Seats {
-		index := slices.Index(m.ownUnits, unit)
+		index := slices.Index(m.holdUnits, unit)
 		if index < 0 || chosen>>index&1 != 0 || refunded>>index&1 != 0 && !c.ReturnSeats {
 			return 0, false
 		}
@@ -167,28 +167,28 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 // example, card networks accept 11.840 KWD but not 11.837 KWD.
 func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
-	totals := m.editTotals(h.Order)
+	totals := m.editDetails(h.Order)
 	o := m.state.orders.At(h.Order)
 	weight := int64(0) // total price of the units that are not refunded
-	for index, unit := range m.ownUnits {
+	for index, unit := range m.holdUnits {
 		if totals.RefundedUnits>>index&1 == 0 {
 			weight += e.unitPrice(h.Prices, unit)
 		}
 	}
 	live, owed, kept := m.unrefundedUnits(o), int64(0), int64(0)
 	rule, _ := e.spec.Currency.Rule()
-	for index, unit := range m.ownUnits {
+	for index, unit := range m.holdUnits {
 		if chosen>>index&1 == 0 || totals.RefundedUnits>>index&1 != 0 {
 			continue
 		}
 		price := e.unitPrice(h.Prices, unit)
-		amount, fee := totals.Remaining, totals.Fee
+		amount, fee := totals.RemainingMinor, totals.RemainingFeeMinor
 		if live > 1 {
-			amount = roundedShare(totals.Remaining-totals.Fee, price, weight, rule.ChargeStep)
-			fee = roundedShare(totals.Fee, price, weight, rule.ChargeStep)
+			amount = roundedShare(totals.RemainingMinor-totals.RemainingFeeMinor, price, weight, rule.ChargeStep)
+			fee = roundedShare(totals.RemainingFeeMinor, price, weight, rule.ChargeStep)
 			amount += fee
 		}
-		totals.Remaining, totals.Fee = totals.Remaining-amount, totals.Fee-fee
+		totals.RemainingMinor, totals.RemainingFeeMinor = totals.RemainingMinor-amount, totals.RemainingFeeMinor-fee
 		if reason == holdfast.RefundBuyer && e.paymentRules.KeepFees {
 			kept, amount = kept+fee, amount-fee
 		}
@@ -235,7 +235,7 @@ func (m *Machine) updateRefundedOrder(slot uint32) {
 		case holdfast.OrderUnpaid:
 			o.State = holdfast.OrderRefunded
 			m.abandonAttempt(&h)
-			m.deadlines.Remove(slot)
+			m.holdTimers.Remove(slot)
 			m.state.holds.Edit(slot).Deadline = 0
 		}
 	} else if o.State == holdfast.OrderUnpaid {
@@ -327,9 +327,9 @@ func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 		*from, amount = *from-n, amount-n
 	}
 	if p.Order != 0 {
-		totals := m.editTotals(p.Order)
-		take(&totals.Remaining, totals.Remaining)
-		totals.Fee = min(totals.Fee, totals.Remaining)
+		totals := m.editDetails(p.Order)
+		take(&totals.RemainingMinor, totals.RemainingMinor)
+		totals.RemainingFeeMinor = min(totals.RemainingFeeMinor, totals.RemainingMinor)
 	}
 	take(&p.Kept, p.Kept)
 	onItsWay := p.EarlierRefunds
@@ -374,11 +374,11 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// refundByHand records a refund that the organizer paid outside the provider, together with what the order still owes
+// recordManualRefund records a refund that the organizer paid outside the provider, together with what the order still owes
 // from the event's cancellation.
-func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
+func (m *Machine) recordManualRefund(order uint32, amount int64, reference string) {
 	o := m.state.orders.At(order)
-	if amount += m.state.totalsOf(o).ManualRefundDue; amount == 0 {
+	if amount += m.state.detailsOf(o).ManualRefundDue; amount == 0 {
 		return
 	}
 	if payment := o.Payment; payment != 0 {
@@ -388,7 +388,7 @@ func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 	} else if m.rulesVersion >= 3 {
 		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
 			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
-		totals := m.editTotals(order)
+		totals := m.editDetails(order)
 		totals.ManuallyRefunded, totals.ManualRefundDue = totals.ManuallyRefunded+amount, 0
 	}
 	m.notify(order, holdfast.NotificationRefunded)
@@ -397,8 +397,8 @@ func (m *Machine) refundByHand(order uint32, amount int64, reference string) {
 // unrefundedUnits returns the number of units that are not refunded.
 func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	n := int(m.state.holds.At(o.Hold).Count)
-	if o.Totals != 0 {
-		n -= bits.OnesCount64(m.state.totals.At(o.Totals).RefundedUnits)
+	if o.Details != 0 {
+		n -= bits.OnesCount64(m.state.orderDetails.At(o.Details).RefundedUnits)
 	}
 	return n
 }
@@ -416,11 +416,11 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 
 	if c.Contact != (holdfast.ContactID{}) {
-		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.totalsOf(o).Contact != c.Contact
-		totals := m.editTotals(order)
+		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.detailsOf(o).Contact != c.Contact
+		totals := m.editDetails(order)
 		totals.Contact = c.Contact
-		if corrected && totals.Serial < math.MaxUint16 {
-			totals.Serial++
+		if corrected && totals.TicketVersion < math.MaxUint16 {
+			totals.TicketVersion++
 		}
 	}
 	reason := mailReasons[o.State]

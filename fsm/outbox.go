@@ -84,7 +84,7 @@ func (m *Machine) findEffect(id holdfast.EffectID) uint32 {
 }
 
 func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
-	return container.Hash(m.seed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
+	return container.Hash(m.hashSeed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
 }
 
 // scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A dead-lettered
@@ -93,7 +93,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 	x := m.state.effects.At(slot)
 	switch {
 	case x.State == holdfast.EffectDeadLettered:
-		m.deadLettered++
+		m.deadLetterCount++
 		if x.Kind == holdfast.EffectRefund {
 			m.state.payments.Edit(x.Payment).FailedRefunds += x.Amount
 		}
@@ -101,7 +101,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 		m.delayedEffects.Add(slot, x.NotBefore)
 	default:
 		m.dueEffects.Add(slot, effectPriority(x))
-		m.state.events[x.Event].dueEffects++
+		m.state.events[x.Event].dueEffectCount++
 	}
 }
 
@@ -109,7 +109,7 @@ func (m *Machine) scheduleEffect(slot uint32) {
 func (m *Machine) unscheduleEffect(slot uint32) {
 	switch x := m.state.effects.At(slot); {
 	case x.State == holdfast.EffectDeadLettered:
-		m.deadLettered--
+		m.deadLetterCount--
 		if x.Kind == holdfast.EffectRefund {
 			m.state.payments.Edit(x.Payment).FailedRefunds -= x.Amount
 		}
@@ -117,7 +117,7 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 		m.delayedEffects.Remove(slot)
 	default:
 		m.dueEffects.Remove(slot, effectPriority(x))
-		m.state.events[x.Event].dueEffects--
+		m.state.events[x.Event].dueEffectCount--
 	}
 }
 
@@ -130,7 +130,7 @@ func (m *Machine) activateDelayedEffects() {
 	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))
-		m.state.events[m.state.effects.At(slot).Event].dueEffects++
+		m.state.events[m.state.effects.At(slot).Event].dueEffectCount++
 	}
 }
 
@@ -168,7 +168,7 @@ func (m *Machine) retryLater(slot uint32, code string) {
 
 // pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. It
 // backs off by waiting as long as the operation has been pending so far, but at most an hour. Polling is limited by
-// time (pendingWithinMs), not by the number of tries.
+// time (pollingMsMax), not by the number of tries.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
 	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
@@ -176,7 +176,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 		return
 	}
 	if x.LatestMs == 0 {
-		x.LatestMs = m.state.wallMs + pendingWithinMs
+		x.LatestMs = m.state.wallMs + pollingMsMax
 	}
 	x.Tries = 0
 	m.recordTry(slot, code)
@@ -185,7 +185,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 		return
 	}
 	m.unscheduleEffect(slot)
-	pendingMicros := (m.state.wallMs - (x.LatestMs - pendingWithinMs)) * 1000
+	pendingMicros := (m.state.wallMs - (x.LatestMs - pollingMsMax)) * 1000
 	x.State = holdfast.EffectPending
 	x.NotBefore = m.state.clock + holdfast.Clock(min(max(pendingMicros, backoffMicros), backoffMicrosMax))
 	m.scheduleEffect(slot)
@@ -194,7 +194,7 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 // recordTry counts one try of an outbox task, and stores its error code.
 func (m *Machine) recordTry(slot uint32, code string) {
 	x := m.state.effects.Edit(slot)
-	x.Code = [codeBytesMax]byte{}
+	x.Code = [errorCodeBytesMax]byte{}
 	x.CodeBytes = uint8(copy(x.Code[:], code))
 	x.Tries += min(1, ^x.Tries)
 }
@@ -219,7 +219,7 @@ func (m *Machine) requeueEffect(slot uint32) {
 	x := m.state.effects.Edit(slot)
 	x.State, x.Tries, x.NotBefore = holdfast.EffectPending, 0, m.state.clock
 	if x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid {
-		// Clear the polling deadline, so that pollEffect starts a new period of pendingWithinMs.
+		// Clear the polling deadline, so that pollEffect starts a new period of pollingMsMax.
 		x.LatestMs = 0
 	}
 	m.scheduleEffect(slot)

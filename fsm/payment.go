@@ -21,8 +21,8 @@ func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 // refundedByProvider returns the amount refunded through the provider, which excludes manual refunds.
 func (p *paymentRecord) refundedByProvider() int64 { return p.Refunded - p.ManuallyRefunded }
 
-// isFree reports whether the total is 0: then the provider is not involved.
-func (p *paymentRecord) isFree() bool { return p.Quote.TotalMinor == 0 }
+// costsNothing reports whether the total is 0: then the provider is not involved.
+func (p *paymentRecord) costsNothing() bool { return p.Quote.TotalMinor == 0 }
 
 // isOpen reports whether the payment attempt is still in progress, and so can still lead to a sale.
 func (p *paymentRecord) isOpen() bool { return p.State == holdfast.PaymentBegun }
@@ -45,7 +45,7 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByRef.Find(container.Hash(m.seed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
+	return m.paymentByRef.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
 // findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
@@ -58,7 +58,7 @@ func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 }
 
 func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint64 {
-	return container.HashID(m.seed+uint64(attempt), hold)
+	return container.HashID(m.hashSeed+uint64(attempt), hold)
 }
 
 // currentPayment returns the index in state.payments of the hold's current payment attempt, or 0 if there is none. A
@@ -86,7 +86,7 @@ func (m *Machine) indexPayment(slot uint32) {
 		m.paymentByAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByRef.Add(container.Hash(m.seed, p.ref()), slot)
+		m.paymentByRef.Add(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 }
 
@@ -98,7 +98,7 @@ func (m *Machine) dropPayment(slot uint32) {
 		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByRef.Remove(container.Hash(m.seed, p.ref()), slot)
+		m.paymentByRef.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 	m.state.dropChunks(p.Seats)
 	m.state.payments.Remove(slot)
@@ -112,7 +112,7 @@ func (m *Machine) attachRef(slot uint32, ref string) {
 	}
 	p := m.state.payments.Edit(slot)
 	p.RefBytes = uint8(copy(p.Ref[:], ref))
-	m.paymentByRef.Add(container.Hash(m.seed, p.ref()), slot)
+	m.paymentByRef.Add(container.Hash(m.hashSeed, p.ref()), slot)
 }
 
 // canAttachRef returns false if the payment already has a different ID, or if ref belongs to another payment.
@@ -138,7 +138,7 @@ func (m *Machine) voidAttempt(slot uint32) {
 	invariant.Require(p.isOpen(), "an ended payment attempt cannot be voided")
 	m.removePromoUse(slot)
 	m.dropEffect(p.Effect)
-	if p.isFree() {
+	if p.costsNothing() {
 		m.dropPayment(slot)
 		return
 	}
@@ -157,7 +157,7 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 		if o.Payment != slot {
 			return false
 		}
-		live = s.totalsOf(o).Remaining
+		live = s.detailsOf(o).RemainingMinor
 	}
 	moneyIsHere := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
 	for _, part := range [...]int64{live, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn} {
@@ -312,46 +312,46 @@ func (m *Machine) sweepEffects(commands int) {
 	}
 }
 
-// An order's amounts are stored in an orderTotals record. To save memory, the record is omitted if it would equal
-// defaultTotals. This optimization is not visible in snapshots or command results.
+// An order's amounts are stored in an orderDetails record. To save memory, the record is omitted if it would equal
+// defaultDetails. This optimization is not visible in snapshots or command results.
 
-// defaultTotals returns the totals of an order with no fees, contact address or refunds. Such an order needs no
-// orderTotals record, because its totals follow from the hold's amount. Before changing that amount, for example by
-// releasing seats, call editTotals to store the totals.
-func defaultTotals(amount int64) orderTotals {
-	return orderTotals{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, Remaining: amount}
+// defaultDetails returns the totals of an order with no fees, contact address or refunds. Such an order needs no
+// orderDetails record, because its totals follow from the hold's amount. Before changing that amount, for example by
+// releasing seats, call editDetails to store the totals.
+func defaultDetails(amount int64) orderDetails {
+	return orderDetails{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
 }
 
-// totalsOf returns an order's totals.
-func (s *state) totalsOf(o *orderRecord) orderTotals {
-	if o.Totals != 0 {
-		return *s.totals.At(o.Totals)
+// detailsOf returns an order's totals.
+func (s *state) detailsOf(o *orderRecord) orderDetails {
+	if o.Details != 0 {
+		return *s.orderDetails.At(o.Details)
 	}
-	return defaultTotals(s.holds.At(o.Hold).Amount)
+	return defaultDetails(s.holds.At(o.Hold).Amount)
 }
 
-// setTotals stores the totals of a new order if they differ from the default. amount is the price of the hold.
-func (s *state) setTotals(o *orderRecord, b *orderTotals, amount int64) {
-	if *b != defaultTotals(amount) {
-		o.Totals = s.totals.Add(*b)
+// setDetails stores the totals of a new order if they differ from the default. amount is the price of the hold.
+func (s *state) setDetails(o *orderRecord, b *orderDetails, amount int64) {
+	if *b != defaultDetails(amount) {
+		o.Details = s.orderDetails.Add(*b)
 	}
 }
 
-// editTotals returns a writable pointer to an order's totals, creating the record if needed. The pointer is valid until
+// editDetails returns a writable pointer to an order's totals, creating the record if needed. The pointer is valid until
 // the next order is created.
-func (m *Machine) editTotals(order uint32) *orderTotals {
-	if o := m.state.orders.At(order); o.Totals == 0 {
-		totals := m.state.totals.Add(m.state.totalsOf(o))
-		m.state.orders.Edit(order).Totals = totals
+func (m *Machine) editDetails(order uint32) *orderDetails {
+	if o := m.state.orders.At(order); o.Details == 0 {
+		totals := m.state.orderDetails.Add(m.state.detailsOf(o))
+		m.state.orders.Edit(order).Details = totals
 	}
-	return m.state.totals.Edit(m.state.orders.At(order).Totals)
+	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
 }
 
 // amountOf returns the price of a hold or order. payment is the slot of the hold's current payment.
 func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	switch {
 	case h.State == holdfast.HoldSold:
-		return s.totalsOf(s.orders.At(h.Order)).Quote.TotalMinor
+		return s.detailsOf(s.orders.At(h.Order)).Quote.TotalMinor
 	case payment != 0:
 		return s.payments.At(payment).Quote.TotalMinor
 	}
@@ -370,7 +370,7 @@ func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
 }
 
 func (m *Machine) hashPromo(event uint16, code holdfast.PromoCode) uint64 {
-	return container.HashID(m.seed+uint64(event), code)
+	return container.HashID(m.hashSeed+uint64(event), code)
 }
 
 // promoUses returns how many times a promotion code has been used.

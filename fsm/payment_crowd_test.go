@@ -49,7 +49,7 @@ func (r *randomQueuePayments) proof() command.Proof {
 }
 
 func (r *randomQueuePayments) command(s *shard) command.Command {
-	for l := s.m.event(theEvent).queue; r.offers < l.offers; {
+	for l := s.m.event(theEvent).queue; r.offers < l.offerCount; {
 		r.offers++
 		r.holds = append(r.holds, offerID(theEvent, r.offers))
 	}
@@ -85,7 +85,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			return &command.SetSale{State: holdfast.SalePaused}
 		}
 	case 20, 21:
-		if e := s.m.event(theEvent); e.sale != holdfast.SaleOpen {
+		if e := s.m.event(theEvent); e.saleState != holdfast.SaleOpen {
 			return &command.SetSale{State: holdfast.SaleOpen}
 		} else if e.queue.paused {
 			return &command.SetQueue{Change: command.QueueResume}
@@ -110,7 +110,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		c.Buyer = r.proof().Key.Buyer()
 		// Try a few times to find a buyer who has a session but no hold, so that the command can succeed.
 		for range 8 {
-			if slot := s.m.findBuyer(s.m.event(theEvent), c.Buyer); slot != 0 && s.m.idleSessions.Has(slot) {
+			if slot := s.m.findBuyer(s.m.event(theEvent), c.Buyer); slot != 0 && s.m.sessionTimers.Has(slot) {
 				break
 			}
 			c.Buyer = r.proof().Key.Buyer()
@@ -123,7 +123,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		// Often change the command to report money that arrived too late: a captured payment for a hold that has
 		// already ended.
 		for _, p := range s.m.state.payments.All() {
-			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.isFree() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
+			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
 				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
 			}
 		}
@@ -153,7 +153,7 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 		now[h.ID] = *h
 		kind := map[bool]string{true: "an offer", false: "a hold"}[isOffer(h.ID)]
 		before, known := r.before[h.ID]
-		_, ended := s.m.OutcomeOf(h.ID)
+		_, ended := s.m.HoldEndReason(h.ID)
 		switch {
 		case !known && ended:
 			r.was[kind+" is rescued"]++
@@ -177,7 +177,7 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 // checkNoOvertaking checks that no seat stays free while an eligible visitor on the waitlist wants it.
 func checkNoOvertaking(s *shard) {
 	e := s.m.event(theEvent)
-	if e.sale != holdfast.SaleOpen || s.m.state.pausedAfterRestore {
+	if e.saleState != holdfast.SaleOpen || s.m.state.pausedAfterRestore {
 		return
 	}
 	for _, slot := range e.waitlist {
@@ -213,7 +213,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 			}
 			step := []uint32{0, 3, 500, 500}[r.IntN(4)]
 			_, suspended := s.m.RestoreEpoch()
-			offers := s.m.event(theEvent).queue.offers
+			offers := s.m.event(theEvent).queue.offerCount
 			results := s.entry(step, cmds...)
 			for i, result := range results {
 				if result.Outcome == holdfast.OK && !result.Repeated {
@@ -223,7 +223,7 @@ func TestRandomPaymentsInAQueueKeepTheLedger(t *testing.T) {
 			theBank.agree(s)
 			r.after(s, cmds, results)
 			checkNoOvertaking(s)
-			if _, still := s.m.RestoreEpoch(); suspended && still && s.m.event(theEvent).queue.offers != offers {
+			if _, still := s.m.RestoreEpoch(); suspended && still && s.m.event(theEvent).queue.offerCount != offers {
 				t.Fatalf("seed %d, entry %d: seats were offered while payments are suspended", seed, s.index)
 			}
 			twin.entry(step, cmds...)

@@ -38,14 +38,14 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 		reached[s.String()] = 0
 	}
 	for _, p := range []play{
-		{name: "two card payments and a second buyer", attempts: []holdfast.CaptureMethod{manual, manual}, rival: true, states: 500},
-		{name: "a card whose authorisation may expire, then a second payment", attempts: []holdfast.CaptureMethod{manual, manual}, expiry: true, states: 500},
-		{name: "a method that captures at once, and a second buyer", attempts: []holdfast.CaptureMethod{atOnce}, rival: true, cancel: true, states: 60},
-		{name: "capture at once, then a card", attempts: []holdfast.CaptureMethod{atOnce, manual}, states: 500},
-		{name: "a card, then capture at once", attempts: []holdfast.CaptureMethod{manual, atOnce}, cancel: true, states: 500},
-		{name: "a refund at any time", attempts: []holdfast.CaptureMethod{manual}, refund: true, rival: true, expiry: true, cancel: true, states: 100},
-		{name: "a refund that the bank returns later", attempts: []holdfast.CaptureMethod{manual}, refund: true, returns: true, states: 50},
-		{name: "a dispute at any time", attempts: []holdfast.CaptureMethod{manual}, refund: true, dispute: true, states: 60},
+		{name: "two card payments and a second buyer", attempts: []holdfast.CaptureMethod{manual, manual}, secondBuyer: true, statesMin: 500},
+		{name: "a card whose authorisation may expire, then a second payment", attempts: []holdfast.CaptureMethod{manual, manual}, expiry: true, statesMin: 500},
+		{name: "a method that captures at once, and a second buyer", attempts: []holdfast.CaptureMethod{atOnce}, secondBuyer: true, cancel: true, statesMin: 60},
+		{name: "capture at once, then a card", attempts: []holdfast.CaptureMethod{atOnce, manual}, statesMin: 500},
+		{name: "a card, then capture at once", attempts: []holdfast.CaptureMethod{manual, atOnce}, cancel: true, statesMin: 500},
+		{name: "a refund at any time", attempts: []holdfast.CaptureMethod{manual}, refund: true, secondBuyer: true, expiry: true, cancel: true, statesMin: 100},
+		{name: "a refund that the bank returns later", attempts: []holdfast.CaptureMethod{manual}, refund: true, refundBounces: true, statesMin: 50},
+		{name: "a dispute at any time", attempts: []holdfast.CaptureMethod{manual}, refund: true, dispute: true, statesMin: 60},
 	} {
 		t.Run(p.name, func(t *testing.T) {
 			x := explore(t, p)
@@ -56,7 +56,7 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 			for name := range reached {
 				reached[name] += x.seen[name]
 			}
-			if len(x.scenes) < p.states || len(x.ends) == 0 {
+			if len(x.scenes) < p.statesMin || len(x.ends) == 0 {
 				t.Errorf("%d states and %d final states: the exploration has lost coverage", len(x.scenes), len(x.ends))
 			}
 		})
@@ -76,7 +76,7 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 		play
 		want string
 	}{
-		{play{name: "a void is dropped after the grace period", attempts: card, plant: func(m *Machine) {
+		{play{name: "a void is dropped after the grace period", attempts: card, corrupt: func(m *Machine) {
 			for slot, p := range m.state.payments.All() {
 				if p.State == holdfast.PaymentVoidPending {
 					m.dropEffect(p.Effect)
@@ -84,24 +84,24 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 				}
 			}
 		}}, "the authorisation of attempt 1 is never captured or voided"},
-		{play{name: "a seat stays in payment after its attempt became void pending", attempts: card, plant: func(m *Machine) {
+		{play{name: "a seat stays in payment after its attempt became void pending", attempts: card, corrupt: func(m *Machine) {
 			for slot, h := range m.state.holds.All() {
 				if h.State == holdfast.HoldClosing {
-					m.deadlines.Remove(slot)
+					m.holdTimers.Remove(slot)
 				}
 			}
 		}}, "the wheel has"},
-		{play{name: "a void pending attempt is sold", attempts: cards, revives: true}, string(RuleOutbox)},
-		{play{name: "a worker captures before the Sell", attempts: card, early: true}, "captured without a Sell"},
-		{play{name: "a refund is made twice", attempts: card, refund: true, careless: true}, "was refunded"},
-		{play{name: "a refund that the bank returned stays completed", attempts: card, refund: true, returns: true, plant: func(m *Machine) {
+		{play{name: "a void pending attempt is sold", attempts: cards, voidedAttemptSells: true}, string(RuleOutbox)},
+		{play{name: "a worker captures before the Sell", attempts: card, capturesEarly: true}, "captured without a Sell"},
+		{play{name: "a refund is made twice", attempts: card, refund: true, refundsWithoutKey: true}, "was refunded"},
+		{play{name: "a refund that the bank returned stays completed", attempts: card, refund: true, refundBounces: true, corrupt: func(m *Machine) {
 			for slot, x := range m.state.effects.All() {
 				if x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
 					m.completeEffect(slot)
 				}
 			}
 		}}, "but its order is worth 0"},
-		{play{name: "an order is marked as paid without a capture", attempts: card, plant: func(m *Machine) {
+		{play{name: "an order is marked as paid without a capture", attempts: card, corrupt: func(m *Machine) {
 			for slot, p := range m.state.payments.All() {
 				if p.State == holdfast.PaymentCapturing {
 					m.dropEffect(p.Effect)
@@ -111,7 +111,7 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 				}
 			}
 		}}, "but its order is worth 5000"},
-		{play{name: "a refund is dropped", attempts: card, refund: true, plant: func(m *Machine) {
+		{play{name: "a refund is dropped", attempts: card, refund: true, corrupt: func(m *Machine) {
 			for slot, p := range m.state.payments.All() {
 				if p.State == holdfast.PaymentCaptured && p.Owed > 0 {
 					m.dropEffect(p.Effect)

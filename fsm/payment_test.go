@@ -250,7 +250,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 	}{
 		"money vanishes":                      {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Captured-- }},
 		"a refund is pending twice":           {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Owed *= 2 }},
-		"a line item is worth more than paid": {RuleMoney, func(m *Machine, at marks) { m.editTotals(m.state.payments.At(at.capturing).Order).Remaining++ }},
+		"a line item is worth more than paid": {RuleMoney, func(m *Machine, at marks) { m.editDetails(m.state.payments.At(at.capturing).Order).RemainingMinor++ }},
 		"captured money without a capture":    {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).Captured = 1 }},
 		"a negative amount":                   {RuleMoney, func(m *Machine, at marks) { p := m.state.payments.Edit(at.stray); p.Owed++; p.Refunded-- }},
 		"an order refers to another order's payment": {RuleMoney, func(m *Machine, at marks) {
@@ -512,7 +512,7 @@ func TestOrderIsMailedAgain(t *testing.T) {
 	s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{7}})
 	s.must(holdfast.OK, &command.MailOrder{Order: order})
 	equalAll(t, "receipts", receipts(), holdfast.NotificationPaid, holdfast.NotificationPaid)
-	equal(t, "contact", s.m.state.totalsOf(s.m.state.orders.At(1)).Contact, holdfast.ContactID{7})
+	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).Contact, holdfast.ContactID{7})
 	s.must(holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{1}})
 }
 

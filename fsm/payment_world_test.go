@@ -17,7 +17,7 @@ import (
 
 // The states of a payment at the provider.
 const (
-	unmade      uint8 = 0
+	notCreated  uint8 = 0
 	unconfirmed uint8 = 1 // created, but not confirmed by the buyer
 	authorised  uint8 = 2
 	captured    uint8 = 3 // the provider has taken the money
@@ -45,46 +45,46 @@ type job struct {
 	result  uint8 // what the worker has to report: 0 nothing, 1 done, 2 failed, 3 failed because the money was captured
 }
 
-// scene is one state of the whole system: the machine, the provider and the workers.
-type scene struct {
-	snapshot []byte
-	intents  [4]intent // indexed by attempt number
-	jobs     []job
-	owes     map[holdfast.EffectID]bool // IDs of the jobs that are still in the machine's outbox
-	rival    bool                       // the second buyer has made a hold
-	returned bool                       // the bank has bounced a completed refund
-	refund   bool                       // the organizer has made a refund
-	dispute  holdfast.DisputeState
+// systemState is one state of the whole system: the machine, the provider and the workers.
+type systemState struct {
+	snapshot        []byte
+	intents         [4]intent // indexed by attempt number
+	jobs            []job
+	inOutbox        map[holdfast.EffectID]bool // IDs of the jobs that are still in the machine's outbox
+	secondBuyerHeld bool                       // the second buyer has made a hold
+	refundBounced   bool                       // the bank has bounced a completed refund
+	refund          bool                       // the organizer has made a refund
+	dispute         holdfast.DisputeState
 
-	parent int
-	by     string // name of the step that led to this state
+	parent   int
+	stepName string // name of the step that led to this state
 }
 
 // play configures one exploration: which steps are possible, and which faults are injected.
 type play struct {
-	name     string
-	attempts []holdfast.CaptureMethod
-	rival    bool
-	refund   bool
-	dispute  bool
-	expiry   bool // authorisations may expire at the provider
-	cancel   bool // the buyer may cancel the payment
-	returns  bool // the bank may bounce a completed refund, once
-	states   int  // minimum number of states; fewer means that the exploration has lost coverage
+	name          string
+	attempts      []holdfast.CaptureMethod
+	secondBuyer   bool
+	refund        bool
+	dispute       bool
+	expiry        bool // authorisations may expire at the provider
+	cancel        bool // the buyer may cancel the payment
+	refundBounces bool // the bank may bounce a completed refund, once
+	statesMin     int  // minimum number of states; fewer means that the exploration has lost coverage
 
 	// The remaining fields inject bugs that the model checker must find. The function plant corrupts the machine after
 	// each step, and the flags make the workers misbehave.
-	plant    func(m *Machine)
-	early    bool // a worker captures before the Sell
-	revives  bool // a payment attempt can still buy the seat while it is being voided
-	careless bool // refunds are made without an idempotency key, so that a retry refunds again
+	corrupt            func(m *Machine)
+	capturesEarly      bool // a worker captures before the Sell
+	voidedAttemptSells bool // a payment attempt can still buy the seat while it is being voided
+	refundsWithoutKey  bool // refunds are made without an idempotency key, so that a retry refunds again
 }
 
 type explorer struct {
 	testing.TB
 	play
 	hold   holdfast.HoldID
-	scenes []scene
+	scenes []systemState
 	index  map[string]int
 	back   [][]int // for each state, the states that lead to it by a step of a worker or the clock
 	ends   []int
@@ -92,7 +92,7 @@ type explorer struct {
 	seen   map[string]int // counts the states of orders, holds and payments that were reached, by name
 
 	m *Machine
-	s scene
+	s systemState
 	n uint64 // serial number for command IDs
 }
 
@@ -121,7 +121,7 @@ func (x *explorer) open() {
 		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AtOnceMs: 300}
 	})
 	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
-	x.m, x.s = sale.m, scene{parent: -1}
+	x.m, x.s = sale.m, systemState{parent: -1}
 	x.add(-1, "hold", false)
 }
 
@@ -147,8 +147,8 @@ func (x *explorer) steps(at int) (onward bool) {
 			}
 			return
 		}
-		if x.plant != nil {
-			x.plant(x.m)
+		if x.corrupt != nil {
+			x.corrupt(x.m)
 		}
 		to := x.add(at, name, !free)
 		onward = onward || to != at && !free
@@ -162,13 +162,13 @@ func (x *explorer) steps(at int) (onward bool) {
 		for status := unconfirmed; status <= cancelled; status++ {
 			if from.intents[a].seen>>status&1 != 0 {
 				old := from.intents[a].status != status
-				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool { return x.hint(a, status) })
+				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool { return x.reportProviderState(a, status) })
 				try(old, fmt.Sprintf("stray: %d is %d", a, status), func() bool { return x.reportUnmatched(a, status) })
 			}
 		}
 	}
 	for i, j := range from.jobs {
-		try(!from.owes[j.id], fmt.Sprintf("do %s of %d", j.kind, j.attempt), func() bool { return x.do(i) })
+		try(!from.inOutbox[j.id], fmt.Sprintf("do %s of %d", j.kind, j.attempt), func() bool { return x.do(i) })
 		try(false, fmt.Sprintf("ack %s of %d", j.kind, j.attempt), func() bool { return x.ack(i) })
 	}
 	x.returnedRefunds(from, try)
@@ -178,7 +178,7 @@ func (x *explorer) steps(at int) (onward bool) {
 
 // buyers tries each action that buyers, the organizer or the provider could take in the given state. Unlike the
 // workers' actions, these are not guaranteed to happen.
-func (x *explorer) buyers(from scene, try func(free bool, name string, step func() bool)) {
+func (x *explorer) buyers(from systemState, try func(free bool, name string, step func() bool)) {
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		a++
 		try(true, fmt.Sprintf("begin %d", a), func() bool {
@@ -192,7 +192,7 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 		try(true, fmt.Sprintf("create %d", a), func() bool {
 			begun := x.m.findAttempt(x.hold, a) != 0
 			x.setProviderState(a, unconfirmed)
-			return begun && from.intents[a].status == unmade
+			return begun && from.intents[a].status == notCreated
 		})
 		try(true, fmt.Sprintf("confirm %d", a), func() bool {
 			x.setProviderState(a, authorised)
@@ -208,8 +208,8 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 		})
 	}
 	try(true, "rival", func() bool {
-		x.s.rival = true
-		return x.rival && !from.rival && x.ask(&command.Hold{Buyer: buyerNo(2), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}) == holdfast.OK
+		x.s.secondBuyerHeld = true
+		return x.secondBuyer && !from.secondBuyerHeld && x.ask(&command.Hold{Buyer: buyerNo(2), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}) == holdfast.OK
 	})
 	try(true, "refund", func() bool {
 		x.s.refund = true
@@ -232,15 +232,15 @@ func (x *explorer) buyers(from scene, try func(free bool, name string, step func
 
 // returnedRefunds tries the steps that follow when the bank bounces a refund already reported as successful: a worker
 // reports it, with correct or outdated amounts, and the organizer returns the money by other means.
-func (x *explorer) returnedRefunds(from scene, try func(free bool, name string, step func() bool)) {
-	if !x.returns {
+func (x *explorer) returnedRefunds(from systemState, try func(free bool, name string, step func() bool)) {
+	if !x.refundBounces {
 		return
 	}
 	in := from.intents[1]
 	try(true, "the bank returns the refund", func() bool {
-		x.s.returned = true
+		x.s.refundBounced = true
 		x.s.intents[1].refunded = 0
-		return !from.returned && in.refunded > 0
+		return !from.refundBounced && in.refunded > 0
 	})
 	for _, recorded := range []int64{0, seatPrice} {
 		try(false, fmt.Sprintf("report refunds, recorded %d", recorded), func() bool {
@@ -273,17 +273,17 @@ func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
-// hint simulates a worker that has seen the payment in the given state, possibly long ago, and sends the matching
+// reportProviderState simulates a worker that has seen the payment in the given state, possibly long ago, and sends the matching
 // command to the machine.
-func (x *explorer) hint(a holdfast.Attempt, status uint8) bool {
+func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 	switch status {
 	case cancelled:
 		x.ask(&command.FailPayment{Hold: x.hold, Attempt: a, Payment: ref(a)})
 	case authorised, captured:
-		if x.early && status == authorised && x.s.intents[a].status == authorised {
+		if x.capturesEarly && status == authorised && x.s.intents[a].status == authorised {
 			x.setProviderState(a, captured)
 		}
-		if slot := x.m.findAttempt(x.hold, a); x.revives && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending && x.m.findHold(x.hold) != 0 {
+		if slot := x.m.findAttempt(x.hold, a); x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending && x.m.findHold(x.hold) != 0 {
 			x.m.dropEffect(x.m.state.payments.At(slot).Effect)
 			x.m.setPaymentState(slot, holdfast.PaymentBegun)
 			x.m.state.holds.Edit(x.m.findHold(x.hold)).Attempt = a
@@ -330,11 +330,11 @@ func (x *explorer) do(i int) bool {
 			j.result = 3
 		}
 	case holdfast.EffectRefund:
-		if !j.made && in.refunded+in.lost+j.amount > seatPrice && !x.careless {
+		if !j.made && in.refunded+in.lost+j.amount > seatPrice && !x.refundsWithoutKey {
 			j.result = 2
 			break
 		}
-		if !j.made || x.careless {
+		if !j.made || x.refundsWithoutKey {
 			in.refunded += j.amount
 		}
 		j.made, j.result = true, 1
@@ -358,7 +358,7 @@ func (x *explorer) ack(i int) bool {
 	case j.kind == holdfast.EffectCapture || j.kind == holdfast.EffectRefund:
 		c.Amount = eur(j.amount)
 	}
-	if j.kind == holdfast.EffectCheckStatus || x.s.intents[j.attempt].status == unmade {
+	if j.kind == holdfast.EffectCheckStatus || x.s.intents[j.attempt].status == notCreated {
 		c.Payment = ""
 	}
 	j.result = 0
@@ -412,7 +412,7 @@ func (x *explorer) add(parent int, by string, system bool) int {
 	if !known {
 		at = len(x.scenes)
 		x.index[key] = at
-		x.s.snapshot, x.s.parent, x.s.by = snapshot(x, x.m), parent, by
+		x.s.snapshot, x.s.parent, x.s.stepName = snapshot(x, x.m), parent, by
 		x.scenes, x.back = append(x.scenes, x.s), append(x.back, nil)
 		x.checkState(at)
 	}
@@ -429,12 +429,12 @@ func (x *explorer) adoptJobs() {
 			x.s.jobs = append(x.s.jobs, job{id: e.ID, kind: e.Kind, attempt: e.Attempt, amount: e.Amount.AmountMinor})
 		}
 	}
-	x.s.owes = map[holdfast.EffectID]bool{}
+	x.s.inOutbox = map[holdfast.EffectID]bool{}
 	for i := range x.s.jobs {
 		if x.m.findEffect(x.s.jobs[i].id) == 0 {
 			x.s.jobs[i].result = 0 // the task has left the outbox, so there is nothing to report
 		} else {
-			x.s.owes[x.s.jobs[i].id] = true
+			x.s.inOutbox[x.s.jobs[i].id] = true
 		}
 	}
 	x.s.jobs = slices.DeleteFunc(x.s.jobs, func(j job) bool {
@@ -453,7 +453,7 @@ func (x *explorer) key() string {
 	var due []holdfast.HoldID
 	deadline := map[holdfast.HoldID]holdfast.Clock{}
 	for slot, h := range s.holds.All() {
-		if x.m.deadlines.Has(slot) {
+		if x.m.holdTimers.Has(slot) {
 			due, deadline[h.ID] = append(due, h.ID), h.Deadline
 		}
 	}
@@ -467,7 +467,7 @@ func (x *explorer) key() string {
 		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.Count)
 	}
 	for _, o := range s.orders.All() {
-		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.totalsOf(o).Remaining, s.totalsOf(o).RefundedUnits, o.Payment)
+		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).RefundedUnits, o.Payment)
 	}
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
@@ -475,7 +475,7 @@ func (x *explorer) key() string {
 			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn, p.RefBytes)
 		}
 	}
-	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;", s.events[0].units.State(0), x.s.intents, x.s.rival, x.s.refund, x.s.returned, x.s.dispute)
+	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;", s.events[0].units.State(0), x.s.intents, x.s.secondBuyerHeld, x.s.refund, x.s.refundBounced, x.s.dispute)
 	var jobs []string
 	for _, j := range x.s.jobs {
 		state := holdfast.EffectState(0)
@@ -492,7 +492,7 @@ func (x *explorer) key() string {
 func (x *explorer) fault(at int, format string, args ...any) {
 	var way []string
 	for i := at; i >= 0; i = x.scenes[i].parent {
-		way = append(way, x.scenes[i].by)
+		way = append(way, x.scenes[i].stepName)
 	}
 	slices.Reverse(way)
 	x.faults = append(x.faults, fmt.Sprintf(format, args...)+"\n\tafter "+strings.Join(way, ", "))
@@ -505,7 +505,7 @@ func (x *explorer) checkState(at int) {
 	}
 	for _, h := range x.m.state.holds.All() {
 		x.seen[h.State.String()]++
-		if _, ended := x.m.OutcomeOf(h.ID); ended {
+		if _, ended := x.m.HoldEndReason(h.ID); ended {
 			x.seen["rescued"]++
 		}
 	}

@@ -119,7 +119,7 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 func (m *Machine) DueEffects(max int, visit func(EffectView) bool) {
 	m.dueEffects.All(func(slot uint32) bool {
 		max--
-		return max >= 0 && visit(m.state.effect(slot))
+		return max >= 0 && visit(m.state.effectView(slot))
 	})
 }
 
@@ -131,7 +131,7 @@ func (m *Machine) Effects(from holdfast.EffectID, max int) (views []EffectView) 
 // Effect returns the outbox effect with this ID, and whether it exists.
 func (m *Machine) Effect(id holdfast.EffectID) (EffectView, bool) {
 	if slot := m.findEffect(id); slot != 0 {
-		return m.state.effect(slot), true
+		return m.state.effectView(slot), true
 	}
 	return EffectView{}, false
 }
@@ -139,7 +139,7 @@ func (m *Machine) Effect(id holdfast.EffectID) (EffectView, bool) {
 // Payment looks up a payment by its ID at the payment provider.
 func (m *Machine) Payment(ref string) (PaymentView, bool) {
 	if slot := m.findPaymentByRef([]byte(ref)); slot != 0 {
-		return m.state.payment(slot), true
+		return m.state.paymentView(slot), true
 	}
 	return PaymentView{}, false
 }
@@ -147,7 +147,7 @@ func (m *Machine) Payment(ref string) (PaymentView, bool) {
 // Attempt looks up a payment by its hold and attempt number.
 func (m *Machine) Attempt(hold holdfast.HoldID, attempt holdfast.Attempt) (PaymentView, bool) {
 	if slot := m.findAttempt(hold, attempt); slot != 0 {
-		return m.state.payment(slot), true
+		return m.state.paymentView(slot), true
 	}
 	return PaymentView{}, false
 }
@@ -185,7 +185,7 @@ func (c *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 			if c.state.events[p.Event].id != event {
 				continue
 			}
-			v := c.state.payment(slot)
+			v := c.state.paymentView(slot)
 			if id := failed[slot]; id != 0 {
 				v.Effect, v.DeadLettered = id, true
 			}
@@ -209,12 +209,12 @@ func (s *state) effectsFrom(from holdfast.EffectID, max int) (views []EffectView
 	}
 	slices.SortFunc(found, func(a, b numbered) int { return int(int64(a.id) - int64(b.id)) })
 	for _, f := range found[:min(max, len(found))] {
-		views = append(views, s.effect(f.slot))
+		views = append(views, s.effectView(f.slot))
 	}
 	return views
 }
 
-func (s *state) effect(slot uint32) EffectView {
+func (s *state) effectView(slot uint32) EffectView {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
 	v := EffectView{ID: x.ID, Event: e.id, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
@@ -222,7 +222,7 @@ func (s *state) effect(slot uint32) EffectView {
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
-		v.Order, v.Contact = v.Hold.Order(), s.totalsOf(o).Contact
+		v.Order, v.Contact = v.Hold.Order(), s.detailsOf(o).Contact
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
@@ -243,7 +243,7 @@ func (s *state) effect(slot uint32) EffectView {
 	return v
 }
 
-func (s *state) payment(slot uint32) PaymentView {
+func (s *state) paymentView(slot uint32) PaymentView {
 	p := s.payments.At(slot)
 	e := s.events[p.Event]
 	v := PaymentView{Hold: p.Hold, Event: e.id, Attempt: p.Attempt, RestoreEpoch: p.RestoreEpoch, Payment: string(p.ref()), State: p.State, Capture: p.Capture,
@@ -262,7 +262,7 @@ func (s *state) ledgerOf(p *paymentRecord) Ledger {
 	l := Ledger{Captured: p.Captured, Kept: p.Kept, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, Overdrawn: p.Overdrawn, ManuallyRefunded: p.ManuallyRefunded}
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
-		l.NetSales = s.totalsOf(s.orders.At(p.Order)).Remaining
+		l.NetSales = s.detailsOf(s.orders.At(p.Order)).RemainingMinor
 	}
 	return l
 }
@@ -281,9 +281,9 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 		switch {
 		case s.events[s.holds.At(o.Hold).Event].id != event || o.Payment != 0:
 		case o.State == holdfast.OrderUnpaid:
-			sum.Unpaid += s.totalsOf(o).Remaining
+			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
-			sum.Outside += s.totalsOf(o).Remaining
+			sum.Outside += s.detailsOf(o).RemainingMinor
 		}
 	}
 	return sum
@@ -295,7 +295,7 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		switch age := s.wallMs - p.BegunMs; {
 		case p.Event != e.index:
 		case p.Dispute == holdfast.DisputeOpened:
-			n.Disputes.Add(s.payment(slot).Order)
+			n.Disputes.Add(s.paymentView(slot).Order)
 		case age > recentMs:
 		case p.Order != 0:
 			n.RecentPaid++
@@ -310,13 +310,13 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
-			n.StuckRefunds.Add(s.effect(slot).Order)
+			n.StuckRefunds.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
-			n.StuckMails.Add(s.effect(slot).Order)
+			n.StuckMails.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectNotify:
-			n.StuckWebhooks.Add(s.effect(slot).Order)
+			n.StuckWebhooks.Add(s.effectView(slot).Order)
 		default:
-			n.StuckPayments.Add(s.effect(slot).Order)
+			n.StuckPayments.Add(s.effectView(slot).Order)
 		}
 	}
 }
@@ -414,10 +414,10 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 			p.Waiting++
 		}
 		if o.Payment == 0 {
-			totals := s.totalsOf(o)
+			totals := s.detailsOf(o)
 			p.RefundedMinor += totals.ManuallyRefunded
 			switch {
-			case o.State != holdfast.OrderUnpaid && totals.Remaining+totals.ManualRefundDue > 0:
+			case o.State != holdfast.OrderUnpaid && totals.RemainingMinor+totals.ManualRefundDue > 0:
 				p.Outside++
 			case totals.ManuallyRefunded > 0:
 				p.Refunded++

@@ -18,20 +18,20 @@ import (
 // applyPhase updates the event's phase and allocations to match the wall clock.
 func (m *Machine) applyPhase(e *event) {
 	phase, soldAs := e.spec.PhaseAt(m.state.wallMs), e.spec.AllocationsAt(m.state.wallMs)
-	changed := phase != e.phase || !slices.Equal(soldAs, e.units.SoldAs())
+	changed := phase != e.phaseIndex || !slices.Equal(soldAs, e.units.SoldAs())
 	if changed {
-		if phase != e.phase && e.queue != nil {
+		if phase != e.phaseIndex && e.queue != nil {
 			m.endPhaseQueue(e)
 		}
-		e.phase = phase
+		e.phaseIndex = phase
 		e.setRules()
 		e.units.SetSpec(e.spec, soldAs)
 		m.markOffersDue(e)
 	}
 	switch open := e.phaseOpen(m.state.wallMs); {
-	case len(e.spec.Phases) > 0 && open && e.sale == holdfast.SaleDraft && e.spec.Stage != command.StageDraft:
+	case len(e.spec.Phases) > 0 && open && e.saleState == holdfast.SaleDraft && e.spec.Stage != command.StageDraft:
 		m.setSaleState(e, holdfast.SaleOpen)
-	case !open && e.sale == holdfast.SaleOpen:
+	case !open && e.saleState == holdfast.SaleOpen:
 		m.setSaleState(e, holdfast.SaleDraft)
 	case changed:
 		m.publishEventChange(e)
@@ -49,14 +49,14 @@ func (m *Machine) endPhaseQueue(e *event) {
 		r.Position, r.Arrival = 0, uint32(i)
 	}
 	for slot, b := range m.state.buyers.All() {
-		if b.Event != e.index || b.EntryState == notInQueue {
+		if b.Event != e.index || b.QueueEntryState == notInQueue {
 			continue
 		}
-		if m.idleSessions.Has(slot) {
-			m.idleSessions.Remove(slot)
+		if m.sessionTimers.Has(slot) {
+			m.sessionTimers.Remove(slot)
 		}
 		*m.state.buyers.Edit(slot) = buyerRecord{ID: b.ID, Event: b.Event, CoolDownUntil: b.CoolDownUntil, Tickets: b.Tickets, NewestHold: b.NewestHold,
-			Waitlist: b.Waitlist}
+			WaitlistSlot: b.WaitlistSlot}
 	}
 	m.changedQueues = slices.DeleteFunc(m.changedQueues, func(x *event) bool { return x == e })
 	e.queue = nil
@@ -74,9 +74,9 @@ const (
 	announceBacklogMax = 1024
 )
 
-// announce checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a gradual
+// startAnnouncement checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a gradual
 // pass over all orders that notifies their buyers and, for a cancellation, refunds them.
-func (m *Machine) announce(e *event, old *command.EventSpec) {
+func (m *Machine) startAnnouncement(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
 		return
@@ -92,7 +92,7 @@ func (m *Machine) announce(e *event, old *command.EventSpec) {
 		return
 	}
 	e.announcement = announcement{}
-	if e.isCancelledOrPostponed() && e.orders > 0 {
+	if e.isCancelledOrPostponed() && e.orderCount > 0 {
 		e.announcement, m.announcementsPending = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
@@ -107,7 +107,7 @@ func (e *event) isCancelledOrPostponed() bool {
 // pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause, because
 // there may be no worker to drain their tasks.
 func (e *event) canAnnounce() bool {
-	return e.announcement.running() && (e.dueEffects < announceBacklogMax || !e.paymentRules.Enabled())
+	return e.announcement.running() && (e.dueEffectCount < announceBacklogMax || !e.paymentRules.Enabled())
 }
 
 // continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
@@ -145,7 +145,7 @@ func (m *Machine) announceTo(e *event, order uint32) bool {
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
 	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
 	if m.rulesVersion >= 3 && o.Payment == 0 && o.State == holdfast.OrderPaid {
-		m.editTotals(order).ManualRefundDue = owed
+		m.editDetails(order).ManualRefundDue = owed
 	}
 	m.updateRefundedOrder(o.Hold)
 	m.notify(order, holdfast.NotificationEventCancelled)
@@ -163,13 +163,13 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	switch {
 	case m.unrefundedUnits(o) == 0:
 		return holdfast.OK
-	case m.state.wallMs >= e.spec.Postponed.RefundUntilMs, o.Payment == 0 && m.state.totalsOf(o).Remaining > 0:
+	case m.state.wallMs >= e.spec.Postponed.RefundUntilMs, o.Payment == 0 && m.state.detailsOf(o).RemainingMinor > 0:
 		return holdfast.ReturnNotAllowed
 	}
 	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 	for index, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
 		// Skip seats that were refunded earlier: listing them would put them back on sale.
-		if m.state.totalsOf(o).RefundedUnits>>index&1 == 0 {
+		if m.state.detailsOf(o).RefundedUnits>>index&1 == 0 {
 			refund.Seats = append(refund.Seats, unit)
 		}
 	}
@@ -185,15 +185,15 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case c.Revoked && !m.state.codes.Revoke(e.index, c.Codes):
+	case c.Revoked && !m.state.accessCodes.Revoke(e.index, c.Codes):
 		return holdfast.CodeInvalid
 	case c.Revoked:
 		return holdfast.OK
-	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypes,
+	case int(c.Phase) > len(e.spec.Phases) || int(c.Allocation) > len(e.spec.Allocations) || int(c.PriceType) >= e.priceTypeCount,
 		c.PriceType > 0 && e.spec.Prices.Types[c.PriceType].Removed,
 		slices.ContainsFunc(c.Seats, func(u holdfast.SeatIndex) bool { return int(u) >= e.units.Len() }):
 		return holdfast.SelectionInvalid
-	case !m.state.codes.Put(e.index, c.CodeTerms, c.Codes):
+	case !m.state.accessCodes.Put(e.index, c.CodeTerms, c.Codes):
 		return holdfast.CodesFull
 	}
 	return holdfast.OK
@@ -228,12 +228,12 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 		}
 		return 0, holdfast.OK
 	}
-	slot = m.state.codes.Find(e.index, code)
+	slot = m.state.accessCodes.Find(e.index, code)
 	if slot == 0 {
 		return 0, holdfast.CodeInvalid
 	}
-	found := m.state.codes.At(slot)
-	if o = codeOutcome(&found, e.phase); o == holdfast.CodeUsedUp && slot == current {
+	found := m.state.accessCodes.At(slot)
+	if o = codeOutcome(&found, e.phaseIndex); o == holdfast.CodeUsedUp && slot == current {
 		o = holdfast.OK
 	}
 	return slot, o
@@ -244,7 +244,7 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 // state.codes, or 0 for no code.
 func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
-		if unlocked := m.state.codes.At(codeSlot).Allocation; unlocked != holdfast.Public {
+		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
 			allocation = unlocked
 		}
 	}
@@ -260,10 +260,10 @@ func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[
 // seats must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be
 // met.
 func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
-	if codeSlot == 0 || len(m.state.codes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
+	if codeSlot == 0 || len(m.state.accessCodes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
 		return true
 	}
-	all, count := m.state.codes.At(codeSlot).Seats, 0
+	all, count := m.state.accessCodes.At(codeSlot).Seats, 0
 	var seats []holdfast.SeatIndex
 	var extras []command.SeatSelection
 	for i := range r.Selections {
@@ -295,25 +295,25 @@ func (e *event) needsCode(t holdfast.PriceTypeIndex) bool {
 	return t != 0 && e.spec.Prices.Types[t].NeedsCode
 }
 
-// codePrice returns the price type that an access code unlocks, such as a members' price. It returns 0 if the code
+// codePriceType returns the price type that an access code unlocks, such as a members' price. It returns 0 if the code
 // unlocks none, or if there is no code (codeSlot is 0).
-func (m *Machine) codePrice(codeSlot uint32) holdfast.PriceTypeIndex {
+func (m *Machine) codePriceType(codeSlot uint32) holdfast.PriceTypeIndex {
 	if codeSlot == 0 {
 		return 0
 	}
-	return m.state.codes.At(codeSlot).PriceType
+	return m.state.accessCodes.At(codeSlot).PriceType
 }
 
-// applyCodePrice gives the picked seats the price type that the hold's access code unlocks, such as a members' price.
+// applyCodePriceType gives the picked seats the price type that the hold's access code unlocks, such as a members' price.
 // It changes only seats with the default type, up to the type's per-order limit.
 //
 // codeSlot and before identify the hold's new and previous code. If they are equal, only newly added seats change.
 // Otherwise the price type unlocked by the previous code is removed first.
-func (m *Machine) applyCodePrice(e *event, codeSlot, before uint32) {
-	if codeSlot == 0 || e.priceTypes == 1 {
+func (m *Machine) applyCodePriceType(e *event, codeSlot, before uint32) {
+	if codeSlot == 0 || e.priceTypeCount == 1 {
 		return
 	}
-	kind := m.codePrice(codeSlot)
+	kind := m.codePriceType(codeSlot)
 	left := cmp.Or(int(e.spec.Prices.Types[kind].PerOrderMax), holdfast.UnitsPerHoldMax)
 	for _, unit := range m.picker.Units {
 		if has := e.units.PriceType(unit); has == kind {
@@ -330,19 +330,19 @@ func (m *Machine) applyCodePrice(e *event, codeSlot, before uint32) {
 	}
 }
 
-// codeOf returns the index in state.codes of the hold's access code, or 0 if it has none.
-func (m *Machine) codeOf(hold uint32) uint32 {
+// accessCodeOf returns the index in state.codes of the hold's access code, or 0 if it has none.
+func (m *Machine) accessCodeOf(hold uint32) uint32 {
 	if hold == 0 || !m.state.holds.At(hold).UsesCode {
 		return 0
 	}
-	return m.state.codes.UsedBy(m.state.holds.At(hold).ID)
+	return m.state.accessCodes.UsedBy(m.state.holds.At(hold).ID)
 }
 
-// useCode records that a hold uses a code, and releases the hold's previous code.
-func (m *Machine) useCode(codeSlot, hold uint32) {
+// useAccessCode records that a hold uses a code, and releases the hold's previous code.
+func (m *Machine) useAccessCode(codeSlot, hold uint32) {
 	h := m.state.holds.Edit(hold)
 	h.UsesCode = true
-	m.state.codes.Use(codeSlot, h.ID)
+	m.state.accessCodes.Use(codeSlot, h.ID)
 }
 
 // CodeView describes an access code, including how often it has been used.
@@ -358,12 +358,12 @@ func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (CodeVi
 	if e == nil {
 		return CodeView{}, false
 	}
-	slot := m.state.codes.Find(e.index, code)
+	slot := m.state.accessCodes.Find(e.index, code)
 	if slot == 0 {
 		return CodeView{}, false
 	}
-	found := m.state.codes.At(slot)
-	return CodeView{found, codeOutcome(&found, e.phase)}, true
+	found := m.state.accessCodes.At(slot)
+	return CodeView{found, codeOutcome(&found, e.phaseIndex)}, true
 }
 
 // Codes returns the access codes of an event in the order of creation.
@@ -373,8 +373,8 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 			if e.id != event {
 				continue
 			}
-			for found := range c.state.codes.OfEvent(e.index) {
-				if !yield(CodeView{found, codeOutcome(&found, e.phase)}) {
+			for found := range c.state.accessCodes.OfEvent(e.index) {
+				if !yield(CodeView{found, codeOutcome(&found, e.phaseIndex)}) {
 					return
 				}
 			}
@@ -384,7 +384,7 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 
 // HoldsWithCode returns the holds and orders that use an access code, in any event.
 func (c *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
-	return c.state.codes.HoldsWith(code)
+	return c.state.accessCodes.HoldsWith(code)
 }
 
 // setSaleState changes the state of an event's sale.
@@ -392,13 +392,13 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	if to == holdfast.SaleOpen {
 		e.publish()
 	}
-	e.sale = to
+	e.saleState = to
 	if to == holdfast.SaleClosed {
 		// A closed sale makes no more offers, so delete the waitlist entries that have an email address.
 		m.dropWaitlistEntries(e, true)
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {
-		e.queue.closedMs = m.state.wallMs
+		e.queue.saleClosedMs = m.state.wallMs
 	}
 	m.updateTurnClock(e)
 	m.markOffersDue(e)
@@ -419,9 +419,9 @@ func (e *event) publish() {
 // setRules recomputes the event's cached rules from its spec and its current sale phase.
 func (e *event) setRules() {
 	var rules command.Rules
-	rules, e.queueSpec = e.spec.RulesIn(e.phase)
+	rules, e.queueSpec = e.spec.RulesIn(e.phaseIndex)
 	e.rules, e.paymentRules, e.needsSession = rules.WithDefaults(), e.spec.PaymentRules.WithDefaults(), e.queueSpec.Enabled
-	e.priceTypes = e.spec.PriceTypes()
+	e.priceTypeCount = e.spec.PriceTypes()
 	e.audience = command.ForEveryone
 	if phase := e.currentPhase(); phase != nil {
 		e.audience = phase.Audience

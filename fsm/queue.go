@@ -26,7 +26,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case !e.queueSpec.Enabled:
 		return holdfast.QueueNotOpen
@@ -38,14 +38,14 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 
 	e.publish()
 	e.queue = &queueRecord{
-		secret: c.Secret, commitment: draw.Commitment(e.id, c.Secret), openedMs: m.state.wallMs, chain: draw.Start(e.id), history: newCallHistory(m.state.clock),
+		secret: c.Secret, commitment: draw.Commitment(e.id, c.Secret), openedMs: m.state.wallMs, batchChain: draw.Start(e.id), admission: newAdmissionState(m.state.clock),
 	}
-	if e.sale != holdfast.SaleOpen {
-		e.queue.stoppedAt = m.state.clock
+	if e.saleState != holdfast.SaleOpen {
+		e.queue.timersPausedAt = m.state.clock
 	}
 	m.markQueueChanged(e)
 	m.applySchedule(e)
-	m.planWake()
+	m.updateNextScheduled()
 	return holdfast.OK
 }
 
@@ -55,7 +55,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
@@ -63,29 +63,29 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		return holdfast.QueueEnded
 	}
 	l := e.queue
-	h := draw.JoinBatch{Base: holdfast.QueueNumber(l.joined), Count: uint32(c.Count), Root: c.Root}
+	h := draw.JoinBatch{Base: holdfast.QueueNumber(l.entryCount), Count: uint32(c.Count), Root: c.Root}
 	var listed []draw.Hash
 	if len(c.Leaves) > 0 {
-		if listed = l.listed.Missing(c.Leaves); len(listed) == 0 {
+		if listed = l.listedJoins.Missing(c.Leaves); len(listed) == 0 {
 			return holdfast.OK
 		}
 		h.Count, h.Root = uint32(len(listed)), draw.Root(listed)
 	}
-	if l.batches.Len() == holdfast.JoinBatchesMax || l.listed.Len()+len(listed) > holdfast.ListedJoinsMax {
+	if l.batches.Len() == holdfast.JoinBatchesMax || l.listedJoins.Len()+len(listed) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
 		return holdfast.OK
 	}
 
-	l.listed.Add(h.Base, listed)
+	l.listedJoins.Add(h.Base, listed)
 	l.batches.Grow(l.batches.Len() + 1)
 	*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
 	if l.state == holdfast.QueueOpen {
-		l.chain = draw.Extend(l.chain, &h)
+		l.batchChain = draw.Extend(l.batchChain, &h)
 	}
-	l.joined += h.Count
-	l.tail = max(l.tail, holdfast.QueuePosition(l.joined))
+	l.entryCount += h.Count
+	l.tail = max(l.tail, holdfast.QueuePosition(l.entryCount))
 	m.markQueueChanged(e)
 	return holdfast.OK
 }
@@ -105,7 +105,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 	}
 	r.CalledUpTo = e.queue.calledUpTo
 	if len(c.Leaves) > 0 {
-		r.Entries = e.queue.listed.Entries(c.Leaves)
+		r.Entries = e.queue.listedJoins.Entries(c.Leaves)
 		return
 	}
 	for i := e.queue.batches.Len() - 1; i >= 0; i-- {
@@ -129,18 +129,18 @@ func (m *Machine) applySchedule(e *event) {
 		m.markQueueChanged(e)
 	}
 	if l != nil && l.state == holdfast.QueueOpen && rules.DrawMs != 0 && rules.DrawMs <= m.state.wallMs {
-		m.freezeCohort(e)
+		m.cutOffDraw(e)
 	}
-	if e.sale == holdfast.SaleDraft && rules.SaleMs != 0 && rules.SaleMs <= m.state.wallMs {
+	if e.saleState == holdfast.SaleDraft && rules.SaleMs != 0 && rules.SaleMs <= m.state.wallMs {
 		m.setSaleState(e, holdfast.SaleOpen)
 	}
 }
 
-// freezeCohort closes the list of visitors who take part in the draw. Later arrivals queue behind them.
-func (m *Machine) freezeCohort(e *event) {
+// cutOffDraw closes the list of visitors who take part in the draw. Later arrivals queue behind them.
+func (m *Machine) cutOffDraw(e *event) {
 	e.queue.state = holdfast.QueueFrozen
-	e.queue.frozen, e.queue.frozenMs = true, m.state.wallMs
-	e.queue.cohort = e.queue.joined
+	e.queue.pastCutOff, e.queue.cutOffMs = true, m.state.wallMs
+	e.queue.drawSize = e.queue.entryCount
 	m.markQueueChanged(e)
 }
 
@@ -161,15 +161,15 @@ func (e *event) nextScheduledMs(nowMs int64) (ms int64) {
 	if l != nil && l.state <= holdfast.QueueOpen {
 		at(rules.DrawMs)
 	}
-	if e.sale == holdfast.SaleDraft {
+	if e.saleState == holdfast.SaleDraft {
 		at(rules.SaleMs)
 	}
 	at(e.spec.NextChangeMs(nowMs))
 	return ms
 }
 
-// planWake sets m.nextScheduledMs to the time of the earliest scheduled change of any event.
-func (m *Machine) planWake() {
+// updateNextScheduled sets m.nextScheduledMs to the time of the earliest scheduled change of any event.
+func (m *Machine) updateNextScheduled() {
 	m.nextScheduledMs = 0
 	for _, e := range m.state.events {
 		if at := e.nextScheduledMs(m.state.wallMs); at != 0 && (m.nextScheduledMs == 0 || at < m.nextScheduledMs) {
@@ -186,7 +186,7 @@ func (m *Machine) applyDueSchedules() {
 	for _, e := range m.state.events {
 		m.applySchedule(e)
 	}
-	m.planWake()
+	m.updateNextScheduled()
 }
 
 // drawQueue runs the lottery that puts the waiting visitors in random order.
@@ -195,7 +195,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
@@ -204,7 +204,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	}
 	l, rules := e.queue, e.queueRules()
 	if l.state == holdfast.QueueDrawn {
-		if l.round == c.Beacon {
+		if l.beacon == c.Beacon {
 			return holdfast.OK
 		}
 		return holdfast.QueueConflict
@@ -214,7 +214,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		return holdfast.QueueConflict
 	}
 	fallback := false
-	switch round := draw.RoundFor(&rules.Beacon, l.frozenMs); {
+	switch round := draw.RoundFor(&rules.Beacon, l.cutOffMs); {
 	case rules.Beacon.Kind == holdfast.BeaconNone && !c.Beacon.IsZero():
 		return holdfast.BeaconInvalid
 	case rules.Beacon.Kind == holdfast.BeaconNone:
@@ -228,13 +228,13 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	}
 
 	if byHand {
-		m.freezeCohort(e)
+		m.cutOffDraw(e)
 	}
 	l.drawn = true
-	l.state, l.drawnMs, l.round, l.fallback = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, fallback
-	l.seed = draw.Seed(l.secret, l.chain, l.cohort, l.beaconRound())
+	l.state, l.drawnMs, l.beacon, l.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, fallback
+	l.seed = draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound())
 	if faultinject.Active(faultinject.DrawSteered) {
-		l.seed = draw.Seed(l.secret, draw.Start(e.id), l.cohort, l.beaconRound())
+		l.seed = draw.Seed(l.secret, draw.Start(e.id), l.drawSize, l.beaconRound())
 	}
 	m.markQueueChanged(e)
 	return holdfast.OK
@@ -243,20 +243,20 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 // fillDrawResult fills in the result of a Draw command. If the draw is still waiting for the public beacon's random
 // value, RetryAfterMs is the time until it may proceed without that value.
 func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
-	m.fillEvent(c.Event)
+	m.addEventToResult(c.Event)
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 		rules := e.queueRules()
-		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.frozenMs)) + int64(rules.FallbackMs)
+		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)
 		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(command.TimeMsMax)))
 	}
 }
 
 // beaconRound returns the public beacon's random value that the draw used, or nil if it used none.
 func (l *queueRecord) beaconRound() *holdfast.BeaconRound {
-	if l.round.IsZero() {
+	if l.beacon.IsZero() {
 		return nil
 	}
-	return &l.round
+	return &l.beacon
 }
 
 // setQueue pauses, resumes, limits, freezes or ends a queue.
@@ -285,20 +285,20 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		l.paused = c.Change == command.QueuePause
 		m.updateTurnClock(e)
 	case command.QueueCeiling:
-		l.ceiling = c.Value
+		l.ceilingOverride = c.Value
 	case command.QueueRate:
-		l.rate = c.Value
+		l.rateOverride = c.Value
 	case command.QueueMessage:
 		e.activity.Message = strings.Clone(c.Message)
 	case command.QueueFreeze:
 		if l.state == holdfast.QueueOpen {
-			m.freezeCohort(e)
+			m.cutOffDraw(e)
 		}
 	case command.QueueClose:
 		l.state = holdfast.QueueOver
 	}
 	m.markQueueChanged(e)
-	m.planWake()
+	m.updateNextScheduled()
 	return holdfast.OK
 }
 
@@ -308,7 +308,7 @@ func (m *Machine) publishQueueChanges() {
 		e.queue.changed = false
 		if q := e.queue; m.rulesVersion >= 3 {
 			e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
-				Admitted: uint32(q.history.totals.Arrived)})
+				Admitted: uint32(q.admission.totals.Arrived)})
 		}
 		m.publishEventChange(e)
 	}
@@ -341,7 +341,7 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	if state == holdfast.EntryAdmitted {
 		m.closeSession(e, slot)
 	}
-	m.leaveWaitlistSlot(e, slot)
+	m.removeFromWaitlist(e, slot)
 	m.setQueueState(e, slot, holdfast.EntryLeft)
 	return holdfast.OK
 }
@@ -353,7 +353,7 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 	case holdfast.BuyerHasHold:
 		m.addBuyerToResult(m.event(c.Event), c.Key.Buyer(), o)
 	}
-	m.fillQueueEntry(m.event(c.Event), &c.Proof)
+	m.addQueueEntryToResult(m.event(c.Event), &c.Proof)
 }
 
 // DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
@@ -372,17 +372,17 @@ func (e *event) drawRecord() *draw.Record {
 	if rules.Beacon.Kind != holdfast.BeaconNone {
 		r.FallbackMs = rules.FallbackMs
 	}
-	if !l.frozen {
+	if !l.pastCutOff {
 		return r
 	}
-	r.FrozenMs, r.Cohort, r.Chain = l.frozenMs, l.cohort, l.chain
+	r.FrozenMs, r.Cohort, r.Chain = l.cutOffMs, l.drawSize, l.batchChain
 	for i := range uint32(l.batches.Len()) {
-		if h := l.batches.At(i); uint32(h.Base) < l.cohort {
+		if h := l.batches.At(i); uint32(h.Base) < l.drawSize {
 			r.Batches = append(r.Batches, *h)
 		}
 	}
 	if l.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.Revealed(l.secret), l.beaconRound(), l.fallback, l.seed
+		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.Revealed(l.secret), l.beaconRound(), l.drawnWithoutBeacon, l.seed
 	}
 	return r
 }

@@ -21,34 +21,37 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 		rule  string
 		plant func(m *Machine, l *queueRecord, slots []uint32)
 	}{
-		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.joined++ }},
-		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.counts[holdfast.EntryLeft]++ }},
+		"too many queue entries are counted":       {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entryCount++ }},
+		"a state is miscounted":                    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.entriesByState[holdfast.EntryLeft]++ }},
 		"idle sessions are miscounted":             {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.idleSessions++ }},
-		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.purged += 1000 }},
+		"more entries were purged than exist":      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.purgedCount += 1000 }},
 		"a batch has another root":                 {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(0).Root[3]++ }},
 		"a batch begins at another number":         {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batches.Edit(1).Base++ }},
-		"the chain of batches is wrong":            {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.chain[0]++ }},
-		"the draw has more entries than the queue": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.cohort = l.joined + 1 }},
+		"the chain of batches is wrong":            {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.batchChain[0]++ }},
+		"the draw has more entries than the queue": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.drawSize = l.entryCount + 1 }},
 		"the secret is wrong":                      {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.secret[0]++ }},
 		"the commitment is wrong":                  {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.commitment[0]++ }},
 		"the seed is wrong":                        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.seed[0]++ }},
 		"a drawn queue is marked as open":          {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.state = holdfast.QueueOpen }},
 		"more positions are called than exist":     {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.calledUpTo = l.tail + 1 }},
-		"a call is missing":                        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.history.calls = nil; l.history.expiredBefore = 0 }},
-		"two visitors have the same queue number": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
-			m.state.buyers.Edit(slots[0]).Number = m.state.buyers.At(slots[1]).Number
+		"a call is missing": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
+			l.admission.calledGroups = nil
+			l.admission.expiredBefore = 0
 		}},
-		"a queue number was never issued":    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).Number = 10_000 }},
-		"a position is past the tail":        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).Position = l.tail }},
-		"a queue entry has an unknown state": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).EntryState = 99 }},
+		"two visitors have the same queue number": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
+			m.state.buyers.Edit(slots[0]).QueueNumber = m.state.buyers.At(slots[1]).QueueNumber
+		}},
+		"a queue number was never issued":    {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).QueueNumber = 10_000 }},
+		"a position is past the tail":        {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueuePosition = l.tail }},
+		"a queue entry has an unknown state": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).QueueEntryState = 99 }},
 		"an offer has no hold": {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) {
-			m.state.buyers.Edit(slots[2]).EntryState = uint8(holdfast.EntryOffered) + 1
+			m.state.buyers.Edit(slots[2]).QueueEntryState = uint8(holdfast.EntryOffered) + 1
 		}},
 		"a change was not reported":               {RuleQueue, func(m *Machine, l *queueRecord, slots []uint32) { l.changed = true }},
-		"a session has no timer":                  {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.idleSessions.Remove(slots[0]) }},
+		"a session has no timer":                  {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.sessionTimers.Remove(slots[0]) }},
 		"a session's timer is late":               {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).IdleEnds-- }},
 		"a session is overdue":                    {RuleOverdue, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[0]).IdleEnds = m.Clock() }},
-		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.idleSessions.Add(slots[1], m.Clock()+1) }},
+		"a session with a hold has an idle timer": {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.sessionTimers.Add(slots[1], m.Clock()+1) }},
 		"a waiting visitor has a session":         {RuleSession, func(m *Machine, l *queueRecord, slots []uint32) { m.state.buyers.Edit(slots[2]).SessionEnds = 1 }},
 		"the waitlist is in the wrong order": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
 			list := m.event(theEvent).waitlist
@@ -58,7 +61,7 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 			m.event(theEvent).waitlist = m.event(theEvent).waitlist[:1]
 		}},
 		"two visitors share a waitlist record": {RuleWaitlist, func(m *Machine, l *queueRecord, slots []uint32) {
-			m.state.buyers.Edit(slots[0]).Waitlist = m.state.buyers.At(slots[2]).Waitlist
+			m.state.buyers.Edit(slots[0]).WaitlistSlot = m.state.buyers.At(slots[2]).WaitlistSlot
 		}},
 		"holds need no session": {RuleEvent, func(m *Machine, l *queueRecord, slots []uint32) { m.event(theEvent).needsSession = false }},
 	} {
@@ -173,7 +176,7 @@ func TestFrozenQueueDoesNotChange(t *testing.T) {
 // that ID for a hold of its own.
 func TestOfferIDsDifferFromCommandIDs(t *testing.T) {
 	q, _ := randomQueue(t)
-	next := offerID(theEvent, q.m.event(theEvent).queue.offers+1)
+	next := offerID(theEvent, q.m.event(theEvent).queue.offerCount+1)
 	guess := holdBy(queueKey(0), 3)
 	guess.ID = holdfast.CommandID(next)
 	q.must(holdfast.CommandIDInFuture, guess)
@@ -317,7 +320,7 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	entries, image := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshot(t, s.m)
 	twin := restored(t, image)
 	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
-	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listed.Entries(firsts), entries), true)
+	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts), entries), true)
 	equal(t, "last number", entries[127].Number, 127*128/2+2*127)
 }
 
@@ -341,5 +344,5 @@ func TestListedJoinsAreLimited(t *testing.T) {
 	equal(t, "outcome of a new visitor", s.m.joinQueue(list(holdfast.ListedJoinsMax, 1)), holdfast.QueueFull)
 	equal(t, "outcome of a repetition", s.m.joinQueue(list(7, holdfast.JoinLeavesMax)), holdfast.OK)
 	equal(t, "outcome without a list", s.m.joinQueue(&command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 2}), holdfast.OK)
-	equal(t, "entries", s.m.event(theEvent).queue.joined, holdfast.ListedJoinsMax+2)
+	equal(t, "entries", s.m.event(theEvent).queue.entryCount, holdfast.ListedJoinsMax+2)
 }

@@ -26,7 +26,7 @@ func TestReplicasAreEqual(t *testing.T) {
 	})
 	follower, restarted := leader.restoredCopy(), leader.restoredCopy()
 
-	w := walk{random: random, shard: leader, outcomes: map[holdfast.Outcome]int{}}
+	w := randomWalk{random: random, shard: leader, outcomes: map[holdfast.Outcome]int{}}
 	for i := range entries {
 		entry := w.entry()
 		follower.Apply(leader.index, entry, &command.Output{})
@@ -61,8 +61,8 @@ func digest(m *Machine) [32]byte {
 	return view.Digest()
 }
 
-// walk makes random commands, most of them valid.
-type walk struct {
+// randomWalk makes random commands, most of them valid.
+type randomWalk struct {
 	*shard
 	random   *rand.Rand
 	holds    []holding
@@ -77,7 +77,7 @@ type holding struct {
 }
 
 // entry applies random commands to the leader and returns the entry for the replicas.
-func (w *walk) entry() []byte {
+func (w *randomWalk) entry() []byte {
 	cmds := make([]command.Command, w.random.IntN(6))
 	for i := range cmds {
 		cmds[i] = w.command()
@@ -93,7 +93,7 @@ func (w *walk) entry() []byte {
 	return w.packed
 }
 
-func (w *walk) command() command.Command {
+func (w *randomWalk) command() command.Command {
 	if len(w.past) > 0 && w.random.IntN(20) == 0 {
 		again := w.past[len(w.past)-1-w.random.IntN(min(len(w.past), 1000))]
 		if w.random.IntN(4) == 0 {
@@ -147,14 +147,14 @@ func (w *walk) command() command.Command {
 	}
 }
 
-func (w *walk) seats(n int) (seats []holdfast.SeatIndex) {
+func (w *randomWalk) seats(n int) (seats []holdfast.SeatIndex) {
 	for range 1 + w.random.IntN(n) {
 		seats = append(seats, holdfast.SeatIndex(w.random.IntN(100)))
 	}
 	return seats
 }
 
-func (w *walk) wants() (selections []command.SeatSelection) {
+func (w *randomWalk) wants() (selections []command.SeatSelection) {
 	for range 1 + w.random.IntN(4)/3 {
 		count := uint8(1 + w.random.IntN(5))
 		switch w.random.IntN(4) {

@@ -17,13 +17,13 @@ import (
 // While the visitor has no hold, the session ends after an idle time or at its absolute deadline. While there is a
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
-// A visitor who misses their turn is put back near the front of the queue, at most nearRequeuesMax times; after that
+// A visitor who misses their turn is put back near the front of the queue, at most requeuesNearFrontMax times; after that
 // they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The offset
 // varies so that late visitors do not all get their next turn at once.
 const (
-	nearRequeuesMax = 2
-	requeueDistance = 10
-	requeueSpread   = 64
+	requeuesNearFrontMax = 2
+	requeueDistance      = 10
+	requeueSpread        = 64
 )
 
 // queueStateOf returns the state of a buyer's queue entry, or false if the buyer has none. slot may be 0, which stands
@@ -36,29 +36,29 @@ func (m *Machine) queueStateOf(slot uint32) (holdfast.QueueEntryState, bool) {
 }
 
 func (b *buyerRecord) queueState() (holdfast.QueueEntryState, bool) {
-	if b.EntryState == notInQueue {
+	if b.QueueEntryState == notInQueue {
 		return 0, false
 	}
-	return holdfast.QueueEntryState(b.EntryState - 1), true
+	return holdfast.QueueEntryState(b.QueueEntryState - 1), true
 }
 
-// notInQueue is the EntryState of a buyer without a queue entry.
+// notInQueue is the QueueEntryState of a buyer without a queue entry.
 const notInQueue = 0
 
 // setQueueState changes the state of a buyer's queue entry, and updates the queue's count of entries per state.
 func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntryState) {
 	b := m.state.buyers.Edit(slot)
 	if from, ok := b.queueState(); ok {
-		e.queue.counts[from]--
+		e.queue.entriesByState[from]--
 	}
-	b.EntryState = uint8(to) + 1
-	e.queue.counts[to]++
+	b.QueueEntryState = uint8(to) + 1
+	e.queue.entriesByState[to]++
 	m.markQueueChanged(e)
 }
 
 // validProof reports whether the Merkle proof p shows that its key and number belong to an entry in the event's queue.
 func (e *event) validProof(p *command.Proof) bool {
-	if e.queue == nil || uint32(p.Number) >= e.queue.joined {
+	if e.queue == nil || uint32(p.Number) >= e.queue.entryCount {
 		return false
 	}
 	batches := &e.queue.batches
@@ -77,7 +77,7 @@ func (e *event) validProof(p *command.Proof) bool {
 // drawnPosition computes the position that the draw gave to a queue entry. It applies until the visitor has a buyer
 // record, which stores the current position.
 func (l *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
-	return draw.Position(l.seed, l.cohort, number, key)
+	return draw.Position(l.seed, l.drawSize, number, key)
 }
 
 // startSession starts a shopping session for a visitor whose turn has come, or returns the reason for refusing. A
@@ -103,7 +103,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	}
 	position := l.drawnPosition(c.Number, c.Key)
 	if known {
-		position = m.state.buyers.At(slot).Position
+		position = m.state.buyers.At(slot).QueuePosition
 	}
 	ceiling, _ := l.activeLimits(&rules)
 	switch turn, _ := l.turnState(position, m.state.clock, rules.CallMs); {
@@ -114,7 +114,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 		return holdfast.TurnMissed
 	case l.paused:
 		return holdfast.QueuePaused
-	case l.counts[holdfast.EntryAdmitted] >= ceiling:
+	case l.entriesByState[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !known && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
 		// The buyer still has a hold from an earlier phase. Refuse, because the end of that hold would also end the new
@@ -132,7 +132,7 @@ func queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.sale == holdfast.SaleClosed:
+	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
 	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
 		return holdfast.QueueNotOpen
@@ -158,9 +158,9 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	}
 	if _, known := m.queueStateOf(slot); !known {
 		b := m.state.buyers.Edit(slot)
-		b.Number = p.Number
+		b.QueueNumber = p.Number
 		if e.queue.drawn {
-			b.Position = e.queue.drawnPosition(p.Number, p.Key)
+			b.QueuePosition = e.queue.drawnPosition(p.Number, p.Key)
 		}
 		m.setQueueState(e, slot, holdfast.EntryWaiting)
 	}
@@ -169,11 +169,11 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 
 func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosition) {
 	rules := e.queueRules()
-	e.queue.history.recordArrival(position, m.state.clock)
+	e.queue.admission.recordArrival(position, m.state.clock)
 	m.setQueueState(e, slot, holdfast.EntryAdmitted)
 	b := m.state.buyers.Edit(slot)
-	b.SessionEnds = m.state.clock + fromMs(rules.SessionMs)
-	b.IdleEnds = m.state.clock + fromMs(rules.IdleMs)
+	b.SessionEnds = m.state.clock + clockFromMs(rules.SessionMs)
+	b.IdleEnds = m.state.clock + clockFromMs(rules.IdleMs)
 	if b.NewestHold == 0 {
 		m.startIdleTimer(e, slot)
 	}
@@ -181,7 +181,7 @@ func (m *Machine) openSession(e *event, slot uint32, position holdfast.QueuePosi
 
 // startIdleTimer starts the timer that ends a session while its visitor has no hold.
 func (m *Machine) startIdleTimer(e *event, slot uint32) {
-	m.idleSessions.Add(slot, m.state.buyers.At(slot).sessionDeadline())
+	m.sessionTimers.Add(slot, m.state.buyers.At(slot).sessionDeadline())
 	e.queue.idleSessions++
 }
 
@@ -195,18 +195,18 @@ func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 	}
 	b := m.state.buyers.Edit(slot)
 	// Use max, so that the deadline does not move earlier if the organizer has shortened IdleMs.
-	b.IdleEnds = max(b.IdleEnds, m.state.clock+fromMs(e.queueRules().IdleMs))
+	b.IdleEnds = max(b.IdleEnds, m.state.clock+clockFromMs(e.queueRules().IdleMs))
 	return holdfast.OK
 }
 
 // closeSession ends a session. The caller sets the next state of the buyer's queue entry.
 func (m *Machine) closeSession(e *event, slot uint32) {
-	if m.idleSessions.Has(slot) {
-		m.idleSessions.Remove(slot)
+	if m.sessionTimers.Has(slot) {
+		m.sessionTimers.Remove(slot)
 		e.queue.idleSessions--
 	}
-	begun := m.state.buyers.At(slot).SessionEnds - min(fromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
-	e.queue.history.recordSession(uint32(min((m.state.clock-min(begun, m.state.clock))/1000, command.TimeMsMax)))
+	begun := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
+	e.queue.admission.recordSession(uint32(min((m.state.clock-min(begun, m.state.clock))/1000, command.TimeMsMax)))
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds, b.IdleEnds = 0, 0
 }
@@ -214,32 +214,32 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 // moveToBack gives the visitor the last position of the queue.
 func (m *Machine) moveToBack(e *event, slot uint32) {
 	l := e.queue
-	m.state.buyers.Edit(slot).Position = max(l.tail, l.calledUpTo)
+	m.state.buyers.Edit(slot).QueuePosition = max(l.tail, l.calledUpTo)
 	l.tail = max(l.tail, l.calledUpTo) + 1
 }
 
 // requeue gives a visitor who missed a turn a new position.
 func (m *Machine) requeue(e *event, slot uint32) {
 	l, b := e.queue, m.state.buyers.Edit(slot)
-	at := l.calledUpTo + requeueDistance + holdfast.QueuePosition(l.requeuedTurns%requeueSpread)
-	l.requeuedTurns++
-	if b.MissedTurns < nearRequeuesMax && at < l.tail {
-		b.Position = at
+	at := l.calledUpTo + requeueDistance + holdfast.QueuePosition(l.requeueCount%requeueSpread)
+	l.requeueCount++
+	if b.MissedTurns < requeuesNearFrontMax && at < l.tail {
+		b.QueuePosition = at
 	} else {
 		m.moveToBack(e, slot)
 	}
-	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, nearRequeuesMax+1)
+	m.state.buyers.Edit(slot).MissedTurns = min(b.MissedTurns+1, requeuesNearFrontMax+1)
 	m.setQueueState(e, slot, holdfast.EntryRequeued)
 }
 
 // stopIdleTimer stops the session's timer when its visitor gets a hold. The hold's deadline applies instead.
 func (m *Machine) stopIdleTimer(h *holdRecord) {
-	if m.idleSessions.Has(h.Buyer) {
-		m.idleSessions.Remove(h.Buyer)
+	if m.sessionTimers.Has(h.Buyer) {
+		m.sessionTimers.Remove(h.Buyer)
 		l := m.state.events[h.Event].queue
 		l.idleSessions--
-		l.history.totals.Held++
-		l.history.totals.Units += uint64(h.Count)
+		l.admission.totals.Held++
+		l.admission.totals.Units += uint64(h.Count)
 	}
 }
 
@@ -247,7 +247,7 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 // the buyer's session, while a release does not. If the hold was a waitlist offer, the offer ends in both cases.
 func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
 	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
-	e.queue.history.payRate.add(0, 1)
+	e.queue.admission.conversionRate.add(0, 1)
 	switch state, _ := b.queueState(); {
 	case state == holdfast.EntryOffered && isOffer(h.ID):
 		m.moveToBack(e, h.Buyer)
@@ -256,7 +256,7 @@ func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome
 	case endReason == holdfast.HoldExpired || b.NewestHold == 0 && b.SessionEnds <= m.state.clock:
 		m.expireSession(e, h.Buyer)
 	case b.NewestHold == 0:
-		m.state.buyers.Edit(h.Buyer).IdleEnds = m.state.clock + fromMs(e.queueRules().IdleMs)
+		m.state.buyers.Edit(h.Buyer).IdleEnds = m.state.clock + clockFromMs(e.queueRules().IdleMs)
 		m.startIdleTimer(e, h.Buyer)
 	}
 }
@@ -271,9 +271,9 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 // finishQueueEntry ends the queue entry of a buyer who has bought.
 func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
-	e.queue.history.totals.Sold++
-	e.queue.history.payRate.add(1, 1)
-	e.queue.history.unitsPerOrder.add(e.tickets(h), 1)
+	e.queue.admission.totals.Sold++
+	e.queue.admission.conversionRate.add(1, 1)
+	e.queue.admission.ticketsPerOrder.add(e.ticketCount(h), 1)
 	if state, _ := m.queueStateOf(h.Buyer); state == holdfast.EntryAdmitted {
 		m.closeSession(e, h.Buyer)
 	}
@@ -284,19 +284,19 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 // extends the deadline in the buyer record but does not reset the timer, so the deadline is checked again when the
 // timer fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
-	m.expired = m.idleSessions.Due(m.state.clock, m.expired[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
-	ends := m.expired[:0]
-	for _, slot := range m.expired {
+	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
+	ends := m.expiredSlots[:0]
+	for _, slot := range m.expiredSlots {
 		b := m.state.buyers.At(slot)
 		e := m.state.events[b.Event]
-		if e.queue.stoppedAt != 0 && b.sessionDeadline() <= m.state.clock {
-			later := m.state.clock + max(fromMs(e.queueRules().IdleMs), 1)
+		if e.queue.timersPausedAt != 0 && b.sessionDeadline() <= m.state.clock {
+			later := m.state.clock + max(clockFromMs(e.queueRules().IdleMs), 1)
 			b := m.state.buyers.Edit(slot)
 			b.IdleEnds, b.SessionEnds = max(b.IdleEnds, later), max(b.SessionEnds, later)
 		}
 		if b = m.state.buyers.At(slot); b.sessionDeadline() > m.state.clock {
-			m.idleSessions.Remove(slot)
-			m.idleSessions.Add(slot, b.sessionDeadline())
+			m.sessionTimers.Remove(slot)
+			m.sessionTimers.Add(slot, b.sessionDeadline())
 			continue
 		}
 		ends = append(ends, slot)
@@ -317,10 +317,10 @@ func (m *Machine) fillStartSessionResult(c *command.StartSession, o holdfast.Out
 	case holdfast.EventUnknown, holdfast.QueueNotOpen, holdfast.QueueProofInvalid:
 		return
 	}
-	m.fillQueueEntry(m.event(c.Event), &c.Proof)
+	m.addQueueEntryToResult(m.event(c.Event), &c.Proof)
 }
 
-func (m *Machine) fillQueueEntry(e *event, p *command.Proof) {
+func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 	if e == nil || !e.validProof(p) {
 		return
 	}
@@ -330,7 +330,7 @@ func (m *Machine) fillQueueEntry(e *event, p *command.Proof) {
 }
 
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
-// state: whether it is the visitor's turn is not stored, but computed from the queue's callHistory.
+// state: whether it is the visitor's turn is not stored, but computed from the queue's admissionState.
 func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueEntryState) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
 	case holdfast.EntryAdmitted:
@@ -346,7 +346,7 @@ func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueE
 		if !e.queue.drawn {
 			return state, 0
 		}
-		if turn, until := e.queue.turnState(b.Position, m.state.clock, e.queueRules().CallMs); turn != holdfast.EntryWaiting {
+		if turn, until := e.queue.turnState(b.QueuePosition, m.state.clock, e.queueRules().CallMs); turn != holdfast.EntryWaiting {
 			return turn, until
 		}
 	}
@@ -355,11 +355,11 @@ func (m *Machine) effectiveState(e *event, b *buyerRecord, state holdfast.QueueE
 
 // hasOpenTurns reports whether any visitor who has reached the front of the queue still has time to enter the shop.
 func (m *Machine) hasOpenTurns(e *event) bool {
-	if e.queue == nil || e.queue.stoppedAt != 0 || len(e.queue.history.calls) == 0 {
+	if e.queue == nil || e.queue.timersPausedAt != 0 || len(e.queue.admission.calledGroups) == 0 {
 		return false
 	}
-	latest := e.queue.history.calls[len(e.queue.history.calls)-1]
-	return latest.calledAt+fromMs(e.queueRules().CallMs) > m.state.clock
+	latest := e.queue.admission.calledGroups[len(e.queue.admission.calledGroups)-1]
+	return latest.calledAt+clockFromMs(e.queueRules().CallMs) > m.state.clock
 }
 
 // QueueEntryView is the current state of one queue entry.
@@ -388,10 +388,10 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 	slot := m.findBuyer(e, key.Buyer())
 	if state, ok := m.queueStateOf(slot); ok {
 		b := m.state.buyers.At(slot)
-		v.Number, v.Position, v.MissedTurns = b.Number, b.Position, b.MissedTurns
+		v.Number, v.Position, v.MissedTurns = b.QueueNumber, b.QueuePosition, b.MissedTurns
 		v.State, v.Until = m.effectiveState(e, b, state)
-		v.Waitlist = b.Waitlist != 0
-		v.Rank = e.waitlistRank(m, b.Waitlist)
+		v.Waitlist = b.WaitlistSlot != 0
+		v.Rank = e.waitlistRank(m, b.WaitlistSlot)
 	} else if v.Drawn {
 		v.Position = l.drawnPosition(number, key)
 		v.State, v.Until = l.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
@@ -414,7 +414,7 @@ func (m *Machine) sweepBuyers(commands int) {
 		if !buyers.Has(slot) {
 			continue
 		}
-		if b := buyers.At(slot); b.Tickets == 0 && b.NewestHold == 0 && b.Waitlist == 0 &&
+		if b := buyers.At(slot); b.Tickets == 0 && b.NewestHold == 0 && b.WaitlistSlot == 0 &&
 			b.CoolDownUntil <= m.state.clock && m.orderCounts.get(slot) == 0 && m.purgeQueueEntry(b) {
 			m.buyerByID.Remove(m.hashBuyer(b.Event, b.ID), slot)
 			buyers.Remove(slot)
@@ -433,10 +433,10 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.Waitlist != 0 || e.sale != holdfast.SaleClosed || m.state.wallMs-e.queue.closedMs < entryRetentionMs {
+	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || e.saleState != holdfast.SaleClosed || m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
 		return false
 	}
-	e.queue.counts[state]--
-	e.queue.purged++
+	e.queue.entriesByState[state]--
+	e.queue.purgedCount++
 	return true
 }

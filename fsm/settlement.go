@@ -67,7 +67,7 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
 	}
-	if slot := m.findAttempt(c.Hold, c.Attempt); slot != 0 && m.state.payments.At(slot).RefBytes == 0 && !m.state.payments.At(slot).isFree() {
+	if slot := m.findAttempt(c.Hold, c.Attempt); slot != 0 && m.state.payments.At(slot).RefBytes == 0 && !m.state.payments.At(slot).costsNothing() {
 		return slot
 	}
 	return 0
@@ -106,7 +106,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
-	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.sale != holdfast.SaleOpen || e.audience != command.ForEveryone {
+	if p.Seats == 0 || p.Captured != p.Quote.TotalMinor || m.findHold(p.Hold) != 0 || e.saleState != holdfast.SaleOpen || e.audience != command.ForEveryone {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
@@ -116,7 +116,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	price := int64(0)
 	for i, unit := range seats {
-		price += e.prices[p.Prices][int(e.units.Tier(unit))*e.priceTypes+int(types[i])]
+		price += e.priceLists[p.Prices][int(e.units.Tier(unit))*e.priceTypeCount+int(types[i])]
 	}
 	// Do not sell if the price no longer matches, which happens when seats have moved to another tier.
 	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
@@ -125,7 +125,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	selections, tickets := e.units.Reselect(seats), e.units.TicketsAmong(seats)
 	allocation := e.units.Allocation(seats[0])
 	buyerSlot := m.findBuyer(e, p.Buyer)
-	if o := m.checkBuyer(e, buyerSlot, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	if o := m.checkMayHold(e, buyerSlot, tickets); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
 	if buyerSlot != 0 && tickets > e.remainingLimit(m.state.buyers.At(buyerSlot).Tickets) {
@@ -148,13 +148,13 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		buyerSlot = m.addBuyer(e, p.Buyer)
 	}
 	slot := m.addHold(holdRecord{
-		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.price(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
+		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
 		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, seats)
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
 	m.addPromoUse(payment)
-	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, totalsOfPayment(&p), string(p.ref()))
+	order := m.makeOrder(e, slot, orderRecord{Kind: command.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
 	m.state.payments.Edit(payment).Order = order
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)
@@ -370,11 +370,11 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	switch x := *m.state.effects.At(slot); {
 	case x.Kind == holdfast.EffectCheckStatus:
 		m.dropEffect(slot)
-		m.closeUnpaidHold(x.Payment)
+		m.endGraceEarly(x.Payment)
 	case x.Kind == holdfast.EffectCapture:
 		m.markPaymentFailed(x.Payment)
 	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
-		m.voidFoundCaptured(x.Payment, c.Amount.AmountMinor)
+		m.handleCaptureBeforeVoid(x.Payment, c.Amount.AmountMinor)
 	case x.Kind == holdfast.EffectRefund && m.state.payments.At(x.Payment).Overdrawn > 0:
 		m.settleByChargeback(slot)
 	default:
@@ -383,9 +383,9 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	}
 }
 
-// closeUnpaidHold is called when it turns out that the buyer never tried to pay. It ends the hold without waiting for
+// endGraceEarly is called when it turns out that the buyer never tried to pay. It ends the hold without waiting for
 // the rest of its grace period. It does nothing if the hold was sold in the meantime.
-func (m *Machine) closeUnpaidHold(payment uint32) {
+func (m *Machine) endGraceEarly(payment uint32) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
 	if slot == 0 {
@@ -409,9 +409,9 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	m.requireBalance(payment)
 }
 
-// voidFoundCaptured handles a payment that could not be voided because the buyer had already been charged. If the hold
+// handleCaptureBeforeVoid handles a payment that could not be voided because the buyer had already been charged. If the hold
 // still has its seats, they are sold to the buyer. Otherwise captureUnmatched handles the money.
-func (m *Machine) voidFoundCaptured(payment uint32, amount int64) {
+func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
 	if p.isOpen() && amount == p.Quote.TotalMinor && slot != 0 && m.state.holds.At(slot).State == holdfast.HoldCancelling {

@@ -59,7 +59,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U64(uint64(s.clock))
 	f.U64(uint64(s.wallMs))
 	f.U32(s.buyerSweepCursor)
-	f.U32(uint32(s.outcomes.Max))
+	f.U32(uint32(s.commandOutcomes.Max))
 	f.U32(uint32(len(s.events)))
 	if s.rulesVersion != 0 {
 		f.U8(s.rulesVersion)
@@ -83,17 +83,17 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 		s.moves.Write(f)
 	}
 	f.Begin(partOutcomes)
-	s.outcomes.Write(f)
-	if s.requests.Len() > 0 {
+	s.commandOutcomes.Write(f)
+	if s.requestOutcomes.Len() > 0 {
 		f.Begin(partRequests)
-		s.requests.Write(f)
+		s.requestOutcomes.Write(f)
 	}
-	f.Begin(partEnded)
+	f.Begin(partEndedHolds)
 	s.endedHolds.Write(f)
 	s.writeQueues(f)
-	if !s.codes.IsEmpty() {
+	if !s.accessCodes.IsEmpty() {
 		f.Begin(partCodes)
-		s.codes.Write(f)
+		s.accessCodes.Write(f)
 	}
 	s.writePayments(f)
 }
@@ -105,16 +105,16 @@ func (e *event) write(f *frame.Writer) {
 	}
 	f.Begin(partEvent)
 	f.U32(uint32(e.id))
-	f.U8(uint8(e.sale))
+	f.U8(uint8(e.saleState))
 	f.U32(e.version)
 	f.U64(uint64(e.revision))
 	spec := e.spec.Append(nil)
 	f.U32(uint32(len(spec)))
 	f.Long(spec)
 	f.Record()
-	f.U16(e.currentPrices)
-	f.U32(uint32(len(e.prices)))
-	for _, list := range e.prices {
+	f.U16(e.regularPriceList)
+	f.U32(uint32(len(e.priceLists)))
+	for _, list := range e.priceLists {
 		for _, price := range list {
 			f.Record()
 			f.U64(uint64(price))
@@ -179,10 +179,10 @@ func readHead(r io.Reader) (format uint32, err error) {
 func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partMachine)
 	seed = container.SeedFrom(f.Payload())
-	s.outcomes.SetSeed(seed)
-	s.requests.SetSeed(seed)
+	s.commandOutcomes.SetSeed(seed)
+	s.requestOutcomes.SetSeed(seed)
 	s.endedHolds.SetSeed(seed)
-	s.codes.SetSeed(seed)
+	s.accessCodes.SetSeed(seed)
 	if of := holdfast.ShardID(f.U32()); of != shard {
 		f.Fail("the snapshot is of shard %s, and not of %s", of, shard)
 	}
@@ -190,10 +190,10 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.clock = holdfast.Clock(f.U64())
 	s.wallMs = int64(f.U64())
 	s.buyerSweepCursor = f.U32()
-	s.outcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
+	s.commandOutcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
 	if len(f.Payload()) > 0 {
-		if s.rulesVersion = f.U8(); s.rulesVersion < firstStoredRules || s.rulesVersion > command.RulesVersion {
+		if s.rulesVersion = f.U8(); s.rulesVersion < firstStoredRulesVersion || s.rulesVersion > command.RulesVersion {
 			f.Fail("rules version %d, this version knows %d: upgrade this node", s.rulesVersion, command.RulesVersion)
 		}
 	}
@@ -217,10 +217,10 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 		s.moves = moves.Read(f)
 		f.Begin(partOutcomes)
 	}
-	s.outcomes.Read(f, s.clock)
-	if f.BeginEither(partRequests, partEnded) == partRequests {
-		s.requests.Read(f)
-		f.Begin(partEnded)
+	s.commandOutcomes.Read(f, s.clock)
+	if f.BeginEither(partRequests, partEndedHolds) == partRequests {
+		s.requestOutcomes.Read(f)
+		f.Begin(partEndedHolds)
 	}
 	s.endedHolds.Read(f)
 	if f.Format == formatWithoutQueues {
@@ -228,7 +228,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	}
 	s.readQueues(f)
 	if f.BeginEither(partCodes, partOutbox) == partCodes {
-		s.codes.Read(f)
+		s.accessCodes.Read(f)
 		f.Begin(partOutbox)
 	}
 	s.readPayments(f)
@@ -241,9 +241,9 @@ func readEvent(f *frame.Reader) *event {
 		e.activity.Read(f)
 		f.Begin(partEvent)
 	}
-	e.id, e.sale, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
+	e.id, e.saleState, e.version, e.revision = holdfast.EventID(f.U32()), holdfast.SaleState(f.U8()), f.U32(), holdfast.Revision(f.U64())
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
-	e.currentPrices = f.U16()
+	e.regularPriceList = f.U16()
 	lists := f.Count("price lists", priceListsMax)
 	if f.Failed() {
 		return nil
@@ -259,10 +259,10 @@ func readEvent(f *frame.Reader) *event {
 		for tier := range list {
 			list[tier] = int64(f.U64())
 		}
-		e.prices = append(e.prices, list)
+		e.priceLists = append(e.priceLists, list)
 	}
-	if e.id == 0 || e.sale > holdfast.SaleClosed || int(e.currentPrices) >= len(e.prices) {
-		f.Fail("event %d is %s with price list %d of %d", e.id, e.sale, e.currentPrices, len(e.prices))
+	if e.id == 0 || e.saleState > holdfast.SaleClosed || int(e.regularPriceList) >= len(e.priceLists) {
+		f.Fail("event %d is %s with price list %d of %d", e.id, e.saleState, e.regularPriceList, len(e.priceLists))
 	}
 	e.units.Read(f, &spec)
 	if e.isCancelledOrPostponed() {
@@ -315,14 +315,14 @@ func (s *state) validate() error {
 		}
 		return s.events[event].units.Len()
 	}
-	if err := s.codes.Validate(units); err != nil {
+	if err := s.accessCodes.Validate(units); err != nil {
 		return err
 	}
 	return s.validatePayments()
 }
 
 func (s *state) validHold(slot uint32, h *holdRecord) bool {
-	if _, known := unitState(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
+	if _, known := unitStateFor(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
 		return false
 	}
 	e, unit := s.events[h.Event], h.First
@@ -333,7 +333,7 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 		unit = e.units.Next(unit)
 	}
 	sold := h.State == holdfast.HoldSold
-	return (h.Count > 0 || sold) && h.Count <= holdfast.UnitsPerHoldMax && unit == NoSeat && int(h.Prices) < len(e.prices) &&
+	return (h.Count > 0 || sold) && h.Count <= holdfast.UnitsPerHoldMax && unit == NoSeat && int(h.Prices) < len(e.priceLists) &&
 		(h.Newer == 0 || s.holds.Has(h.Newer)) && (h.Older == 0 || s.holds.Has(h.Older)) &&
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }
@@ -349,7 +349,7 @@ func New(cfg Config) *Machine {
 	outcomesMax := cmp.Or(cfg.OutcomesMax, OutcomesMaxDefault)
 	return &Machine{
 		shard:      cfg.Shard,
-		state:      state{outcomes: dedup.NewTable(outcomesMax), requests: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
+		state:      state{commandOutcomes: dedup.NewTable(outcomesMax), requestOutcomes: dedup.NewRequests(), endedHolds: dedup.NewEndedHolds()},
 		eventIndex: map[holdfast.EventID]uint16{},
 	}
 }
@@ -357,12 +357,12 @@ func New(cfg Config) *Machine {
 // rebuildIndexes recomputes all fields that snapshots do not store. It runs after a restore, and after an event has
 // moved between shards.
 func (m *Machine) rebuildIndexes(seed uint64) {
-	m.seed, m.rulesVersion = seed, m.state.rulesVersion
+	m.hashSeed, m.rulesVersion = seed, m.state.rulesVersion
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
-		e.index, e.holds, e.orders = uint16(index), 0, 0
-		e.dueEffects, m.announcementsPending = 0, m.announcementsPending || e.announcement.running()
-		e.phase = e.spec.PhaseAt(m.state.wallMs)
+		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
+		e.dueEffectCount, m.announcementsPending = 0, m.announcementsPending || e.announcement.running()
+		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
 			e.units.SetSpec(e.spec, soldAs)
@@ -374,33 +374,33 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
-		m.coolDownsUntil = max(m.coolDownsUntil, b.CoolDownUntil)
+		m.lastCoolDownEnd = max(m.lastCoolDownEnd, b.CoolDownUntil)
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
-	m.orderByRef = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByPaymentRef = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
 		if o.Kind == command.SoldByPayment {
-			m.orderByRef.Add(container.Hash(m.seed, o.ref()), slot)
+			m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 	}
 	m.holdByID = container.NewIndex(m.state.holds.Len(), nil)
-	m.deadlines = container.NewWheel(m.state.clock)
+	m.holdTimers = container.NewWheel(m.state.clock)
 	for slot, h := range m.state.holds.All() {
-		m.holdByID.Add(container.HashID(m.seed, h.ID), slot)
+		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
-			m.state.events[h.Event].orders++
+			m.state.events[h.Event].orderCount++
 			m.orderCounts.increment(h.Buyer)
 		} else {
-			m.state.events[h.Event].holds++
+			m.state.events[h.Event].holdCount++
 		}
 		if h.Deadline != 0 {
-			m.deadlines.Add(slot, h.Deadline)
+			m.holdTimers.Add(slot, h.Deadline)
 		}
 	}
 	m.rebuildPaymentIndexes()
-	m.state.codes.Rebuild()
-	for id := range m.state.codes.Holds() {
+	m.state.accessCodes.Rebuild()
+	for id := range m.state.accessCodes.Holds() {
 		if slot := m.findHold(id); slot != 0 {
 			m.state.holds.Edit(slot).UsesCode = true
 		}
@@ -419,7 +419,7 @@ func (m *Machine) rebuildPaymentIndexes() {
 		}
 		m.indexPayment(slot)
 	}
-	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLettered = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
+	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLetterCount = container.NewIndex(m.state.effects.Len(), nil), container.PriorityQueue{}, container.NewWheel(m.state.clock), 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.scheduleEffect(slot)
@@ -437,6 +437,6 @@ func (m *Machine) rebuildPaymentIndexes() {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}
 	for slot, p := range m.state.persons.All() {
-		m.personByHold.Add(container.HashID(m.seed, p.Hold), slot)
+		m.personByHold.Add(container.HashID(m.hashSeed, p.Hold), slot)
 	}
 }

@@ -14,10 +14,10 @@ import (
 
 // rebuildQueueIndexes recomputes the queue indexes and counters, which snapshots do not store.
 func (m *Machine) rebuildQueueIndexes() {
-	m.idleSessions = container.NewWheel(m.state.clock)
+	m.sessionTimers = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
 		if e.waitlist = nil; e.queue != nil {
-			e.queue.counts, e.queue.idleSessions = [holdfast.QueueEntryStates]uint32{}, 0
+			e.queue.entriesByState, e.queue.idleSessions = [holdfast.QueueEntryStates]uint32{}, 0
 		}
 	}
 	for slot, b := range m.state.buyers.All() {
@@ -26,7 +26,7 @@ func (m *Machine) rebuildQueueIndexes() {
 			continue
 		}
 		e := m.state.events[b.Event]
-		e.queue.counts[state]++
+		e.queue.entriesByState[state]++
 		if state == holdfast.EntryAdmitted && b.NewestHold == 0 {
 			m.startIdleTimer(e, slot)
 		}
@@ -38,7 +38,7 @@ func (m *Machine) rebuildQueueIndexes() {
 	for _, e := range m.state.events {
 		slices.SortFunc(e.waitlist, m.compareWaitlist)
 	}
-	m.planWake()
+	m.updateNextScheduled()
 }
 
 func (s *state) writeQueues(f *frame.Writer) {
@@ -54,31 +54,31 @@ func (s *state) writeQueues(f *frame.Writer) {
 
 func (l *queueRecord) write(f *frame.Writer) {
 	f.U8(uint8(l.state))
-	f.Bool(l.frozen)
+	f.Bool(l.pastCutOff)
 	f.Bool(l.drawn)
 	f.Bool(l.paused)
 	f.Bytes(l.secret[:])
-	for _, ms := range []int64{l.openedMs, l.frozenMs, l.drawnMs, l.closedMs} {
+	for _, ms := range []int64{l.openedMs, l.cutOffMs, l.drawnMs, l.saleClosedMs} {
 		f.U64(uint64(ms))
 	}
-	f.Bytes(l.chain[:])
-	f.U32(l.cohort)
-	f.U64(l.round.Round)
-	f.Bytes(l.round.Previous[:])
-	f.Bytes(l.round.Signature[:])
-	f.Bool(l.fallback)
-	for _, v := range []uint32{uint32(l.calledUpTo), uint32(l.tail), l.ceiling, l.rate, l.requeuedTurns, l.waitlistArrivals, l.purged} {
+	f.Bytes(l.batchChain[:])
+	f.U32(l.drawSize)
+	f.U64(l.beacon.Round)
+	f.Bytes(l.beacon.Previous[:])
+	f.Bytes(l.beacon.Signature[:])
+	f.Bool(l.drawnWithoutBeacon)
+	for _, v := range []uint32{uint32(l.calledUpTo), uint32(l.tail), l.ceilingOverride, l.rateOverride, l.requeueCount, l.waitlistArrivals, l.purgedCount} {
 		f.U32(v)
 	}
-	f.U64(uint64(l.stoppedAt))
-	f.U64(l.offers)
+	f.U64(uint64(l.timersPausedAt))
+	f.U64(l.offerCount)
 	f.Record()
-	l.history.write(f)
+	l.admission.write(f)
 	f.U32(uint32(l.batches.Len()))
 	for i := range uint32(l.batches.Len()) {
 		f.Record()
 		h := l.batches.At(i)
-		leaves := l.listed.Batch(h.Base)
+		leaves := l.listedJoins.Batch(h.Base)
 		if leaves == nil {
 			f.U32(h.Count)
 			f.Bytes(h.Root[:])
@@ -102,15 +102,15 @@ func (l *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash)
 	for i := range leaves {
 		f.Bytes(leaves[i][:])
 	}
-	if count == 0 || uint32(len(l.listed.Missing(leaves))) != count {
+	if count == 0 || uint32(len(l.listedJoins.Missing(leaves))) != count {
 		f.Fail("a batch lists %d visitors, or lists one again", count)
 		return root
 	}
-	l.listed.Add(holdfast.QueueNumber(l.joined), leaves)
+	l.listedJoins.Add(holdfast.QueueNumber(l.entryCount), leaves)
 	return draw.Root(leaves)
 }
 
-func (p *callHistory) write(f *frame.Writer) {
+func (p *admissionState) write(f *frame.Writer) {
 	f.U32(uint32(p.expiredBefore))
 	f.U64(p.rateCredit)
 	f.U64(uint64(p.rateCreditAt))
@@ -118,15 +118,15 @@ func (p *callHistory) write(f *frame.Writer) {
 	f.U16(p.busyPermille)
 	f.U32(p.providerPerMinute)
 	f.U8(uint8(p.limitedBy))
-	for _, v := range []uint32{uint32(p.showRate), uint32(p.unitsPerOrder), uint32(p.payRate), p.sessionMeanMs} {
+	for _, v := range []uint32{uint32(p.showUpRate), uint32(p.ticketsPerOrder), uint32(p.conversionRate), p.sessionMeanMs} {
 		f.U32(v)
 	}
 	t := &p.totals
 	for _, v := range []uint64{t.Arrived, t.ArrivalMs, t.Held, t.Units, t.Sold} {
 		f.U64(v)
 	}
-	f.U8(uint8(len(p.calls)))
-	for _, c := range p.calls {
+	f.U8(uint8(len(p.calledGroups)))
+	for _, c := range p.calledGroups {
 		f.Record()
 		f.U32(uint32(c.endPosition))
 		f.U64(uint64(c.calledAt))
@@ -134,8 +134,8 @@ func (p *callHistory) write(f *frame.Writer) {
 	}
 }
 
-// Snapshots store the length of callHistory.calls in one byte. This line fails to compile if callsMax does not fit.
-const _ = uint8(callsMax)
+// Snapshots store the length of admissionState.calls in one byte. This line fails to compile if calledGroupsMax does not fit.
+const _ = uint8(calledGroupsMax)
 
 func (r *waitlistEntry) write(f *frame.Writer) {
 	f.U32(r.Buyer)
@@ -178,34 +178,34 @@ func (s *state) readQueues(f *frame.Reader) {
 	}
 	for slot, r := range s.waitlist.All() {
 		// Snapshots omit the waitlist slot of a buyer without a queue entry, so restore it here.
-		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).EntryState == notInQueue {
-			s.buyers.Edit(r.Buyer).Waitlist = slot
+		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).QueueEntryState == notInQueue {
+			s.buyers.Edit(r.Buyer).WaitlistSlot = slot
 		}
 	}
 }
 
 func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	l.state = holdfast.QueueState(f.U8())
-	l.frozen, l.drawn, l.paused = f.Bool(), f.Bool(), f.Bool()
+	l.pastCutOff, l.drawn, l.paused = f.Bool(), f.Bool(), f.Bool()
 	f.Bytes(l.secret[:])
-	for _, ms := range []*int64{&l.openedMs, &l.frozenMs, &l.drawnMs, &l.closedMs} {
+	for _, ms := range []*int64{&l.openedMs, &l.cutOffMs, &l.drawnMs, &l.saleClosedMs} {
 		*ms = int64(f.U64())
 	}
-	f.Bytes(l.chain[:])
-	l.cohort = f.U32()
-	l.round.Round = f.U64()
-	f.Bytes(l.round.Previous[:])
-	f.Bytes(l.round.Signature[:])
-	l.fallback = f.Bool()
+	f.Bytes(l.batchChain[:])
+	l.drawSize = f.U32()
+	l.beacon.Round = f.U64()
+	f.Bytes(l.beacon.Previous[:])
+	f.Bytes(l.beacon.Signature[:])
+	l.drawnWithoutBeacon = f.Bool()
 	l.calledUpTo, l.tail = holdfast.QueuePosition(f.U32()), holdfast.QueuePosition(f.U32())
-	for _, v := range []*uint32{&l.ceiling, &l.rate, &l.requeuedTurns, &l.waitlistArrivals, &l.purged} {
+	for _, v := range []*uint32{&l.ceilingOverride, &l.rateOverride, &l.requeueCount, &l.waitlistArrivals, &l.purgedCount} {
 		*v = f.U32()
 	}
-	l.stoppedAt = holdfast.Clock(f.U64())
-	l.offers = f.U64()
-	l.history.read(f)
+	l.timersPausedAt = holdfast.Clock(f.U64())
+	l.offerCount = f.U64()
+	l.admission.read(f)
 	for range f.Count("join batches", holdfast.JoinBatchesMax) {
-		h := draw.JoinBatch{Base: holdfast.QueueNumber(l.joined), Count: f.U32()}
+		h := draw.JoinBatch{Base: holdfast.QueueNumber(l.entryCount), Count: f.U32()}
 		if h.Count&leavesFollow != 0 {
 			h.Count &^= leavesFollow
 			h.Root = l.readListed(f, h.Count)
@@ -220,18 +220,18 @@ func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 		}
 		l.batches.Grow(l.batches.Len() + 1)
 		*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
-		l.joined += h.Count
+		l.entryCount += h.Count
 	}
 	if l.state > holdfast.QueueOver {
 		f.Fail("a queue in state %s", l.state)
 	}
 	l.commitment = draw.Commitment(event, l.secret)
 	if l.drawn {
-		l.seed = draw.Seed(l.secret, l.chain, l.cohort, l.beaconRound())
+		l.seed = draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound())
 	}
 }
 
-func (p *callHistory) read(f *frame.Reader) {
+func (p *admissionState) read(f *frame.Reader) {
 	p.expiredBefore = holdfast.QueuePosition(f.U32())
 	p.rateCredit = f.U64()
 	p.rateCreditAt = holdfast.Clock(f.U64())
@@ -239,18 +239,18 @@ func (p *callHistory) read(f *frame.Reader) {
 	if p.limitedBy = holdfast.LimitedBy(f.U8()); p.limitedBy >= holdfast.LimitedByCount {
 		f.Fail("unknown limit %d", p.limitedBy)
 	}
-	p.showRate, p.unitsPerOrder, p.payRate, p.sessionMeanMs = average(f.U32()), average(f.U32()), average(f.U32()), f.U32()
+	p.showUpRate, p.ticketsPerOrder, p.conversionRate, p.sessionMeanMs = movingAverage(f.U32()), movingAverage(f.U32()), movingAverage(f.U32()), f.U32()
 	t := &p.totals
 	for _, v := range []*uint64{&t.Arrived, &t.ArrivalMs, &t.Held, &t.Units, &t.Sold} {
 		*v = f.U64()
 	}
 	n := int(f.U8())
-	if n > callsMax {
-		f.Fail("%d calls, at most %d are allowed", n, callsMax)
+	if n > calledGroupsMax {
+		f.Fail("%d calls, at most %d are allowed", n, calledGroupsMax)
 	}
 	before := p.expiredBefore
 	for range n {
-		c := call{endPosition: holdfast.QueuePosition(f.U32()), calledAt: holdfast.Clock(f.U64()), arrived: f.U32()}
+		c := calledGroup{endPosition: holdfast.QueuePosition(f.U32()), calledAt: holdfast.Clock(f.U64()), arrived: f.U32()}
 		if c.endPosition < before {
 			f.Fail("a call of position %d after that of position %d", c.endPosition, before)
 		}
@@ -258,7 +258,7 @@ func (p *callHistory) read(f *frame.Reader) {
 			return
 		}
 		before = c.endPosition
-		p.calls = append(p.calls, c)
+		p.calledGroups = append(p.calledGroups, c)
 	}
 }
 
@@ -283,17 +283,17 @@ func (s *state) validateQueues() error {
 		l := s.events[b.Event].queue
 		switch {
 		case !ok:
-		case l == nil || state >= holdfast.EntryPurged || uint32(b.Number) >= l.joined:
-			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d", slot, b.Number, b.EntryState, b.Event)
+		case l == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= l.entryCount:
+			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d", slot, b.QueueNumber, b.QueueEntryState, b.Event)
 		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)
-		case b.Waitlist != 0 && (!s.waitlist.Has(b.Waitlist) || s.waitlist.At(b.Waitlist).Buyer != slot):
-			return fmt.Errorf("the buyer in slot %d has the invalid waitlist entry %d", slot, b.Waitlist)
+		case b.WaitlistSlot != 0 && (!s.waitlist.Has(b.WaitlistSlot) || s.waitlist.At(b.WaitlistSlot).Buyer != slot):
+			return fmt.Errorf("the buyer in slot %d has the invalid waitlist entry %d", slot, b.WaitlistSlot)
 		}
 	}
 	for slot, r := range s.waitlist.All() {
 		if int(r.Event) >= len(s.events) || s.events[r.Event].queue == nil && r.Offer.IsZero() ||
-			!s.buyers.Has(r.Buyer) || s.buyers.At(r.Buyer).Waitlist != slot ||
+			!s.buyers.Has(r.Buyer) || s.buyers.At(r.Buyer).WaitlistSlot != slot ||
 			s.buyers.At(r.Buyer).Event != r.Event || r.Count == 0 {
 			return fmt.Errorf("invalid waitlist entry in slot %d: %+v", slot, *r)
 		}

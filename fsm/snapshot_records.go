@@ -19,26 +19,26 @@ const (
 
 	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
-	// firstStoredRules is the first version of the state machine's rules whose number is recorded in snapshots.
-	firstStoredRules = 3
+	// firstStoredRulesVersion is the first version of the state machine's rules whose number is recorded in snapshots.
+	firstStoredRulesVersion = 3
 )
 
 // The parts of a snapshot. The numbers are stored: never change them, only add new ones.
 const (
-	partMachine  uint8 = 1
-	partEvent    uint8 = 2 // written once per event
-	partHolds    uint8 = 3
-	partOrders   uint8 = 4
-	partBuyers   uint8 = 5
-	partOutcomes uint8 = 6  // the deduplication table
-	partEnded    uint8 = 7  // whether each recently ended hold expired or was released
-	partRequests uint8 = 8  // omitted if no idempotency keys are stored
-	partAudit    uint8 = 9  // omitted if the audit log is empty
-	partPictures uint8 = 10 // omitted if there are no pictures
-	partQueue    uint8 = 16 // written once per event that has a queue
-	partWaitlist uint8 = 17
-	partCodes    uint8 = 18 // omitted if no access code was ever created
-	partMoves    uint8 = 61 // omitted if no event has moved between shards
+	partMachine    uint8 = 1
+	partEvent      uint8 = 2 // written once per event
+	partHolds      uint8 = 3
+	partOrders     uint8 = 4
+	partBuyers     uint8 = 5
+	partOutcomes   uint8 = 6  // the deduplication table
+	partEndedHolds uint8 = 7  // whether each recently ended hold expired or was released
+	partRequests   uint8 = 8  // omitted if no idempotency keys are stored
+	partAudit      uint8 = 9  // omitted if the audit log is empty
+	partPictures   uint8 = 10 // omitted if there are no pictures
+	partQueue      uint8 = 16 // written once per event that has a queue
+	partWaitlist   uint8 = 17
+	partCodes      uint8 = 18 // omitted if no access code was ever created
+	partMoves      uint8 = 61 // omitted if no event has moved between shards
 
 	partActivity uint8 = 50 // dashboard statistics of an event, if it has any; written before its partEvent
 
@@ -60,7 +60,7 @@ var partNames = map[uint8]string{
 	partOrders:        "orders",
 	partBuyers:        "buyers",
 	partOutcomes:      "memory",
-	partEnded:         "ended",
+	partEndedHolds:    "ended",
 	partRequests:      "requests",
 	partAudit:         "audit",
 	partPictures:      "pictures",
@@ -130,16 +130,16 @@ func (b *buyerRecord) write(f *frame.Writer) {
 	f.U32(b.Tickets)
 	f.U32(b.NewestHold)
 	f.U16(b.Event)
-	f.U8(b.EntryState)
-	if b.EntryState == notInQueue {
+	f.U8(b.QueueEntryState)
+	if b.QueueEntryState == notInQueue {
 		return
 	}
 	f.U8(b.MissedTurns)
 	f.U64(uint64(b.SessionEnds))
 	f.U64(uint64(b.IdleEnds))
-	f.U32(uint32(b.Number))
-	f.U32(uint32(b.Position))
-	f.U32(b.Waitlist)
+	f.U32(uint32(b.QueueNumber))
+	f.U32(uint32(b.QueuePosition))
+	f.U32(b.WaitlistSlot)
 }
 
 func (b *buyerRecord) read(f *frame.Reader) {
@@ -151,13 +151,13 @@ func (b *buyerRecord) read(f *frame.Reader) {
 	if f.Format == formatWithoutQueues {
 		return
 	}
-	if b.EntryState = f.U8(); b.EntryState == notInQueue {
+	if b.QueueEntryState = f.U8(); b.QueueEntryState == notInQueue {
 		return
 	}
 	b.MissedTurns = f.U8()
 	b.SessionEnds, b.IdleEnds = holdfast.Clock(f.U64()), holdfast.Clock(f.U64())
-	b.Number, b.Position = holdfast.QueueNumber(f.U32()), holdfast.QueuePosition(f.U32())
-	b.Waitlist = f.U32()
+	b.QueueNumber, b.QueuePosition = holdfast.QueueNumber(f.U32()), holdfast.QueuePosition(f.U32())
+	b.WaitlistSlot = f.U32()
 }
 
 func (s *state) writePayments(f *frame.Writer) {
@@ -289,7 +289,7 @@ func (x *effectRecord) read(f *frame.Reader) {
 	x.ID, x.NotBefore, x.LatestMs, x.Amount = holdfast.EffectID(f.U64()), holdfast.Clock(f.U64()), int64(f.U64()), int64(f.U64())
 	x.Payment, x.Order, x.Tries, x.Event = f.U32(), f.U32(), f.U16(), f.U16()
 	x.Kind, x.State, x.Reason, x.Urgent = holdfast.EffectKind(f.U8()), holdfast.EffectState(f.U8()), holdfast.NotificationReason(f.U8()), f.Bool()
-	if x.CodeBytes = f.U8(); x.CodeBytes > codeBytesMax {
+	if x.CodeBytes = f.U8(); x.CodeBytes > errorCodeBytesMax {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
 	}
@@ -325,29 +325,29 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	f.Bytes(c.Bytes[:])
 }
 
-// serialFollows is a flag bit in the encoded Kind of an order. If it is set, orderTotals.Serial is encoded next. Orders
+// ticketVersionFollows is a flag bit in the encoded Kind of an order. If it is set, orderDetails.Serial is encoded next. Orders
 // whose Serial is 0 keep the encoding of earlier versions.
-const serialFollows = 0x80
+const ticketVersionFollows = 0x80
 
-// byHandFollows is such a flag for orderTotals.ManuallyRefunded and ManualRefundDue, which come after the serial.
-const byHandFollows = 0x40
+// manualRefundsFollow is such a flag for orderDetails.ManuallyRefunded and ManualRefundDue, which come after the serial.
+const manualRefundsFollow = 0x40
 
 // writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
-	b := s.totalsOf(o)
+	b := s.detailsOf(o)
 	f.U64(uint64(o.SoldAtMs))
 	f.U32(o.Hold)
 	kind := uint8(o.Kind)
-	if b.Serial != 0 {
-		kind |= serialFollows
+	if b.TicketVersion != 0 {
+		kind |= ticketVersionFollows
 	}
 	if b.ManuallyRefunded|b.ManualRefundDue != 0 {
-		kind |= byHandFollows
+		kind |= manualRefundsFollow
 	}
-	if f.U8(kind); kind&serialFollows != 0 {
-		f.U16(b.Serial)
+	if f.U8(kind); kind&ticketVersionFollows != 0 {
+		f.U16(b.TicketVersion)
 	}
-	if kind&byHandFollows != 0 {
+	if kind&manualRefundsFollow != 0 {
 		f.U64(uint64(b.ManuallyRefunded))
 		f.U64(uint64(b.ManualRefundDue))
 	}
@@ -357,8 +357,8 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.Bool(o.CountsPromo)
 	f.U32(o.Payment)
 	writeQuote(f, &b.Quote)
-	f.U64(uint64(b.Remaining))
-	f.U64(uint64(b.Fee))
+	f.U64(uint64(b.RemainingMinor))
+	f.U64(uint64(b.RemainingFeeMinor))
 	f.U64(b.RefundedUnits)
 	f.Bytes(b.Promo[:])
 	f.Bytes(b.Contact[:])
@@ -369,14 +369,14 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	kind, b := f.U8(), orderTotals{}
-	if kind&serialFollows != 0 {
-		b.Serial = f.U16()
+	kind, b := f.U8(), orderDetails{}
+	if kind&ticketVersionFollows != 0 {
+		b.TicketVersion = f.U16()
 	}
-	if kind&byHandFollows != 0 {
+	if kind&manualRefundsFollow != 0 {
 		b.ManuallyRefunded, b.ManualRefundDue = int64(f.U64()), int64(f.U64())
 	}
-	o.Kind = command.SaleKind(kind &^ (serialFollows | byHandFollows))
+	o.Kind = command.SaleKind(kind &^ (ticketVersionFollows | manualRefundsFollow))
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Format == formatWithoutQueues {
 		o.State = holdfast.OrderPaid
@@ -384,11 +384,11 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	}
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
 	b.Quote = readQuote(f)
-	b.Remaining, b.Fee, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
+	b.RemainingMinor, b.RemainingFeeMinor, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
 	b.Promo, b.Contact = f.ID(), f.ID()
 	// A damaged snapshot may lack the order's hold. Skip the totals then; validate reports the error later.
 	if !f.Failed() && s.holds.Has(o.Hold) {
-		s.setTotals(o, &b, s.holds.At(o.Hold).Amount)
+		s.setDetails(o, &b, s.holds.At(o.Hold).Amount)
 	}
 }
 
@@ -400,7 +400,7 @@ func (s *state) validatePayments() error {
 	chunks := 0
 	for slot, p := range s.payments.All() {
 		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) || p.Effect != 0 && !s.effects.Has(p.Effect) ||
-			int(p.Prices) >= len(s.events[p.Event].prices) || p.SeatCount > holdfast.UnitsPerHoldMax ||
+			int(p.Prices) >= len(s.events[p.Event].priceLists) || p.SeatCount > holdfast.UnitsPerHoldMax ||
 			p.Capture < holdfast.CaptureManual || p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}

@@ -188,7 +188,7 @@ func TestRestoreOfFullEndedHolds(t *testing.T) {
 		s.m.state.endedHolds.Add(scrambledID(i), holdfast.HoldExpired)
 	}
 	for i := range 70_000 {
-		s.m.state.outcomes.Add(s.newID(uint64(i%60_000)), uint32(i), holdfast.SeatHeld)
+		s.m.state.commandOutcomes.Add(s.newID(uint64(i%60_000)), uint32(i), holdfast.SeatHeld)
 	}
 	b := snapshot(t, s.m)
 	twin := &shard{TB: t, m: restored(t, b), index: s.index, ids: s.ids}

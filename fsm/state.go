@@ -27,14 +27,14 @@ type state struct {
 	// before version 3, so that older builds, which lack this field, get the same state hash.
 	rulesVersion uint8
 
-	pictures pictures.Store
-	moves    moves.Table // events that have moved to or from this shard
-	events   []*event    // in order of creation; each record's Event field is an index into this slice
-	holds    container.Slab[holdRecord]
-	orders   container.Slab[orderRecord]
-	totals   container.Slab[orderTotals] // the orders' optional fields, such as fees and refunds
-	buyers   container.Slab[buyerRecord]
-	waitlist container.Slab[waitlistEntry]
+	pictures     pictures.Store
+	moves        moves.Table // events that have moved to or from this shard
+	events       []*event    // in order of creation; each record's Event field is an index into this slice
+	holds        container.Slab[holdRecord]
+	orders       container.Slab[orderRecord]
+	orderDetails container.Slab[orderDetails] // the orders' optional fields, such as fees and refunds
+	buyers       container.Slab[buyerRecord]
+	waitlist     container.Slab[waitlistEntry]
 
 	// Garbage collection checks a few records in each log entry. Each cursor is the last slot checked in its table.
 	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
@@ -45,17 +45,17 @@ type state struct {
 	payments           container.Slab[paymentRecord]
 	effects            container.Slab[effectRecord]
 	promos             container.Slab[promoRecord] // promotion codes in use
-	codes              accesscode.Table
+	accessCodes        accesscode.Table
 	persons            container.Slab[personRecord]
 	// manualRefunds lists refunds paid outside the provider, oldest first. Staff enter each of them, so there are few.
 	manualRefunds []manualRefund
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
 
-	outcomes   dedup.Table      // outcomes of commands whose ids are still valid
-	requests   dedup.Requests   // first outcomes of requests with an idempotency key
-	endedHolds dedup.EndedHolds // whether each recently ended hold expired or was released
-	audit      auditlog.Log     // what organizers and operators changed
+	commandOutcomes dedup.Table      // outcomes of commands whose ids are still valid
+	requestOutcomes dedup.Requests   // first outcomes of requests with an idempotency key
+	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
+	audit           auditlog.Log     // what organizers and operators changed
 }
 
 // freeze returns a read-only, copy-on-write view of the state. It is cheap: it copies one pointer per 256 KiB of
@@ -70,14 +70,14 @@ func (s *state) freeze(l *container.Pin) state {
 		frozen.queue = e.queue.freeze(l)
 		c.events[i] = &frozen
 	}
-	c.holds, c.orders, c.totals, c.buyers = s.holds.Freeze(l), s.orders.Freeze(l), s.totals.Freeze(l), s.buyers.Freeze(l)
+	c.holds, c.orders, c.orderDetails, c.buyers = s.holds.Freeze(l), s.orders.Freeze(l), s.orderDetails.Freeze(l), s.buyers.Freeze(l)
 	c.waitlist = s.waitlist.Freeze(l)
 	c.payments, c.effects, c.promos = s.payments.Freeze(l), s.effects.Freeze(l), s.promos.Freeze(l)
 	c.persons, c.chunks = s.persons.Freeze(l), s.chunks.Freeze(l)
-	c.codes = s.codes.Freeze(l)
+	c.accessCodes = s.accessCodes.Freeze(l)
 	c.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	c.audit = s.audit.Freeze()
-	c.outcomes, c.requests, c.endedHolds = s.outcomes.Freeze(l), s.requests.Freeze(l), s.endedHolds.Freeze(l)
+	c.commandOutcomes, c.requestOutcomes, c.endedHolds = s.commandOutcomes.Freeze(l), s.requestOutcomes.Freeze(l), s.endedHolds.Freeze(l)
 	return c
 }
 
@@ -113,12 +113,12 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderTotals. Slots are
+// of the memory in a long sale. To keep this record at 88 bytes, rarely used fields are in orderDetails. Slots are
 // assigned in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
 	Hold     uint32 // slot in state.holds of the hold that was sold
-	Totals   uint32 // slot in state.totals; 0 if defaultTotals applies
+	Details  uint32 // slot in state.totals; 0 if defaultDetails applies
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Kind     command.SaleKind
 	RefBytes uint8 // length of the payment reference in Ref
@@ -130,18 +130,18 @@ type orderRecord struct {
 	Ref [holdfast.PaymentRefBytesMax]byte
 }
 
-// orderTotals stores the fields that many orders do not need: itemized amounts and the contact address.
+// orderDetails stores the fields that many orders do not need: itemized amounts and the contact address.
 // These records are never deleted.
-type orderTotals struct {
-	Quote         command.Quote      // price breakdown at the time of the sale
-	Remaining     int64              // the total less refunds, in minor units; for an unpaid order the amount to pay
-	Fee           int64              // the part of Remaining that is fees and their tax; refunds reduce it
-	RefundedUnits uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
-	Promo         holdfast.PromoCode // hash of the promotion code, or zero
-	Contact       holdfast.ContactID // keyed hash of the buyer's email address, or zero
-	// Serial is the version of the order's links and ticket codes. It increases when the email address is corrected,
+type orderDetails struct {
+	Quote             command.Quote      // price breakdown at the time of the sale
+	RemainingMinor    int64              // the total less refunds, in minor units; for an unpaid order the amount to pay
+	RemainingFeeMinor int64              // the part of Remaining that is fees and their tax; refunds reduce it
+	RefundedUnits     uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
+	Promo             holdfast.PromoCode // hash of the promotion code, or zero
+	Contact           holdfast.ContactID // keyed hash of the buyer's email address, or zero
+	// TicketVersion is the version of the order's links and ticket codes. It increases when the email address is corrected,
 	// which invalidates those sent to the old address.
-	Serial uint16
+	TicketVersion uint16
 
 	// These are used only by orders without a payment record, such as invoiced ones.
 	ManuallyRefunded int64 // sum of the order's manual refunds
@@ -161,46 +161,46 @@ type buyerRecord struct {
 
 	// The buyer's queue entry: see session.go. A session ends at the earlier of SessionEnds and IdleEnds, but not while
 	// the buyer has a hold or the queue is paused.
-	SessionEnds holdfast.Clock         // time limit that activity does not postpone; 0: no session
-	IdleEnds    holdfast.Clock         // inactivity timeout, which activity postpones
-	Number      holdfast.QueueNumber   // rank in order of arrival
-	Position    holdfast.QueuePosition // rank in order of admission
-	Waitlist    uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
+	SessionEnds   holdfast.Clock         // time limit that activity does not postpone; 0: no session
+	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones
+	QueueNumber   holdfast.QueueNumber   // rank in order of arrival
+	QueuePosition holdfast.QueuePosition // rank in order of admission
+	WaitlistSlot  uint32                 // slot in state.waitlist; 0 if the buyer is not on the waitlist
 
-	Event       uint16 // index in state.events
-	EntryState  uint8  // holdfast.QueueEntryState plus one, so that 0 (notInQueue) means no queue entry
-	MissedTurns uint8  // how often the visitor was called but did not come in time: see nearRequeuesMax
+	Event           uint16 // index in state.events
+	QueueEntryState uint8  // holdfast.QueueEntryState plus one, so that 0 (notInQueue) means no queue entry
+	MissedTurns     uint8  // how often the visitor was called but did not come in time: see requeuesNearFrontMax
 }
 
 // event is one event of the shard. spec and prices are replaced but never modified, so that views can share them.
 type event struct {
-	id           holdfast.EventID
-	index        uint16 // index in state.events
-	sale         holdfast.SaleState
-	version      uint32 // version of spec, starting at 1
-	revision     holdfast.Revision
-	spec         *command.EventSpec
-	rules        command.Rules        // the current phase's rules, with defaults filled in
-	paymentRules command.PaymentRules // spec.PaymentRules with defaults filled in
-	priceTypes   int                  // number of price types in spec, such as adult and child
-	phase        int                  // index of the current or next phase; len(Phases) if there is none
-	queueSpec    command.QueueRules   // the current phase's waiting room rules
-	audience     command.Audience     // who may buy in the current phase
-	needsSession bool                 // whether buyers must pass the waiting room before they can hold seats
-	queue        *queueRecord         // nil until OpenQueue
+	id             holdfast.EventID
+	index          uint16 // index in state.events
+	saleState      holdfast.SaleState
+	version        uint32 // version of spec, starting at 1
+	revision       holdfast.Revision
+	spec           *command.EventSpec
+	rules          command.Rules        // the current phase's rules, with defaults filled in
+	paymentRules   command.PaymentRules // spec.PaymentRules with defaults filled in
+	priceTypeCount int                  // number of price types in spec, such as adult and child
+	phaseIndex     int                  // index of the current or next phase; len(Phases) if there is none
+	queueSpec      command.QueueRules   // the current phase's waiting room rules
+	audience       command.Audience     // who may buy in the current phase
+	needsSession   bool                 // whether buyers must pass the waiting room before they can hold seats
+	queue          *queueRecord         // nil until OpenQueue
 
-	// prices holds every price list that the event has had, in the format of command.EventSpec.PriceList, because holds
-	// and orders keep the prices at which they were created. currentPrices is the index of the current regular prices.
+	// priceLists holds every price list that the event has had, in the format of command.EventSpec.PriceList, because holds
+	// and orders keep the prices at which they were created. regularPriceList is the index of the current regular prices.
 	// Temporary prices, such as early-bird prices, have separate lists.
-	prices        [][]int64
-	currentPrices uint16
+	priceLists       [][]int64
+	regularPriceList uint16
 
 	units seating.Inventory // states, owners and counters of all units
 
 	activity sales.Activity // abandoned holds and the queue's length over time, for the dashboard
 
-	holds, orders uint32 // number of unsold holds and of orders; derived from the records
-	dueEffects    int    // number of the event's effects that are ready to run; derived from state.effects
+	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
+	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
 	announcement announcement
 	// waitlist lists the event's slots in state.waitlist, by rank. It is derived from the records. A StateView may read
@@ -222,44 +222,44 @@ func (a announcement) running() bool { return a.next < a.end }
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. Its slices are replaced but
 // never modified, so that state views can share them.
 type queueRecord struct {
-	state  holdfast.QueueState
-	frozen bool // whether the cut-off for taking part in the draw has passed
-	drawn  bool // whether the draw has taken place; stays true after the queue ends
-	paused bool
+	state      holdfast.QueueState
+	pastCutOff bool // whether the cut-off for taking part in the draw has passed
+	drawn      bool // whether the draw has taken place; stays true after the queue ends
+	paused     bool
 
-	secret     holdfast.QueueSecret // random input to the draw; hidden from readers until the draw
-	commitment draw.Hash            // public hash of the secret
-	openedMs   int64                // wall clock of the OpenQueue command
-	frozenMs   int64                // wall clock when the participants were fixed; 0: not yet
-	drawnMs    int64                // wall clock of the draw; 0: not yet
-	chain      draw.Hash            // hash chain over the batches of visitors in the draw: see package draw
-	cohort     uint32               // number of visitors in the draw; they have the lowest queue numbers
-	round      holdfast.BeaconRound // public random value that was mixed into the draw; zero if none
-	fallback   bool                 // whether the draw went ahead without that value, because it was late
-	seed       draw.Hash            // random seed of the queue's order; zero before the draw
+	secret             holdfast.QueueSecret // random input to the draw; hidden from readers until the draw
+	commitment         draw.Hash            // public hash of the secret
+	openedMs           int64                // wall clock of the OpenQueue command
+	cutOffMs           int64                // wall clock when the participants were fixed; 0: not yet
+	drawnMs            int64                // wall clock of the draw; 0: not yet
+	batchChain         draw.Hash            // hash chain over the batches of visitors in the draw: see package draw
+	drawSize           uint32               // number of visitors in the draw; they have the lowest queue numbers
+	beacon             holdfast.BeaconRound // public random value that was mixed into the draw; zero if none
+	drawnWithoutBeacon bool                 // whether the draw went ahead without that value, because it was late
+	seed               draw.Hash            // random seed of the queue's order; zero before the draw
 
-	joined  uint32                          // number of queue entries issued so far
-	batches container.Array[draw.JoinBatch] // one for each JoinBatch command
-	listed  dedup.Joins                     // the visitors that JoinBatch commands have listed
+	entryCount  uint32                          // number of queue entries issued so far
+	batches     container.Array[draw.JoinBatch] // one for each JoinBatch command
+	listedJoins dedup.Joins                     // the visitors that JoinBatch commands have listed
 
 	calledUpTo holdfast.QueuePosition // every position below this one has been given a turn
 	tail       holdfast.QueuePosition // one past the last position
-	history    callHistory
+	admission  admissionState
 
-	// ceiling and rate are the operator's limits on concurrent sessions and on visitors admitted per second. If one is
+	// ceilingOverride and rate are the operator's limits on concurrent sessions and on visitors admitted per second. If one is
 	// 0, the limit in the event's queue rules applies.
-	ceiling, rate uint32
-	stoppedAt     holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
-	closedMs      int64          // wall clock at which the sale closed; 0: not closed
+	ceilingOverride, rateOverride uint32
+	timersPausedAt                holdfast.Clock // hold clock when turns and sessions were paused; 0: they are running
+	saleClosedMs                  int64          // wall clock at which the sale closed; 0: not closed
 
-	requeuedTurns    uint32 // number of missed turns
-	offers           uint64 // number of waitlist offers so far; used to build their hold IDs
+	requeueCount     uint32 // number of missed turns
+	offerCount       uint64 // number of waitlist offers so far; used to build their hold IDs
 	waitlistArrivals uint32 // number of waitlist entries so far
-	purged           uint32 // number of queue entries deleted after the sale closed
+	purgedCount      uint32 // number of queue entries deleted after the sale closed
 
 	// The remaining fields are derived, and are not stored in snapshots.
-	counts       [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
-	idleSessions uint32                            // number of sessions without a hold
+	entriesByState [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
+	idleSessions   uint32                            // number of sessions without a hold
 
 	changed bool // whether watchers must be notified at the end of the log entry
 }
@@ -273,14 +273,14 @@ func (l *queueRecord) freeze(pin *container.Pin) *queueRecord {
 		return nil
 	}
 	c := *l
-	c.batches, c.listed = l.batches.Freeze(pin), l.listed.Freeze(pin)
+	c.batches, c.listedJoins = l.batches.Freeze(pin), l.listedJoins.Freeze(pin)
 	return &c
 }
 
-// callHistory records which queue positions were recently called (invited to enter the shop), and statistics about the
+// admissionState records which queue positions were recently called (invited to enter the shop), and statistics about the
 // visitors. The calls slice is replaced but never modified, so that views can share it.
-type callHistory struct {
-	calls         []call                 // groups of visitors whose turn has not expired, oldest first
+type admissionState struct {
+	calledGroups  []calledGroup          // groups of visitors whose turn has not expired, oldest first
 	expiredBefore holdfast.QueuePosition // the turns of all positions before it have expired
 	rateCredit    uint64                 // token bucket that limits the admission rate, in millionths of a visitor
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
@@ -292,10 +292,10 @@ type callHistory struct {
 	limitedBy         holdfast.LimitedBy
 
 	totals QueueTotals
-	// These are moving averages. showRate is the share of invited visitors who enter the shop, unitsPerOrder is the
-	// number of tickets per order, and payRate is the share of holds that are sold.
-	showRate, unitsPerOrder, payRate average
-	sessionMeanMs                    uint32 // average length of a session; 0: none has ended
+	// These are moving averages. showUpRate is the share of invited visitors who enter the shop, ticketsPerOrder is the
+	// number of tickets per order, and conversionRate is the share of holds that are sold.
+	showUpRate, ticketsPerOrder, conversionRate movingAverage
+	sessionMeanMs                               uint32 // average length of a session; 0: none has ended
 }
 
 // QueueTotals are counters that only grow. The leader computes rates from their changes.
@@ -307,16 +307,16 @@ type QueueTotals struct {
 	Sold      uint64 // visitors who completed a purchase
 }
 
-// call is a range of queue positions whose visitors were invited into the shop at the same time. The range starts at
+// calledGroup is a range of queue positions whose visitors were invited into the shop at the same time. The range starts at
 // the endPosition of the previous call.
-type call struct {
+type calledGroup struct {
 	endPosition holdfast.QueuePosition // the first position after the range
 	calledAt    holdfast.Clock
 	arrived     uint32 // number of visitors in the range who have started a session
 }
 
-// average is a moving average in units of 1/65536.
-type average uint32
+// movingAverage is a moving average in units of 1/65536.
+type movingAverage uint32
 
 // waitlistEntry is one entry of an event's waitlist.
 type waitlistEntry struct {
@@ -402,13 +402,13 @@ type effectRecord struct {
 	Urgent    bool                        // whether seats stay unavailable to other buyers until this task is done
 	CodeBytes uint8
 	_         [3]uint8
-	Code      [codeBytesMax]byte // error code of the last try
+	Code      [errorCodeBytesMax]byte // error code of the last try
 
 	Offer holdfast.HoldID // the hold offered to a waitlisted buyer; set only for NotificationOffered
 }
 
 const (
-	codeBytesMax = 32
+	errorCodeBytesMax = 32
 
 	// captureWithinMs is the capture deadline, counted from the sale, if the authorisation's expiry is unknown. Most
 	// authorisations last seven days, which leaves one day for manual intervention.
@@ -420,9 +420,9 @@ const (
 	backoffMicrosMax = 3_600_000_000
 	effectTriesMax   = 60
 
-	// pendingWithinMs is how long to keep polling a refund that the provider reports as pending: card schemes allow
+	// pollingMsMax is how long to keep polling a refund that the provider reports as pending: card schemes allow
 	// banks up to 30 days. After that it is dead-lettered.
-	pendingWithinMs = 30 * 86_400_000
+	pollingMsMax = 30 * 86_400_000
 )
 
 func (x *effectRecord) lastCode() []byte { return x.Code[:x.CodeBytes] }

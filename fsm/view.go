@@ -119,20 +119,20 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 // outbox task, or the expiry of a remembered command outcome. If so, the leader must write log entries regularly to
 // advance the clock. Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
-	return m.deadlines.Len() > 0 || m.idleSessions.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.outcomes.Len() > 0 ||
-		m.coolDownsUntil > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.canAnnounce() })
+	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.commandOutcomes.Len() > 0 ||
+		m.lastCoolDownEnd > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.canAnnounce() })
 }
 
 // Stats counts the machine's records.
 func (m *Machine) Stats() Stats {
 	return Stats{
-		Events: len(m.state.events), Holds: m.liveHolds(), Orders: m.state.orders.Len(),
-		Payments: m.state.payments.Len(), Effects: m.dueEffects.Len() + m.delayedEffects.Len(), DeadLettered: m.deadLettered,
-		DedupEntries: m.state.outcomes.Len(), DedupEntriesMax: m.state.outcomes.Max,
+		Events: len(m.state.events), Holds: m.unsoldHoldCount(), Orders: m.state.orders.Len(),
+		Payments: m.state.payments.Len(), Effects: m.dueEffects.Len() + m.delayedEffects.Len(), DeadLettered: m.deadLetterCount,
+		DedupEntries: m.state.commandOutcomes.Len(), DedupEntriesMax: m.state.commandOutcomes.Max,
 	}
 }
 
-func (m *Machine) liveHolds() int { return m.state.holds.Len() - m.state.orders.Len() }
+func (m *Machine) unsoldHoldCount() int { return m.state.holds.Len() - m.state.orders.Len() }
 
 // Events returns all events ordered by id.
 func (m *Machine) Events() []EventView {
@@ -144,9 +144,9 @@ func (m *Machine) Events() []EventView {
 	return views
 }
 
-// Descriptions is a cheaper form of Events that fills in only ID, Version and Spec. The caller must not modify the
+// Specs is a cheaper form of Events that fills in only ID, Version and Spec. The caller must not modify the
 // specs.
-func (m *Machine) Descriptions() (all []EventView) {
+func (m *Machine) Specs() (all []EventView) {
 	for _, e := range m.state.events {
 		all = append(all, EventView{ID: e.id, Version: e.version, Spec: e.spec})
 	}
@@ -162,9 +162,9 @@ func (m *Machine) eventView(e *event) EventView {
 
 func (e *event) view() EventView {
 	return EventView{
-		ID: e.id, Sale: e.sale, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.GrowthSteps(),
+		ID: e.id, Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.GrowthSteps(),
 		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.BySpecAllocation(),
-		Holds: int(e.holds), Orders: int(e.orders), Waitlist: len(e.waitlist),
+		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlist: len(e.waitlist),
 	}
 }
 
@@ -190,8 +190,8 @@ func (m *Machine) Hold(id holdfast.HoldID) (HoldView, bool) {
 	}, true
 }
 
-// OutcomeOf returns how a hold ended: HoldExpired or HoldReleased. Only recently ended holds are remembered.
-func (m *Machine) OutcomeOf(id holdfast.HoldID) (holdfast.Outcome, bool) {
+// HoldEndReason returns how a hold ended: HoldExpired or HoldReleased. Only recently ended holds are remembered.
+func (m *Machine) HoldEndReason(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	return m.state.endedHolds.Find(id)
 }
 
@@ -201,19 +201,19 @@ func (m *Machine) Order(id holdfast.OrderID) (OrderView, bool) {
 	if slot == 0 || m.state.holds.At(slot).State != holdfast.HoldSold {
 		return OrderView{}, false
 	}
-	return m.state.order(m.state.holds.At(slot).Order), true
+	return m.state.orderView(m.state.holds.At(slot).Order), true
 }
 
-// order returns the order in a slot.
-func (s *state) order(slot uint32) OrderView {
+// orderView returns the order in a slot.
+func (s *state) orderView(slot uint32) OrderView {
 	o := s.orders.At(slot)
 	h := s.holds.At(o.Hold)
-	e, b := s.events[h.Event], s.totalsOf(o)
+	e, b := s.events[h.Event], s.detailsOf(o)
 	v := OrderView{
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(b.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
-		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.Remaining,
-		EventVersion: e.version, Serial: b.Serial,
+		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.RemainingMinor,
+		EventVersion: e.version, Serial: b.TicketVersion,
 	}
 	for index, unit := range v.Seats {
 		if b.RefundedUnits>>index&1 != 0 {
@@ -247,7 +247,7 @@ func (c *StateView) Seats(id holdfast.EventID) (states []byte, revision holdfast
 func (c *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
 	return func(yield func(OrderView) bool) {
 		for slot, o := range c.state.orders.All() {
-			if e := c.state.events[c.state.holds.At(o.Hold).Event]; e.id == id && !yield(c.state.order(slot)) {
+			if e := c.state.events[c.state.holds.At(o.Hold).Event]; e.id == id && !yield(c.state.orderView(slot)) {
 				return
 			}
 		}
@@ -333,7 +333,7 @@ type QueuedEvent struct {
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
 		if e.queueSpec.Enabled && e.spec.Stage != command.StageDraft {
-			all = append(all, QueuedEvent{ID: e.id, Sale: e.sale, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
+			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
 		}
 	}
 	return all
@@ -369,24 +369,24 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 		return v
 	}
 	v.State, v.Paused, v.Message = l.state, l.paused, e.activity.Message
-	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.commitment, l.openedMs, l.frozenMs, l.drawnMs
-	if l.frozen {
-		v.Cohort, v.Chain = l.cohort, l.chain
-		if v.Round = draw.RoundFor(&rules.Beacon, l.frozenMs); v.Round != 0 {
+	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.commitment, l.openedMs, l.cutOffMs, l.drawnMs
+	if l.pastCutOff {
+		v.Cohort, v.Chain = l.drawSize, l.batchChain
+		if v.Round = draw.RoundFor(&rules.Beacon, l.cutOffMs); v.Round != 0 {
 			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
 		}
 	}
-	v.Fallback, v.Seed = l.fallback, l.seed
-	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.joined, uint32(l.batches.Len()), l.calledUpTo, l.tail
-	v.Sessions, v.Browsing, v.Called = l.counts[holdfast.EntryAdmitted], l.idleSessions, l.expectedArrivals(clock, rules.CallMs)
+	v.Fallback, v.Seed = l.drawnWithoutBeacon, l.seed
+	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.entryCount, uint32(l.batches.Len()), l.calledUpTo, l.tail
+	v.Sessions, v.Browsing, v.Called = l.entriesByState[holdfast.EntryAdmitted], l.idleSessions, l.expectedArrivals(clock, rules.CallMs)
 	v.Counts = l.countEntries(v.Called)
 	v.Ceiling, v.Rate = l.activeLimits(&rules)
 	v.Waitlist = uint32(len(e.waitlist))
-	p := &l.history
+	p := &l.admission
 	v.Totals, v.CalledRecently = p.totals, l.recentlyCalled(clock, rules.CallMs)
 	v.Target, v.BusyPermille, v.ProviderPerMinute = p.target, p.busyPermille, p.providerPerMinute
 	v.LimitedBy = p.limitedBy
-	v.ShowPermille, v.UnitsPerHoldMilli, v.PayPermille, v.SessionMeanMs = p.showRate.scale(1000), p.unitsPerOrder.scale(1000), p.payRate.scale(1000), p.sessionMeanMs
+	v.ShowPermille, v.UnitsPerHoldMilli, v.PayPermille, v.SessionMeanMs = p.showUpRate.scale(1000), p.ticketsPerOrder.scale(1000), p.conversionRate.scale(1000), p.sessionMeanMs
 	return v
 }
 
@@ -394,15 +394,15 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 // they may be waiting, have their turn now, or have missed it. The split between these three states is an estimate, but
 // the sum is exact.
 func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStates]uint32) {
-	counts = l.counts
-	known := l.purged
+	counts = l.entriesByState
+	known := l.purgedCount
 	for _, n := range counts {
 		known += n
 	}
-	counts[holdfast.EntryPurged] += l.purged
-	left := l.joined - known
+	counts[holdfast.EntryPurged] += l.purgedCount
+	left := l.entryCount - known
 	called = min(called, left)
-	passed := min(uint32(l.calledUpTo), l.joined)
+	passed := min(uint32(l.calledUpTo), l.entryCount)
 	missed := min(passed-min(passed, known+called), left-called)
 	counts[holdfast.EntryCalled] += called
 	counts[holdfast.EntryNoShow] += missed
@@ -428,8 +428,8 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorV
 		return VisitorView{}, false
 	}
 	b := m.state.buyers.At(slot)
-	v := VisitorView{Buyer: buyer, Number: b.Number, Position: b.Position, Units: b.Tickets, Waitlist: b.Waitlist != 0,
-		Rank: e.waitlistRank(m, b.Waitlist)}
+	v := VisitorView{Buyer: buyer, Number: b.QueueNumber, Position: b.QueuePosition, Units: b.Tickets, Waitlist: b.WaitlistSlot != 0,
+		Rank: e.waitlistRank(m, b.WaitlistSlot)}
 	if queued {
 		var until holdfast.Clock
 		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {

@@ -65,7 +65,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return holdfast.BuyerOverLimit
 	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
-	case b.Waitlist == 0 && len(e.waitlist) == holdfast.WaitlistMax:
+	case b.WaitlistSlot == 0 && len(e.waitlist) == holdfast.WaitlistMax:
 		return holdfast.WaitlistFull
 	}
 
@@ -88,7 +88,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 // would be a way around the waiting room's bot check.
 func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
-	case e != nil && e.sale != holdfast.SaleOpen:
+	case e != nil && e.saleState != holdfast.SaleOpen:
 		return e.saleRefusal()
 	case e != nil && c.WithoutEntry && !e.needsSession:
 		return holdfast.OK
@@ -114,8 +114,8 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		entry.Arrival = m.state.waitlist.At(e.waitlist[len(e.waitlist)-1]).Arrival + 1
 	}
 	switch {
-	case b.Waitlist != 0:
-		r := m.state.waitlist.Edit(b.Waitlist)
+	case b.WaitlistSlot != 0:
+		r := m.state.waitlist.Edit(b.WaitlistSlot)
 		r.Section, r.Tier, r.Count = entry.Section, entry.Tier, entry.Count
 		if !entry.Offer.IsZero() {
 			m.deletePerson(r.Offer)
@@ -128,14 +128,14 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 			// entries rank behind them.
 			e.queue.waitlistArrivals = entry.Arrival
 		}
-		entry.Position, entry.Arrival = b.Position, e.queue.waitlistArrivals
-		if b.EntryState == notInQueue {
+		entry.Position, entry.Arrival = b.QueuePosition, e.queue.waitlistArrivals
+		if b.QueueEntryState == notInQueue {
 			entry.Position = e.queue.tail
 		}
 		e.queue.waitlistArrivals++
 	}
 	at := m.state.waitlist.Add(entry)
-	m.state.buyers.Edit(entry.Buyer).Waitlist = at
+	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = at
 	e.insertWaitlistEntry(m, at)
 	m.markQueueChanged(e)
 }
@@ -147,7 +147,7 @@ func (m *Machine) fillJoinWaitlistResult(c *command.JoinWaitlist, o holdfast.Out
 	}
 	if e := m.event(c.Event); e != nil && e.validProof(&c.Proof) {
 		m.addBuyerToResult(e, c.Key.Buyer(), o)
-		m.fillQueueEntry(e, &c.Proof)
+		m.addQueueEntryToResult(e, &c.Proof)
 	}
 }
 
@@ -162,18 +162,18 @@ func (m *Machine) leaveWaitlist(c *command.LeaveWaitlist) holdfast.Outcome {
 	}
 
 	if slot := m.findBuyer(e, c.Buyer); slot != 0 {
-		m.leaveWaitlistSlot(e, slot)
+		m.removeFromWaitlist(e, slot)
 	}
 	return holdfast.OK
 }
 
-// offerWaitlist offers free units to the waitlist of each event that markOffersDue has flagged.
-func (m *Machine) offerWaitlist() {
-	for _, e := range m.offersDue {
+// makeWaitlistOffers offers free units to the waitlist of each event that markOffersDue has flagged.
+func (m *Machine) makeWaitlistOffers() {
+	for _, e := range m.eventsWithOffersDue {
 		e.offersDue = false
 		m.offerUnits(e)
 	}
-	m.offersDue = m.offersDue[:0]
+	m.eventsWithOffersDue = m.eventsWithOffersDue[:0]
 }
 
 // unmetSelectionsMax bounds the work of one pass through the waitlist: the pass stops after this many distinct seat
@@ -183,7 +183,7 @@ const unmetSelectionsMax = 64
 // offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
 // sale is not open.
 func (m *Machine) offerUnits(e *event) {
-	if e.sale != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != command.ForEveryone {
+	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != command.ForEveryone {
 		return
 	}
 	m.unmetSelections = m.unmetSelections[:0]
@@ -204,14 +204,14 @@ func (m *Machine) offerUnits(e *event) {
 			continue
 		}
 		m.makeOffer(e, r.Buyer, r.Offer)
-		m.leaveWaitlistSlot(e, r.Buyer)
+		m.removeFromWaitlist(e, r.Buyer)
 	}
 }
 
 // makeOffer creates a hold on the seats in m.picker for a buyer on the waitlist. For an emailed offer, id is the hold
 // ID to use; otherwise it is zero, and an ID is generated.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
-	count, prices := uint32(len(m.picker.Units)), m.pricesNow(e)
+	count, prices := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
 	lastsMs := e.queueRules().OfferMs
 	if id.IsZero() {
 		id = m.nextOfferID(e)
@@ -221,7 +221,7 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 			Urgent: true, State: holdfast.EffectPending})
 	}
 	slot := m.addHold(holdRecord{
-		ID: id, Deadline: m.state.clock + fromMs(lastsMs), Amount: e.price(prices, m.picker.Units),
+		ID: id, Deadline: m.state.clock + clockFromMs(lastsMs), Amount: e.totalPrice(prices, m.picker.Units),
 		Buyer: buyerSlot, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
@@ -261,8 +261,8 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	case h.Attempt != 0:
 		return holdfast.HoldInPayment
 	}
-	count := e.tickets(&h)
-	if o := m.checkBuyer(e, buyerSlot, count); o != holdfast.OK {
+	count := e.ticketCount(&h)
+	if o := m.checkMayHold(e, buyerSlot, count); o != holdfast.OK {
 		return o
 	}
 
@@ -271,7 +271,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	}
 	m.unlinkHold(slot)
 	m.state.buyers.Edit(h.Buyer).Tickets -= count
-	if m.state.buyers.At(h.Buyer).EntryState != notInQueue {
+	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
 		m.updateEntryAfterHold(&h, holdfast.HoldReleased)
 	}
 	m.state.holds.Edit(slot).Buyer = buyerSlot
@@ -283,11 +283,11 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 // nextOfferID generates the hold ID for an offer that is not emailed. Each phase's queue numbers its offers from 1, so
 // since rules version 3 the ID also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
-	e.queue.offers++
+	e.queue.offerCount++
 	if m.rulesVersion < 3 {
-		return offerID(e.id, e.queue.offers)
+		return offerID(e.id, e.queue.offerCount)
 	}
-	return offerID(e.id, uint64(e.phase)<<40|e.queue.offers)
+	return offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
 }
 
 // offerID returns the hold ID of a waitlist offer. Ordinary hold IDs are command IDs, which begin with an expiry time.

@@ -152,7 +152,7 @@ func (g *group) applyZoneData(now time.Duration) {
 	g.tasks.nextZoneCheck = now + time.Minute
 	var events []fsm.EventView
 	var clock holdfast.Clock
-	if _, err := g.applier.view(func(m machine) { events, clock = m.(salesMachine).Descriptions(), m.Clock() }); err != nil {
+	if _, err := g.applier.view(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
 		return
 	}
 	for _, e := range events {

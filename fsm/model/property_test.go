@@ -392,7 +392,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	}
 	for id, endReason := range d.model.endReasons {
 		_, there := m.Hold(id)
-		got, ok := m.OutcomeOf(id)
+		got, ok := m.HoldEndReason(id)
 		if there || !ok || got != endReason {
 			t.Fatalf("%s: hold found: %v; outcome found: %v, %s; the model has %s", id, there, ok, got.String(), endReason.String())
 		}

@@ -53,7 +53,7 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, error) {
 	h, ok := m.Hold(id)
 	if !ok {
-		if over, ok := m.OutcomeOf(id); ok {
+		if over, ok := m.HoldEndReason(id); ok {
 			return &api.Hold{Id: id[:], Over: uint32(over)}, nil
 		}
 		return nil, notFound("hold", id)
