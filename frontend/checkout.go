@@ -51,19 +51,19 @@ type paymentStatusResponse struct {
 const paymentPollInterval = 1500 * time.Millisecond
 
 // buyer validates the fields of the request, and returns them as a checkout.Buyer.
-func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.Buyer, error) {
+func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
 	address, err := parseAddress(in.Mail)
 	switch {
 	case err != nil:
-		return checkout.Buyer{}, err
+		return checkout.BuyerDetails{}, err
 	case strings.TrimSpace(in.Name) == "" || len(in.Name) > 200:
-		return checkout.Buyer{}, apierror.Invalid("name", "%s", locale.Message("a name of 1 to 200 bytes"))
+		return checkout.BuyerDetails{}, apierror.Invalid("name", "%s", locale.Message("a name of 1 to 200 bytes"))
 	case in.Method != "" && in.Method != "card":
-		return checkout.Buyer{}, apierror.Invalid("method", "only card is supported")
+		return checkout.BuyerDetails{}, apierror.Invalid("method", "only card is supported")
 	case len(in.Promo) > 64:
-		return checkout.Buyer{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
+		return checkout.BuyerDetails{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
 	}
-	return checkout.Buyer{Mail: address, Name: in.Name, Promo: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
+	return checkout.BuyerDetails{Mail: address, Name: in.Name, PromoCode: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
 }
 
 func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
@@ -82,16 +82,16 @@ func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
 }
 
 // beginPayment begins the payment for a hold, and counts it under the limits for wrong codes and failed payments.
-func (s *Server) beginPayment(r *request, ref client.HoldRef, in *checkoutRequest) (checkout.Payment, error) {
+func (s *Server) beginPayment(r *request, ref client.HoldRef, in *checkoutRequest) (checkout.BeginResult, error) {
 	details, err := in.buyer(s.locale(r))
 	if err != nil {
-		return checkout.Payment{}, err
+		return checkout.BeginResult{}, err
 	}
-	done, err := s.tryCode(r, details.Promo)
+	done, err := s.tryCode(r, details.PromoCode)
 	if err != nil {
-		return checkout.Payment{}, err
+		return checkout.BeginResult{}, err
 	}
-	details.PromoAccepted = func() { done(false) }
+	details.OnPromoAccepted = func() { done(false) }
 	p, err := s.checkout.Begin(r.Context(), r.event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
 	done(checkout.IsPromoError(err))
 	if err == nil {
@@ -101,12 +101,12 @@ func (s *Server) beginPayment(r *request, ref client.HoldRef, in *checkoutReques
 }
 
 // checkoutResponse builds the API response for a payment. linkToken is the access token for the order's URL.
-func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.Payment, linkToken string) checkoutResponse {
+func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.BeginResult, linkToken string) checkoutResponse {
 	if p.Order != nil {
 		return checkoutResponse{Quote: p.Quote, Order: orderName(event.Ref.ID, p.Order.ID), URL: s.orderURL(event.Ref.ID, p.Order.ID, linkToken)}
 	}
-	provider, currency := s.cfg.Payments.Provider(), p.Quote.Total.Currency
-	return checkoutResponse{PaymentMethods: provider.Methods.Types(currency, provider.Methods.Capture(currency)),
+	provider, currency := s.cfg.Payments.ProviderInfo(), p.Quote.Total.Currency
+	return checkoutResponse{PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
 		Quote: p.Quote, Attempt: uint32(p.Hold.Attempt), ClientSecret: p.ClientSecret, RemainingMs: s.timeUntil(p.Expires).Milliseconds(),
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode}
 }
@@ -132,8 +132,8 @@ func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkT
 		out = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}
 	case status.State == checkout.PaymentFailed:
 		out.State, out.Message, out.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
-	case status.Declined != "":
-		out.State, out.Message, out.NextPollMs = "declined", declinedText(s.locale(r), status.Declined), 0
+	case status.DeclineCode != "":
+		out.State, out.Message, out.NextPollMs = "declined", declinedText(s.locale(r), status.DeclineCode), 0
 	}
 	return out
 }
@@ -168,7 +168,7 @@ func (s *Server) payAgain(r *request, order client.Order) error {
 }
 
 func (s *Server) getRepaymentStatus(r *request, order client.Order) error {
-	status, expires, err := s.checkout.RepaidStatus(r.Context(), r.event, order)
+	status, expires, err := s.checkout.PayAgainStatus(r.Context(), r.event, order)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (s *Server) webhook(r *request) error {
 	if err != nil {
 		return apierror.Invalid("body", "it cannot be read")
 	}
-	if err := s.cfg.Payments.Webhook(r.Context(), body, r.Header.Get("Stripe-Signature")); err != nil {
+	if err := s.cfg.Payments.HandleWebhook(r.Context(), body, r.Header.Get("Stripe-Signature")); err != nil {
 		if _, known := errors.AsType[*holdfast.Error](err); !known {
 			s.log.Warn("a webhook of the payment provider was refused", "err", err)
 		}
@@ -197,7 +197,7 @@ func (s *Server) webhook(r *request) error {
 
 // serveSettlement handles payment requests from frontends that do not have the payment provider's secret key.
 func (s *Server) serveSettlement(r *request) error {
-	out, err := checkout.HandleSettlementRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
+	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())
 		if err != nil {
 			return client.EventRef{}, err

@@ -96,14 +96,14 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The payment in progress has a different amount, for example because of a promotion code. Show that amount.
-		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.FixedQuote(h).LineItems)
+		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.SingleLineQuote(h).LineItems)
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
 			// The attempt already has a payment, so Begin returns it instead of creating one.
-			v.Pay.ClientSecret, err = s.cfg.Payments.Begin(ctx, s.checkout.Attempt(p.event, h))
-			if errors.Is(err, checkout.ErrAttemptOver) {
+			v.Pay.ClientSecret, err = s.cfg.Payments.Create(ctx, s.checkout.CurrentAttempt(p.event, h))
+			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The attempt has failed. Show the details form again, so that the buyer can start a new one.
 				v.State, v.Total, v.LineItems = page.CheckoutDetails, quote.Total, p.lineItems(quote.LineItems)
 			} else if err != nil {
@@ -210,7 +210,7 @@ func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
 	values := map[string]string{}
 	for q, seat := range checkout.Questions(p.view.Event, units) {
 		key := checkout.AnswerKey(q.Name, seat)
-		values[key] = p.PostFormValue(checkout.AnswerField + key)
+		values[key] = p.PostFormValue(checkout.AnswerFieldPrefix + key)
 	}
 	return values
 }
@@ -225,7 +225,7 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 			}
 			groups = append(groups, group)
 		}
-		field, group := checkout.AnswerField+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
+		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
 		group.Questions = append(group.Questions, page.Question{Field: field, Label: q.Label, URL: q.URL, Choices: q.Choices,
 			Consent: q.Kind == command.AskConsent, Required: q.Required, Value: p.PostFormValue(field), Error: v.Errors[field]})
 	}
@@ -249,13 +249,13 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	return bySeat
 }
 
-func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutRequest) (checkout.Payment, error) {
+func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutRequest) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.request); err != nil {
-		return checkout.Payment{}, err
+		return checkout.BeginResult{}, err
 	}
 	ref, err := s.holdRef(p.request, h.ID)
 	if err != nil {
-		return checkout.Payment{}, err
+		return checkout.BeginResult{}, err
 	}
 	return s.beginPayment(p.request, ref, in)
 }
@@ -284,17 +284,17 @@ func (s *Server) payAgainForm(r *request, order client.Order) error {
 func (s *Server) payAgainPage(r *request, order client.Order) error {
 	token := s.linkToken(r, order)
 	orderPath := orderPath(r.event.Ref.ID, order.ID, token)
-	h, err := s.checkout.UnpaidHold(r.Context(), r.event, order)
+	h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order)
 	if err != nil {
 		return r.seeOther(orderPath)
 	}
-	status, expires, statusErr := s.checkout.RepaidStatus(r.Context(), r.event, order)
+	status, expires, statusErr := s.checkout.PayAgainStatus(r.Context(), r.event, order)
 	s.paymentChecked(h.ID, status)
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		return r.seeOther(orderPath)
 	}
 	pay := s.payView(s.cfg.PublicURL+payAgainPath(r.event.Ref.ID, order.ID, token), h.Amount.Currency)
-	if pay.ClientSecret, err = s.cfg.Payments.Begin(r.Context(), s.checkout.RepaymentAttempt(r.event, h)); err != nil {
+	if pay.ClientSecret, err = s.cfg.Payments.Create(r.Context(), s.checkout.PayAgainAttempt(r.event, h)); err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
 	}
@@ -304,17 +304,17 @@ func (s *Server) payAgainPage(r *request, order client.Order) error {
 	}
 	p.policy.Pay = pay
 	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
-		LineItems: p.lineItems(checkout.FixedQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
+		LineItems: p.lineItems(checkout.SingleLineQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
 // payView returns what a page needs to know about the payment provider.
 func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay {
-	provider := s.cfg.Payments.Provider()
-	capture := provider.Methods.Capture(currency)
-	pay := page.Pay{FormMethods: provider.Methods.Types(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
+	provider := s.cfg.Payments.ProviderInfo()
+	capture := provider.Methods.CaptureMethod(currency)
+	pay := page.Pay{FormMethods: provider.Methods.Usable(currency, capture), AtOnce: capture == holdfast.CaptureAutomatic,
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode, SandboxURL: provider.SandboxURL, ReturnURL: returnURL}
-	pay.Slow = payment.Methods(pay.FormMethods).Slow() != ""
+	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
 	for _, card := range provider.TestCards {
 		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})
 	}

@@ -331,7 +331,7 @@ func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
 
 func (s *Server) holdResponse(event *eventcache.Event, hold client.Hold) holdResponse {
 	v := event.Summary(s.now())
-	remaining := checkout.Remaining(hold)
+	remaining := checkout.TimeLeft(hold)
 	return holdResponse{ID: holdName(event.Ref.ID, hold.ID), Event: event.Ref.Name, State: hold.State.String(), Seats: seatResponses(&v, hold.Seats, v.Event.SeatPrices(&hold)),
 		Amount:      checkout.Total(v.Event, &hold),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
@@ -384,7 +384,7 @@ func (s *Server) withHold(next func(*request, client.HoldRef) error) handler {
 }
 
 func (s *Server) getHold(r *request, ref client.HoldRef) error {
-	hold, err := s.checkout.OwnHold(r.Context(), ref.Event, ref.Buyer, ref.Hold)
+	hold, err := s.checkout.HoldOfBuyer(r.Context(), ref.Event, ref.Buyer, ref.Hold)
 	if err != nil {
 		return err
 	}

@@ -34,11 +34,11 @@ func New(cfg Config) (*Server, error) {
 	}
 	outside := newExternalServices(int64(cfg.Limits.InFlightMax))
 	if cfg.Payments != nil {
-		bounded := checkout.Bound(cfg.Payments, outside.callsMax)
+		bounded := checkout.LimitConcurrency(cfg.Payments, outside.callsMax)
 		cfg.Payments, outside.payments, outside.webhooks = bounded, bounded.Buyers, bounded.Webhooks
 	}
 	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mailQueue: make(chan email, mailQueueMax), serveResult: make(chan error, 1),
-		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Persons: cfg.Persons, Now: cfg.Now}}
+		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now}}
 	var err error
 	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(s.events.EvictIdle)
 	orders := 0.0
 	if s.cfg.Payments != nil {
-		orders = s.cfg.Payments.Provider().OrdersPerSecond
+		orders = s.cfg.Payments.ProviderInfo().OrdersPerSecond
 	}
 	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
 	s.wg.Go(s.runOrderSearches)

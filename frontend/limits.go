@@ -129,7 +129,7 @@ func (s *Server) limitPayments(r *request) error {
 
 // paymentBegun registers a new payment with the failed-payment limit (see limitPayments). It counts as a failure unless
 // it later succeeds. again is true for the payment of an unpaid order.
-func (s *Server) paymentBegun(r *request, p *checkout.Payment, again bool) {
+func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 	if p.Order != nil {
 		s.paymentEnded(p.Hold.ID, p.Order)
 		return
@@ -172,7 +172,7 @@ func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatu
 		if buyer, paid := s.holds.Sold(id); paid {
 			s.wrongCodes.Credit(buyer, creditTokens)
 		}
-	case status.State == checkout.PaymentFailed, status.Declined != "":
+	case status.State == checkout.PaymentFailed, status.DeclineCode != "":
 		s.holds.Declined(id)
 	}
 }

@@ -165,7 +165,7 @@ func (s *Server) mailOrderLinks(q orderSearch) error {
 	}
 	var links []string
 	for _, e := range events {
-		contact := s.checkout.Contact(e.ID, q.address)
+		contact := s.checkout.ContactID(e.ID, q.address)
 		if contact == (holdfast.ContactID{}) {
 			continue // a zero contact would match all orders without an address
 		}

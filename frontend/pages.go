@@ -167,7 +167,7 @@ func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
 }
 
 func (p *pageRequest) holdView(h client.Hold) *page.Hold {
-	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: checkout.Total(p.view.Event, &h), RemainingMs: checkout.Remaining(h).Milliseconds()}
+	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: checkout.Total(p.view.Event, &h), RemainingMs: checkout.TimeLeft(h).Milliseconds()}
 }
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
@@ -178,7 +178,7 @@ func (p *pageRequest) openHold() (client.Hold, bool) {
 		return client.Hold{}, false
 	}
 	open := func(id holdfast.HoldID) (client.Hold, bool) {
-		h, err := p.s.checkout.OwnHold(p.Context(), p.event.Ref, key.Buyer(), id)
+		h, err := p.s.checkout.HoldOfBuyer(p.Context(), p.event.Ref, key.Buyer(), id)
 		return h, err == nil && h.State != holdfast.HoldSold
 	}
 	if id, ok := p.lastHold(); ok {

@@ -58,7 +58,7 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	who := checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}
 	first := b.checkout(s, h, who)
 	intent, _, _ := strings.Cut(first.ClientSecret, "_secret_")
-	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.Arguments{}))
+	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.ActArguments{}))
 	b.confirm(s, h).wantPayment("failed")
 	b.get(s, "/e/evening/checkout").want(200).wantText(`name="mail"`)
 	second := b.checkout(s, h, who)
@@ -81,7 +81,7 @@ func TestRepeatedRequestToPayAgainBeginsNoAttempt(t *testing.T) {
 	pay("first").want(200)
 	pay("second").want(200).into(&c)
 	intent, _, _ := strings.Cut(c.ClientSecret, "_secret_")
-	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.Arguments{}))
+	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.ActArguments{}))
 	for _, key := range []string{"first", "second"} {
 		if a := pay(key); a.code() != "payment_over" {
 			t.Errorf("the %s request was repeated, and got %s", key, a.body)

@@ -29,7 +29,7 @@ type bank struct {
 	g        *testCluster
 	methods  payment.Methods                       // the payment methods that buyers are offered
 	pay      func(clientSecret, method string) int // pays like the buyer's browser
-	shared   *checkout.Settlement                  // see settlement
+	shared   *checkout.DirectPayments              // see settlement
 }
 
 func newBank(g *testCluster) *bank {
@@ -40,7 +40,7 @@ func newBank(g *testCluster) *bank {
 	must(g.t, err)
 	g.t.Cleanup(func() { server.Close() })
 	secret, publishable := server.Keys()
-	p, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: server.Transport(), WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")}})
+	p, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: server.Transport(), WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")}})
 	must(g.t, err)
 	b := &bank{Server: server, provider: p, g: g}
 	b.pay = func(clientSecret, method string) int {
@@ -57,19 +57,19 @@ func newBank(g *testCluster) *bank {
 }
 
 // settlement returns the bank's checkout.Settlement. The first call starts its settlement worker.
-func (b *bank) settlement() *checkout.Settlement {
+func (b *bank) settlement() *checkout.DirectPayments {
 	b.g.t.Helper()
 	if b.shared != nil {
 		return b.shared
 	}
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), EffectsAtOnce: 4})
+	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4})
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })
 	b.g.t.Cleanup(func() { cancel(); running.Wait(); w.Close() })
-	b.shared = checkout.NewSettlement(c, b.provider, w, checkout.Provider{Name: "sandbox", PublishableKey: "pk_test_x",
+	b.shared = checkout.NewDirectPayments(c, b.provider, w, checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
 		SandboxURL: "http://bank", Methods: b.methods})
 	return b.shared
 }
@@ -85,9 +85,9 @@ func newPaidShop(t *testing.T, spec command.EventSpec, change ...func(*Config)) 
 }
 
 // serveEdge starts a frontend without the provider's key, which forwards payments to the given frontends.
-func (g *testCluster) serveEdge(provider checkout.Provider, addresses ...string) *testFrontend {
+func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...string) *testFrontend {
 	g.t.Helper()
-	edge, err := checkout.NewSettlementClient(testSecrets.SettlementKeys, addresses, provider)
+	edge, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, addresses, provider)
 	must(g.t, err)
 	edge.Now = g.clock.now
 	return g.serve(func(c *Config) { c.Payments = edge })
@@ -152,7 +152,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
 	money.methods = payment.Methods{"card", "ideal"}
-	s := g.serveEdge(money.settlement().Provider(), g.serve(money.payments).base)
+	s := g.serveEdge(money.settlement().ProviderInfo(), g.serve(money.payments).base)
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	c := b.checkout(s, h, annsDetails)
@@ -160,14 +160,14 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
-	if terms, _ := money.Intent(payment.Ref(id)); terms.CaptureMethod != "automatic" || !slices.Equal(terms.Methods, money.methods) {
+	if terms, _ := money.IntentSettings(payment.Ref(id)); terms.CaptureMethod != "automatic" || !slices.Equal(terms.Methods, money.methods) {
 		t.Fatalf("the payment is %+v", terms)
 	}
 	if status := money.pay(c.ClientSecret, "pm_sandbox_ideal"); status != 200 {
 		t.Fatalf("status %d", status)
 	}
 	b.confirm(s, h).wantPayment("pending") // the buyer has not confirmed at the bank yet
-	must(t, money.Act(payment.Ref(id), sandbox.ActAuthenticate, sandbox.Arguments{}))
+	must(t, money.Act(payment.Ref(id), sandbox.ActAuthenticate, sandbox.ActArguments{}))
 	k := b.confirm(s, h).wantPayment("sold")
 	var o orderResponse
 	if b.api(s, "GET", "/api/v1/orders/"+k.Order, nil).want(200).into(&o); o.State != "paid" {
@@ -178,7 +178,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 // A live publishable key must not be combined with a test secret key: buyers would enter real cards for test payments.
 func TestKeysOfTwoModesAreRefused(t *testing.T) {
 	settles, money := newPaidShop(t, pricedSpec())
-	s := settles.g.serveEdge(checkout.Provider{Name: "stripe", PublishableKey: "pk_live_1"}, settles.base)
+	s := settles.g.serveEdge(checkout.ProviderInfo{Name: "stripe", PublishableKey: "pk_live_1"}, settles.base)
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(1))
 	b.requestCheckout(s, h, annsDetails).wantError(503, checkout.ErrUnavailable.Code)
@@ -297,14 +297,14 @@ type slow struct {
 	clock *testClock
 }
 
-func (s slow) Begin(ctx context.Context, p checkout.Attempt) (string, error) {
+func (s slow) Create(ctx context.Context, p checkout.Attempt) (string, error) {
 	s.clock.advance(4 * time.Second)
-	return s.Payments.Begin(ctx, p)
+	return s.Payments.Create(ctx, p)
 }
 
-func (s slow) Check(ctx context.Context, a checkout.Attempt) (checkout.PaymentStatus, error) {
+func (s slow) CheckStatus(ctx context.Context, a checkout.Attempt) (checkout.PaymentStatus, error) {
 	s.clock.advance(4 * time.Second)
-	return s.Payments.Check(ctx, a)
+	return s.Payments.CheckStatus(ctx, a)
 }
 
 // Time spent waiting for the provider is subtracted from the countdown on the page.

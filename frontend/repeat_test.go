@@ -47,9 +47,11 @@ type repeatWorld struct {
 // only requests change the shard.
 type unpaidPayments struct{ checkout.Payments }
 
-func (unpaidPayments) Provider() checkout.Provider { return checkout.Provider{Name: "sandbox"} }
+func (unpaidPayments) ProviderInfo() checkout.ProviderInfo {
+	return checkout.ProviderInfo{Name: "sandbox"}
+}
 
-func (unpaidPayments) Begin(context.Context, checkout.Attempt) (string, error) { return "secret", nil }
+func (unpaidPayments) Create(context.Context, checkout.Attempt) (string, error) { return "secret", nil }
 
 func newRepeatWorld(t *testing.T) *repeatWorld {
 	spec := pricedSpec()

@@ -17,7 +17,7 @@ import (
 // (a settlement frontend). If that one is down, it tries another. Buyers see the same errors as without forwarding.
 func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	settles, money := newPaidShop(t, pricedSpec())
-	s := settles.g.serveEdge(money.settlement().Provider(), "http://127.0.0.1:1", settles.base)
+	s := settles.g.serveEdge(money.settlement().ProviderInfo(), "http://127.0.0.1:1", settles.base)
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	must(t, money.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable}))
@@ -42,24 +42,24 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	settles, _ := newPaidShop(t, pricedSpec())
 	g := settles.g
-	clientOf := func(key func() mac.Keys, address string, ahead time.Duration) *checkout.SettlementClient {
-		c, err := checkout.NewSettlementClient(key, []string{address}, checkout.Provider{})
+	clientOf := func(key func() mac.Keys, address string, ahead time.Duration) *checkout.ForwardedPayments {
+		c, err := checkout.NewForwardedPayments(key, []string{address}, checkout.ProviderInfo{})
 		must(t, err)
 		c.Now = func() time.Time { return g.clock.now().Add(ahead) }
 		return c
 	}
-	begin := func(c *checkout.SettlementClient) error {
-		_, err := c.Begin(t.Context(), checkout.Attempt{Event: g.event, Hold: holdfast.HoldID{1}, Number: 1, Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, Since: time.Now()})
+	begin := func(c *checkout.ForwardedPayments) error {
+		_, err := c.Create(t.Context(), checkout.Attempt{Event: g.event, Hold: holdfast.HoldID{1}, Number: 1, Amount: holdfast.Money{AmountMinor: 100, Currency: "eur"}, EarliestStart: time.Now()})
 		return err
 	}
 	key := testSecrets.SettlementKeys
 	if err := begin(clientOf(key, settles.base, 0)); err == nil || errors.Is(err, checkout.ErrNotSigned) || errors.Is(err, checkout.ErrUnavailable) {
 		t.Errorf("a request for an unknown hold: %v", err)
 	}
-	for what, c := range map[string]*checkout.SettlementClient{
+	for what, c := range map[string]*checkout.ForwardedPayments{
 		"another secret":       clientOf(NewSecrets(secretfile.Secret{4}).SettlementKeys, settles.base, 0),
-		"a clock that is slow": clientOf(key, settles.base, -2*checkout.SignatureLife),
-		"a clock that is fast": clientOf(key, settles.base, 2*checkout.SignatureLife),
+		"a clock that is slow": clientOf(key, settles.base, -2*checkout.SignatureAgeMax),
+		"a clock that is fast": clientOf(key, settles.base, 2*checkout.SignatureAgeMax),
 	} {
 		if err := begin(c); !errors.Is(err, checkout.ErrUnavailable) {
 			t.Errorf("%s: %v", what, err)
@@ -67,7 +67,7 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	}
 	newBrowser(t).do("POST", settles.base+checkout.SettlementPath+"begin", struct{}{}).want(401) // no signature
 	middle := g.serve(func(c *Config) { c.Payments = clientOf(key, settles.base, 0) })
-	if err := clientOf(key, middle.base, 0).Webhook(t.Context(), []byte("{}"), ""); !errors.Is(err, checkout.ErrUnavailable) {
+	if err := clientOf(key, middle.base, 0).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(err, checkout.ErrUnavailable) {
 		t.Errorf("a frontend without the provider's key handled a payment for another: %v", err)
 	}
 }

@@ -307,7 +307,7 @@ func (s *Server) orderPage(r *request, order client.Order) error {
 	if v.State == page.OrderCapturing {
 		v.Refresh = 3
 	}
-	if h, err := s.checkout.UnpaidHold(r.Context(), r.event, order); err == nil {
+	if h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order); err == nil {
 		v.PayAgain, v.PayAgainRemainingMs = &page.Link{Text: p.locale.Text("Pay again"), URL: payAgainPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))}, h.Remaining.Milliseconds()
 	}
 	v.Return, v.ReturnUntil = p.returnForm(order)

@@ -32,12 +32,12 @@ func TestCheckoutIsShort(t *testing.T) {
 		})))
 	money := newBank(g)
 	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
-		Step: func(_ context.Context, step string) error { count(step); return nil }})
+		CrashPoint: func(_ context.Context, step string) error { count(step); return nil }})
 	must(t, err)
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
 		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), c)
-		cfg.Payments = checkout.NewSettlement(c, money.provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: "pk_test_x"})
+		cfg.Payments = checkout.NewDirectPayments(c, money.provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x"})
 	})
 	// Delay the webhooks until the buyer's own requests have completed the sale.
 	sold := make(chan struct{})

@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// Class is the priority class of a call to the payment provider. Lower numbers are served first, but every class is
+// PriorityClass is the priority class of a call to the payment provider. Lower numbers are served first, but every class is
 // guaranteed a small share of the provider's rate limit.
-type Class uint8
+type PriorityClass uint8
 
 // The priority classes.
 const (
-	PriorityCreate     Class = 0 // create a payment: a buyer is waiting to pay
-	PriorityFetch      Class = 1 // read a payment's state: seats stay held until it is known
-	PriorityUrgentVoid Class = 2 // cancel a payment that may have succeeded: seats stay held until that is known
-	PriorityCapture    Class = 3 // capture an authorised payment before it expires
-	PriorityVoid       Class = 4
-	PriorityRefund     Class = 5
-	PriorityReconcile  Class = 6 // list payments for reconciliation
+	PriorityCreate     PriorityClass = 0 // create a payment: a buyer is waiting to pay
+	PriorityFetch      PriorityClass = 1 // read a payment's state: seats stay held until it is known
+	PriorityUrgentVoid PriorityClass = 2 // cancel a payment that may have succeeded: seats stay held until that is known
+	PriorityCapture    PriorityClass = 3 // capture an authorised payment before it expires
+	PriorityVoid       PriorityClass = 4
+	PriorityRefund     PriorityClass = 5
+	PriorityReconcile  PriorityClass = 6 // list payments for reconciliation
 )
 
-// Classes is the number of classes.
-const Classes = 7
+// NumPriorityClasses is the number of classes.
+const NumPriorityClasses = 7
 
-var classNames = [Classes]string{"create", "fetch", "cancel", "capture", "void", "refund", "reconcile"}
+var classNames = [NumPriorityClasses]string{"create", "fetch", "cancel", "capture", "void", "refund", "reconcile"}
 
-func (c Class) String() string { return classNames[c] }
+func (c PriorityClass) String() string { return classNames[c] }
 
-// cost is the number of HTTP reads and writes that one successful operation of each class needs. A refund counts a read
+// requestsPerCall is the number of HTTP reads and writes that one successful operation of each class needs. A refund counts a read
 // too, because it may first have to list the payment's earlier refunds.
-var cost = [Classes]struct{ reads, writes uint64 }{
+var requestsPerCall = [NumPriorityClasses]struct{ reads, writes uint64 }{
 	PriorityCreate: {0, 1}, PriorityFetch: {1, 0}, PriorityUrgentVoid: {0, 1}, PriorityCapture: {0, 1}, PriorityVoid: {0, 1}, PriorityRefund: {1, 1}, PriorityReconcile: {1, 0},
 }
 
-// Limits is the request rate that a provider account allows. Zero fields take their default.
-type Limits struct {
+// RateLimits is the request rate that a provider account allows. Zero fields take their default.
+type RateLimits struct {
 	// ReadsPerSecond and WritesPerSecond default to 80 each. Stripe allows 100; the remaining 20 are left for requests
 	// caused by retries, webhooks and the dashboard.
 	ReadsPerSecond, WritesPerSecond uint32
@@ -50,19 +50,19 @@ const (
 
 // OrdersPerSecond returns how many orders per second the limits allow. Zero fields count as zero, not as their
 // defaults.
-func (l Limits) OrdersPerSecond() float64 {
+func (l RateLimits) OrdersPerSecond() float64 {
 	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
 }
 
 // Permits holds a number of provider calls for each Class, as requested from or granted by a RateBudget.
-type Permits [Classes]uint32
+type Permits [NumPriorityClasses]uint32
 
 const (
-	micro           = 1_000_000 // one request; the budget counts in millionths of a request
-	unlimited       = limitMax * 60
-	refillMax       = time.Minute
-	limitMax        = 100_000 // cap on requests per second; far above real limits, it prevents overflow
-	reservedDivisor = 50      // 1/50 of the rate is reserved for each class, so that none starves
+	tokensPerRequest     = 1_000_000 // one request; the budget counts in millionths of a request
+	unlimitedCalls       = requestsPerSecondMax * 60
+	refillMax            = time.Minute
+	requestsPerSecondMax = 100_000 // cap on requests per second; far above real limits, it prevents overflow
+	reservedDivisor      = 50      // 1/50 of the rate is reserved for each class, so that none starves
 )
 
 // RateBudget is a token bucket that divides the payment provider's rate limit among the priority classes. The limit
@@ -73,36 +73,36 @@ const (
 //
 // RateBudget has no clock: call Refill as time passes. It is not safe for concurrent use.
 type RateBudget struct {
-	reads, writes pool
+	reads, writes bucket
 }
 
-// pool is the token bucket for either reads or writes. Its balances are in millionths of a request.
-type pool struct {
-	rate   uint64          // requests per second
-	max    uint64          // cap on the shared balance
-	ownMax uint64          // cap on each class's reserved balance
-	common uint64          // balance shared by all classes
-	own    [Classes]uint64 // reserved for each class
-	uses   [Classes]bool   // classes with a reserved share in this pool
+// bucket is the token bucket for either reads or writes. Its balances are in millionths of a request.
+type bucket struct {
+	requestsPerSecond uint64                     // requests per second
+	sharedMax         uint64                     // cap on the shared balance
+	reservedMax       uint64                     // cap on each class's reserved balance
+	shared            uint64                     // balance shared by all classes
+	reserved          [NumPriorityClasses]uint64 // reserved for each class
+	hasReserve        [NumPriorityClasses]bool   // classes with a reserved share in this pool
 }
 
 // NewRateBudget returns a budget that starts with l.Burst worth of requests available.
-func NewRateBudget(l Limits) *RateBudget {
+func NewRateBudget(l RateLimits) *RateBudget {
 	if l.Burst <= 0 {
 		l.Burst = time.Second
 	}
 	l.Burst = min(l.Burst, refillMax)
-	b := &RateBudget{reads: newPool(l.ReadsPerSecond, l.Burst), writes: newPool(l.WritesPerSecond, l.Burst)}
-	for c := range Class(Classes) {
-		b.reads.uses[c], b.writes.uses[c] = cost[c].reads > 0, cost[c].writes > 0
+	b := &RateBudget{reads: newBucket(l.ReadsPerSecond, l.Burst), writes: newBucket(l.WritesPerSecond, l.Burst)}
+	for c := range PriorityClass(NumPriorityClasses) {
+		b.reads.hasReserve[c], b.writes.hasReserve[c] = requestsPerCall[c].reads > 0, requestsPerCall[c].writes > 0
 	}
 	return b
 }
 
-func newPool(perSecond uint32, burst time.Duration) pool {
-	rate := min(uint64(cmp.Or(perSecond, 80)), limitMax)
-	full := max(rate*uint64(burst/time.Microsecond), micro)
-	return pool{rate: rate, max: full, common: full, ownMax: max(rate*micro/reservedDivisor, micro)}
+func newBucket(perSecond uint32, burst time.Duration) bucket {
+	rate := min(uint64(cmp.Or(perSecond, 80)), requestsPerSecondMax)
+	full := max(rate*uint64(burst/time.Microsecond), tokensPerRequest)
+	return bucket{requestsPerSecond: rate, sharedMax: full, shared: full, reservedMax: max(rate*tokensPerRequest/reservedDivisor, tokensPerRequest)}
 }
 
 // Refill credits the budget for the elapsed time d, which is capped at one minute.
@@ -114,39 +114,39 @@ func (b *RateBudget) Refill(d time.Duration) {
 
 // refill credits the pool for the given number of microseconds. It fills each class's reserve first; the rest goes to
 // the shared balance.
-func (p *pool) refill(us uint64) {
-	flow := p.rate * us
+func (p *bucket) refill(us uint64) {
+	flow := p.requestsPerSecond * us
 	share := flow / reservedDivisor
-	for c, uses := range p.uses {
+	for c, uses := range p.hasReserve {
 		if uses {
-			took := min(share, p.ownMax-p.own[c])
-			p.own[c] += took
+			took := min(share, p.reservedMax-p.reserved[c])
+			p.reserved[c] += took
 			flow -= took
 		}
 	}
-	p.common = min(p.common+flow, p.max)
+	p.shared = min(p.shared+flow, p.sharedMax)
 }
 
-func (p *pool) affords(c Class, cost uint64) uint64 {
+func (p *bucket) affordableCalls(c PriorityClass, cost uint64) uint64 {
 	if cost == 0 {
-		return unlimited
+		return unlimitedCalls
 	}
-	return (p.own[c] + p.common) / (cost * micro)
+	return (p.reserved[c] + p.shared) / (cost * tokensPerRequest)
 }
 
-func (p *pool) take(c Class, tokens uint64) {
-	own := min(tokens, p.own[c])
-	p.own[c] -= own
-	p.common -= tokens - own
+func (p *bucket) take(c PriorityClass, tokens uint64) {
+	own := min(tokens, p.reserved[c])
+	p.reserved[c] -= own
+	p.shared -= tokens - own
 }
 
 // Grant returns how many of the wanted calls may start now, and deducts them from the budget. It serves the classes in
 // priority order.
 func (b *RateBudget) Grant(want Permits) (granted Permits) {
-	for c := range Class(Classes) {
-		n := min(uint64(want[c]), b.reads.affords(c, cost[c].reads), b.writes.affords(c, cost[c].writes))
-		b.reads.take(c, n*cost[c].reads*micro)
-		b.writes.take(c, n*cost[c].writes*micro)
+	for c := range PriorityClass(NumPriorityClasses) {
+		n := min(uint64(want[c]), b.reads.affordableCalls(c, requestsPerCall[c].reads), b.writes.affordableCalls(c, requestsPerCall[c].writes))
+		b.reads.take(c, n*requestsPerCall[c].reads*tokensPerRequest)
+		b.writes.take(c, n*requestsPerCall[c].writes*tokensPerRequest)
 		granted[c] = uint32(n)
 	}
 	return granted
@@ -154,16 +154,16 @@ func (b *RateBudget) Grant(want Permits) (granted Permits) {
 
 // GiveBack puts permits that were granted but not used back into the budget.
 func (b *RateBudget) GiveBack(permits Permits) {
-	for c := range Class(Classes) {
-		n := uint64(min(permits[c], limitMax))
-		b.reads.common = min(b.reads.common+n*cost[c].reads*micro, b.reads.max)
-		b.writes.common = min(b.writes.common+n*cost[c].writes*micro, b.writes.max)
+	for c := range PriorityClass(NumPriorityClasses) {
+		n := uint64(min(permits[c], requestsPerSecondMax))
+		b.reads.shared = min(b.reads.shared+n*requestsPerCall[c].reads*tokensPerRequest, b.reads.sharedMax)
+		b.writes.shared = min(b.writes.shared+n*requestsPerCall[c].writes*tokensPerRequest, b.writes.sharedMax)
 	}
 }
 
-// ReportLimited records that the provider rejected a request because of its rate limit. It clears the budget, so that all
+// ReportRateLimited records that the provider rejected a request because of its rate limit. It clears the budget, so that all
 // workers slow down.
-func (b *RateBudget) ReportLimited() {
-	b.reads.common, b.writes.common = 0, 0
-	b.reads.own, b.writes.own = [Classes]uint64{}, [Classes]uint64{}
+func (b *RateBudget) ReportRateLimited() {
+	b.reads.shared, b.writes.shared = 0, 0
+	b.reads.reserved, b.writes.reserved = [NumPriorityClasses]uint64{}, [NumPriorityClasses]uint64{}
 }

@@ -11,8 +11,8 @@ import (
 )
 
 func TestUrgentClassesGetPermitsFirst(t *testing.T) {
-	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	b.ReportLimited() // empties the budget
+	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100})
+	b.ReportRateLimited() // empties the budget
 	var want, got payment.Permits
 	for c := range want {
 		want[c] = 1000
@@ -28,7 +28,7 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 	if got[payment.PriorityCreate] < 880 {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.PriorityCreate])
 	}
-	for _, c := range []payment.Class{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
+	for _, c := range []payment.PriorityClass{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
 		// Each class has 20 reserved writes, and may get a few more from fractions that PriorityCreate leaves unused.
 		if got[c] < 15 || got[c] > 40 {
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
@@ -40,8 +40,8 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 }
 
 func TestUnusedShareGoesToOtherClasses(t *testing.T) {
-	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	b.ReportLimited()     // empties the budget
+	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100})
+	b.ReportRateLimited() // empties the budget
 	b.Refill(time.Minute) // fills the reserved shares and the burst
 	b.Grant(payment.Permits{payment.PriorityCapture: 1000})
 	var captured uint32
@@ -55,7 +55,7 @@ func TestUnusedShareGoesToOtherClasses(t *testing.T) {
 }
 
 func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
-	b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: 10, WritesPerSecond: 10})
+	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10})
 	first := b.Grant(payment.Permits{payment.PriorityRefund: 100})
 	if first[payment.PriorityRefund] == 0 || b.Grant(payment.Permits{payment.PriorityRefund: 100})[payment.PriorityRefund] != 0 {
 		t.Fatalf("after %v were granted, more were available", first)
@@ -71,7 +71,7 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := rapid.Uint32Range(1, 2000).Draw(t, "rate")
 		burst := time.Duration(rapid.IntRange(0, 3000).Draw(t, "burstMs")) * time.Millisecond
-		b := payment.NewRateBudget(payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate, Burst: burst})
+		b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate, Burst: burst})
 		burst = cmp.Or(burst, time.Second)
 		var passed time.Duration
 		var reads, writes uint64
@@ -86,12 +86,12 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 			got := b.Grant(want)
 			for c, n := range got {
 				if n > want[c] {
-					t.Fatalf("%v got %d permits, but requested %d", payment.Class(c), n, want[c])
+					t.Fatalf("%v got %d permits, but requested %d", payment.PriorityClass(c), n, want[c])
 				}
 			}
 			writes += uint64(got[payment.PriorityCreate] + got[payment.PriorityUrgentVoid] + got[payment.PriorityCapture] + got[payment.PriorityVoid] + got[payment.PriorityRefund])
 			reads += uint64(got[payment.PriorityFetch] + got[payment.PriorityRefund] + got[payment.PriorityReconcile])
-			floors := uint64(payment.Classes) * max(uint64(rate)/50+1, 1)
+			floors := uint64(payment.NumPriorityClasses) * max(uint64(rate)/50+1, 1)
 			most := uint64(passed.Seconds()*float64(rate)) + max(uint64(burst.Seconds()*float64(rate)), 1) + floors + 1
 			if reads > most || writes > most {
 				t.Fatalf("%d reads and %d writes in %v, the limit is %d", reads, writes, passed, most)

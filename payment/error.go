@@ -6,47 +6,47 @@ import (
 	"time"
 )
 
-// Kind says why a call to the provider failed, and so what the caller should do.
-type Kind uint8
+// ErrorKind says why a call to the provider failed, and so what the caller should do.
+type ErrorKind uint8
 
 // The kinds of errors.
 const (
 	// Declined: the card issuer or the provider refused; no money moved. The buyer can try again or use another method.
-	Declined Kind = 1
-	// Unknown: a timeout, a broken connection or an error of the provider. The call may have been executed. Repeat it
+	Declined ErrorKind = 1
+	// ResultUnknown: a timeout, a broken connection or an error of the provider. The call may have been executed. Repeat it
 	// with the same arguments to find out.
-	Unknown Kind = 2
+	ResultUnknown ErrorKind = 2
 	// RateLimited: rejected because of the rate limit; not executed. Repeat it after RetryAfter, at a lower rate.
-	RateLimited Kind = 3
+	RateLimited ErrorKind = 3
 	// Busy: a temporary obstacle prevented the call, so retry after a moment. Either another request is using the same
 	// idempotency key or payment, the bank is unreachable, or the account's balance is too low for a refund.
-	Busy Kind = 4
+	Busy ErrorKind = 4
 	// IdempotencyConflict: the call was not executed, because its idempotency key was already used for a different
 	// request. Either there is a bug, or two clusters have the same name and so generate the same keys.
-	IdempotencyConflict Kind = 5
+	IdempotencyConflict ErrorKind = 5
 	// Invalid: the request is invalid. Repeating it does not help.
-	Invalid Kind = 6
-	// Missing: the account has no such payment in the mode (test or live) of the API key.
-	Missing Kind = 7
+	Invalid ErrorKind = 6
+	// NotFound: the account has no such payment in the mode (test or live) of the API key.
+	NotFound ErrorKind = 7
 	// WrongState: the payment's state does not allow the call. Error.Payment has the current state.
-	WrongState Kind = 8
+	WrongState ErrorKind = 8
 	// WrongAccount: the API keys are invalid, lack a permission, or belong to another account or mode (test or live).
-	WrongAccount Kind = 9
+	WrongAccount ErrorKind = 9
 	// Forged: a webhook with a wrong, missing or expired signature, or an unreadable body.
-	Forged Kind = 10
+	Forged ErrorKind = 10
 )
 
-// Kinds returns every kind once.
-func Kinds() []Kind {
-	return []Kind{Declined, Unknown, RateLimited, Busy, IdempotencyConflict, Invalid, Missing, WrongState, WrongAccount, Forged}
+// ErrorKinds returns every kind once.
+func ErrorKinds() []ErrorKind {
+	return []ErrorKind{Declined, ResultUnknown, RateLimited, Busy, IdempotencyConflict, Invalid, NotFound, WrongState, WrongAccount, Forged}
 }
 
-var kindNames = map[Kind]string{
-	Declined: "declined", Unknown: "unknown", RateLimited: "limited", Busy: "busy", IdempotencyConflict: "key_reused", Invalid: "invalid",
-	Missing: "missing", WrongState: "wrong_state", WrongAccount: "wrong_account", Forged: "forged",
+var kindNames = map[ErrorKind]string{
+	Declined: "declined", ResultUnknown: "unknown", RateLimited: "limited", Busy: "busy", IdempotencyConflict: "key_reused", Invalid: "invalid",
+	NotFound: "missing", WrongState: "wrong_state", WrongAccount: "wrong_account", Forged: "forged",
 }
 
-func (k Kind) String() string {
+func (k ErrorKind) String() string {
 	if name, ok := kindNames[k]; ok {
 		return name
 	}
@@ -54,27 +54,27 @@ func (k Kind) String() string {
 }
 
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, payment.Declined).
-func (k Kind) Error() string { return k.String() }
+func (k ErrorKind) Error() string { return k.String() }
 
 // Retryable reports whether the same call should be retried.
-func (k Kind) Retryable() bool { return k == Unknown || k == RateLimited || k == Busy }
+func (k ErrorKind) Retryable() bool { return k == ResultUnknown || k == RateLimited || k == Busy }
 
 // Error is the error type of all providers. It never contains an API key, a client secret or the buyer's input.
 type Error struct {
-	Kind       Kind
-	Op         string // the operation, such as "capture"
-	Message    string
-	Code       string        // the provider's error code, such as "card_declined"; for logs and operators only
-	Decline    string        // the issuer's reason for a decline
-	Request    string        // the provider's request id, for support cases
-	RetryAfter time.Duration // for RateLimited: how long to wait
-	Payment    *Payment      // for WrongState: the payment's current state
-	Err        error         // the cause
+	Kind        ErrorKind
+	Op          string // the operation, such as "capture"
+	Message     string
+	Code        string        // the provider's error code, such as "card_declined"; for logs and operators only
+	DeclineCode string        // the issuer's reason for a decline
+	RequestID   string        // the provider's request id, for support cases
+	RetryAfter  time.Duration // for RateLimited: how long to wait
+	Payment     *Payment      // for WrongState: the payment's current state
+	Err         error         // the cause
 }
 
 func (e *Error) Error() string {
 	parts := make([]string, 0, 6)
-	for _, part := range []string{e.Op, e.Kind.String(), e.Code, e.Decline, e.Message} {
+	for _, part := range []string{e.Op, e.Kind.String(), e.Code, e.DeclineCode, e.Message} {
 		if part != "" {
 			parts = append(parts, part)
 		}
@@ -82,8 +82,8 @@ func (e *Error) Error() string {
 	if e.Payment != nil {
 		parts = append(parts, string(e.Payment.Ref)+" is "+e.Payment.Status.String())
 	}
-	if e.Request != "" {
-		parts = append(parts, "request "+e.Request)
+	if e.RequestID != "" {
+		parts = append(parts, "request "+e.RequestID)
 	}
 	if e.Err != nil {
 		parts = append(parts, e.Err.Error())
@@ -95,18 +95,18 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Is reports whether target is e's kind.
 func (e *Error) Is(target error) bool {
-	k, ok := target.(Kind)
+	k, ok := target.(ErrorKind)
 	return ok && k == e.Kind
 }
 
 // KindOf returns the kind of the first *Error in err's chain, or 0 if err is nil. For any other error it returns
 // Unknown, because such an error does not say whether the provider executed the call.
-func KindOf(err error) Kind {
+func KindOf(err error) ErrorKind {
 	if err == nil {
 		return 0
 	}
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
-	return Unknown
+	return ResultUnknown
 }

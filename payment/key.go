@@ -20,9 +20,9 @@ type Key struct {
 	Attempt      holdfast.Attempt
 }
 
-// ClusterBytesMax is the maximum length of a cluster's name in a key. Stripe allows 255 characters for an idempotency
+// ClusterNameBytesMax is the maximum length of a cluster's name in a key. Stripe allows 255 characters for an idempotency
 // key; the rest of the key needs fewer than 130, including the suffix for the operation.
-const ClusterBytesMax = 64
+const ClusterNameBytesMax = 64
 
 // IsZero reports whether k is the zero Key.
 func (k Key) IsZero() bool { return k == Key{} }
@@ -43,7 +43,7 @@ func (k Key) Check() error {
 func ParseKey(s string) (Key, error) {
 	bad := &Error{Kind: Invalid, Op: "parse key", Message: fmt.Sprintf("%.200q is not a payment key like main:1:evt_7:hold_…:1", s)}
 	parts := strings.Split(s, ":")
-	if len(parts) != 5 || !clusterName(parts[0]) {
+	if len(parts) != 5 || !isClusterName(parts[0]) {
 		return Key{}, bad
 	}
 	restoreEpoch, epochErr := strconv.ParseUint(parts[1], 10, 32)
@@ -57,11 +57,11 @@ func ParseKey(s string) (Key, error) {
 	return k, nil
 }
 
-func clusterName(s string) bool {
+func isClusterName(s string) bool {
 	for _, c := range []byte(s) {
 		if !(c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' || c == '.') {
 			return false
 		}
 	}
-	return s != "" && len(s) <= ClusterBytesMax
+	return s != "" && len(s) <= ClusterNameBytesMax
 }

@@ -19,9 +19,9 @@ const methodCard = "card"
 // methodRule says how a type of payment method behaves. Source: docs.stripe.com/payments/payment-methods/
 // payment-method-support (2026).
 type methodRule struct {
-	atOnce     bool   // the money is taken when the buyer confirms; others are authorised first
-	slow       bool   // the bank takes days to confirm the payment
-	currencies string // the currencies that it supports; empty means all
+	capturesImmediately bool   // the money is taken when the buyer confirms; others are authorised first
+	takesDays           bool   // the bank takes days to confirm the payment
+	currencies          string // the currencies that it supports; empty means all
 }
 
 // methodRules describes the known payment methods. The checkout shows the payment form before it creates the payment,
@@ -33,32 +33,32 @@ var methodRules = map[string]methodRule{
 	"mobilepay": {currencies: "dkk eur nok sek"},
 	"paypal":    {currencies: "aud cad chf czk dkk eur gbp hkd nok nzd pln sek sgd usd"},
 
-	"alipay":     {atOnce: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
-	"bancontact": {atOnce: true, currencies: "eur"}, "eps": {atOnce: true, currencies: "eur"}, "fpx": {atOnce: true, currencies: "myr"},
-	"grabpay": {atOnce: true, currencies: "myr sgd"}, "ideal": {atOnce: true, currencies: "eur"}, "mb_way": {atOnce: true, currencies: "eur"},
-	"p24": {atOnce: true, currencies: "eur pln"}, "pay_by_bank": {atOnce: true, currencies: "gbp"}, "paynow": {atOnce: true, currencies: "sgd"},
-	"promptpay": {atOnce: true, currencies: "thb"}, "swish": {atOnce: true, currencies: "sek"}, "twint": {atOnce: true, currencies: "chf"},
+	"alipay":     {capturesImmediately: true, currencies: "aud cad cny eur gbp hkd jpy myr nzd sgd usd"},
+	"bancontact": {capturesImmediately: true, currencies: "eur"}, "eps": {capturesImmediately: true, currencies: "eur"}, "fpx": {capturesImmediately: true, currencies: "myr"},
+	"grabpay": {capturesImmediately: true, currencies: "myr sgd"}, "ideal": {capturesImmediately: true, currencies: "eur"}, "mb_way": {capturesImmediately: true, currencies: "eur"},
+	"p24": {capturesImmediately: true, currencies: "eur pln"}, "pay_by_bank": {capturesImmediately: true, currencies: "gbp"}, "paynow": {capturesImmediately: true, currencies: "sgd"},
+	"promptpay": {capturesImmediately: true, currencies: "thb"}, "swish": {capturesImmediately: true, currencies: "sek"}, "twint": {capturesImmediately: true, currencies: "chf"},
 
-	"au_becs_debit": debit("aud"), "bacs_debit": debit("gbp"), "nz_bank_account": debit("nzd"), "sepa_debit": debit("eur"),
+	"au_becs_debit": directDebit("aud"), "bacs_debit": directDebit("gbp"), "nz_bank_account": directDebit("nzd"), "sepa_debit": directDebit("eur"),
 
-	"acss_debit": slowMethod, "boleto": slowMethod, "customer_balance": slowMethod,
-	"konbini": slowMethod, "multibanco": slowMethod, "oxxo": slowMethod, "payto": slowMethod,
-	"us_bank_account": slowMethod,
+	"acss_debit": neverOffered, "boleto": neverOffered, "customer_balance": neverOffered,
+	"konbini": neverOffered, "multibanco": neverOffered, "oxxo": neverOffered, "payto": neverOffered,
+	"us_bank_account": neverOffered,
 }
 
-// slowMethod marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
+// neverOffered marks payment methods that holdfast never offers. They give the buyer days to pay, so a buyer who never
 // pays would block the seats for all that time.
-var slowMethod = methodRule{atOnce: true, slow: true}
+var neverOffered = methodRule{capturesImmediately: true, takesDays: true}
 
-// debit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit, but it can
+// directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit, but it can
 // still be offered, because the buyer has nothing more to do after checkout.
-func debit(currency string) methodRule {
-	return methodRule{atOnce: true, slow: true, currencies: currency}
+func directDebit(currency string) methodRule {
+	return methodRule{capturesImmediately: true, takesDays: true, currencies: currency}
 }
 
-// Slow returns the first method in m that takes days to confirm a payment, or "" if there is none.
-func (m Methods) Slow() string {
-	if i := slices.IndexFunc(m, func(name string) bool { return methodRules[name].slow }); i >= 0 {
+// FirstSlow returns the first method in m that takes days to confirm a payment, or "" if there is none.
+func (m Methods) FirstSlow() string {
+	if i := slices.IndexFunc(m, func(name string) bool { return methodRules[name].takesDays }); i >= 0 {
 		return m[i]
 	}
 	return ""
@@ -72,10 +72,10 @@ func ParseMethods(names []string) (Methods, error) {
 	for i, name := range names {
 		rule, known := methodRules[name]
 		switch {
-		case rule == slowMethod:
+		case rule == neverOffered:
 			return refused("with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
 		case !known:
-			return refused("%.40q is not one of %s", name, strings.Join(offered(), ", "))
+			return refused("%.40q is not one of %s", name, strings.Join(offerableMethods(), ", "))
 		case slices.Contains(names[:i], name):
 			return refused("%s is listed twice", name)
 		}
@@ -83,33 +83,35 @@ func ParseMethods(names []string) (Methods, error) {
 	return Methods(names), nil
 }
 
-// offered returns the sorted names of all methods that a shop can offer.
-func offered() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == slowMethod })
+// offerableMethods returns the sorted names of all methods that a shop can offer.
+func offerableMethods() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool { return methodRules[name] == neverOffered })
 }
 
-// in returns the methods in m that support currency c.
-func (m Methods) in(c holdfast.Currency) Methods {
+// forCurrency returns the methods in m that support currency c.
+func (m Methods) forCurrency(c holdfast.Currency) Methods {
 	return slices.DeleteFunc(slices.Clone(m), func(name string) bool {
 		currencies := methodRules[name].currencies
 		return currencies != "" && !strings.Contains(currencies, string(c))
 	})
 }
 
-// Capture says when the money of a new payment in currency c is taken. One setting must fit whichever method the buyer
+// CaptureMethod says when the money of a new payment in currency c is taken. One setting must fit whichever method the buyer
 // chooses. The result is therefore CaptureManual (authorise now, charge later) only if every method offered in c
 // supports it, and otherwise CaptureAutomatic.
-func (m Methods) Capture(c holdfast.Currency) holdfast.CaptureMethod {
-	if slices.ContainsFunc(m.in(c), func(name string) bool { return methodRules[name].atOnce }) {
+func (m Methods) CaptureMethod(c holdfast.Currency) holdfast.CaptureMethod {
+	if slices.ContainsFunc(m.forCurrency(c), func(name string) bool { return methodRules[name].capturesImmediately }) {
 		return holdfast.CaptureAutomatic
 	}
 	return holdfast.CaptureManual
 }
 
-// Types returns the methods that support both the currency and the capture method. If none does, it falls back to
+// Usable returns the methods that support both the currency and the capture method. If none does, it falls back to
 // cards.
-func (m Methods) Types(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
-	types := slices.DeleteFunc(m.in(c), func(name string) bool { return capture != holdfast.CaptureAutomatic && methodRules[name].atOnce })
+func (m Methods) Usable(c holdfast.Currency, capture holdfast.CaptureMethod) []string {
+	types := slices.DeleteFunc(m.forCurrency(c), func(name string) bool {
+		return capture != holdfast.CaptureAutomatic && methodRules[name].capturesImmediately
+	})
 	if len(types) == 0 {
 		return []string{methodCard}
 	}

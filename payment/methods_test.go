@@ -26,15 +26,15 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := m.Capture(c.currency); got != c.capture {
+		if got := m.CaptureMethod(c.currency); got != c.capture {
 			t.Errorf("%q in %s is captured %s", c.list, c.currency, got)
 		}
-		if got := m.Types(c.currency, c.capture); !slices.Equal(got, strings.Fields(c.types)) {
+		if got := m.Usable(c.currency, c.capture); !slices.Equal(got, strings.Fields(c.types)) {
 			t.Errorf("%q in %s offers %v", c.list, c.currency, got)
 		}
 	}
 	// A payment that began with manual capture must not offer iDEAL, which takes the money at once.
-	if got := (Methods{"card", "ideal"}).Types("eur", holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
+	if got := (Methods{"card", "ideal"}).Usable("eur", holdfast.CaptureManual); !slices.Equal(got, []string{"card"}) {
 		t.Errorf("an authorised payment offers %v", got)
 	}
 }

@@ -41,13 +41,13 @@ type Provider interface {
 
 	// Create creates the payment for in.Key, or returns it if it already exists. The result has the client secret,
 	// which the buyer's browser needs to pay.
-	Create(ctx context.Context, in Intent) (Payment, error)
+	Create(ctx context.Context, in CreateRequest) (Payment, error)
 	// Fetch reads the payment's current state, with its dispute if there is one.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
 	// Find returns the payments with the given key that were created within span, sorted by progress: for example, a
 	// captured payment comes before an unpaid one. Find reads every payment in span, so use it only if the Ref was
 	// lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
-	Find(ctx context.Context, key Key, span Span) ([]Payment, error)
+	Find(ctx context.Context, key Key, span TimeRange) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
 	Capture(ctx context.Context, op Operation) (Payment, error)
@@ -64,7 +64,7 @@ type Provider interface {
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
 	// List returns one page of the account's payments that were created in the span, newest first. It says whether a
 	// payment has a dispute, but not the dispute's state.
-	List(ctx context.Context, span Span, after Cursor) (Page, error)
+	List(ctx context.Context, span TimeRange, after Cursor) (Page, error)
 
 	// ParseWebhook verifies a webhook request and says which payment it is about. body is the unchanged request body,
 	// signature the provider's signature header.
@@ -85,13 +85,13 @@ func IdempotencyKeyMayHaveExpired(firstSentAt, now time.Time) bool {
 // Ref is the provider's id of a payment, such as "pi_3Mt…", with at most holdfast.PaymentRefBytesMax bytes.
 type Ref string
 
-// Intent is a request to create a payment. To repeat the request, use the same values in all fields.
-type Intent struct {
-	Key     Key
-	Amount  holdfast.Money
-	Capture holdfast.CaptureMethod // 0 means CaptureManual
-	Methods Methods                // the payment methods in the buyer's form; empty means those of the provider's configuration
-	Since   time.Time              // when the shard began the payment, like Operation.FirstSentAt; required
+// CreateRequest is a request to create a payment. To repeat the request, use the same values in all fields.
+type CreateRequest struct {
+	Key           Key
+	Amount        holdfast.Money
+	CaptureMethod holdfast.CaptureMethod // 0 means CaptureManual
+	Methods       Methods                // the payment methods in the buyer's form; empty means those of the provider's configuration
+	FirstSentAt   time.Time              // when the shard began the payment, like Operation.FirstSentAt; required
 }
 
 // Operation is a capture, a cancellation or a refund of an existing payment.
@@ -109,12 +109,12 @@ type Operation struct {
 type Status uint8
 
 const (
-	StatusOpen       Status = 1 // waits for the buyer; Payment.Failure says why an earlier card was declined
-	StatusAction     Status = 2 // waits for the buyer to authenticate, for example with 3-D Secure
-	StatusProcessing Status = 3 // the bank has not decided yet
-	StatusAuthorised Status = 4 // the amount is reserved on the buyer's card until CaptureBefore
-	StatusCaptured   Status = 5 // the money was taken; some or all may have been refunded since
-	StatusCancelled  Status = 6 // cancelled: it can never take money
+	StatusOpen           Status = 1 // waits for the buyer; Payment.Failure says why an earlier card was declined
+	StatusRequiresAction Status = 2 // waits for the buyer to authenticate, for example with 3-D Secure
+	StatusProcessing     Status = 3 // the bank has not decided yet
+	StatusAuthorised     Status = 4 // the amount is reserved on the buyer's card until CaptureBefore
+	StatusCaptured       Status = 5 // the money was taken; some or all may have been refunded since
+	StatusCancelled      Status = 6 // cancelled: it can never take money
 )
 
 var statusNames = [...]string{"unknown", "open", "action", "processing", "authorised", "captured", "cancelled"}
@@ -132,21 +132,21 @@ type Payment struct {
 	Key           Key // zero if the payment was not created by holdfast
 	Mode          holdfast.PaymentMode
 	Status        Status
-	Capture       holdfast.CaptureMethod
+	CaptureMethod holdfast.CaptureMethod
 	Amount        holdfast.Money // the requested amount
 	CapturedMinor int64          // the amount taken
 	RefundedMinor int64          // the amount refunded, including pending refunds
 	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
 	Created       time.Time      // by the provider's clock, in whole seconds
-	Failure       Failure        // why the last card or method for this payment was declined; zero if none was
+	LastFailure   Failure        // why the last card or method for this payment was declined; zero if none was
 	Dispute       Dispute        // zero means none; List reports every dispute as open
 	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
 }
 
 // Failure says why the card issuer or bank refused a payment, as reported by the provider.
 type Failure struct {
-	Code    string // for example "card_declined"
-	Decline string // the issuer's reason, for example "insufficient_funds"; often empty
+	Code        string // for example "card_declined"
+	DeclineCode string // the issuer's reason, for example "insufficient_funds"; often empty
 }
 
 // Dispute is a chargeback that the buyer's bank opened.
@@ -167,18 +167,18 @@ const (
 
 // Refund is one refund of a payment.
 type Refund struct {
-	Ref     string
-	Payment Ref
-	Amount  holdfast.Money
-	Status  RefundStatus
-	Key     Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
-	Effect  holdfast.EffectID // Operation.Effect of the call that made the refund; 0 if not made by holdfast
-	Failure string            // the provider's reason for a failure
-	Created time.Time
+	Ref           string
+	Payment       Ref
+	Amount        holdfast.Money
+	Status        RefundStatus
+	Key           Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
+	Effect        holdfast.EffectID // Operation.Effect of the call that made the refund; 0 if not made by holdfast
+	FailureReason string            // the provider's reason for a failure
+	Created       time.Time
 }
 
-// Span is a period by the provider's clock, including both ends.
-type Span struct{ From, To time.Time }
+// TimeRange is a period by the provider's clock, including both ends.
+type TimeRange struct{ From, To time.Time }
 
 // Cursor marks where the next page of a list starts. The empty cursor is the beginning.
 type Cursor string

@@ -130,22 +130,22 @@ func TestCheckAmount(t *testing.T) {
 
 func TestErrorsIsMatchesKind(t *testing.T) {
 	names := map[string]bool{}
-	for _, k := range payment.Kinds() {
+	for _, k := range payment.ErrorKinds() {
 		err := fmt.Errorf("while settling: %w", &payment.Error{Kind: k, Op: "capture", Err: os.ErrDeadlineExceeded})
 		if !errors.Is(err, k) || payment.KindOf(err) != k || !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("%v is not found in %v", k, err)
 		}
-		for _, other := range payment.Kinds() {
+		for _, other := range payment.ErrorKinds() {
 			if other != k && errors.Is(err, other) {
 				t.Errorf("%v is also %v", k, other)
 			}
 		}
 		names[k.String()] = true
 	}
-	if len(names) != len(payment.Kinds()) {
+	if len(names) != len(payment.ErrorKinds()) {
 		t.Errorf("two kinds have the same name: %v", names)
 	}
-	if payment.KindOf(errors.New("x")) != payment.Unknown || payment.KindOf(nil) != 0 {
+	if payment.KindOf(errors.New("x")) != payment.ResultUnknown || payment.KindOf(nil) != 0 {
 		t.Error("KindOf must return Unknown for an error without a kind, and 0 for nil")
 	}
 }

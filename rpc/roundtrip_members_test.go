@@ -121,7 +121,7 @@ func testWorkers(t *testing.T, w *wire) {
 			}
 			return got, err
 		}, func(f grant) granted {
-			return granted{outbox.PermitRequest{Account: f.Q.Account, Limits: payment.Limits{ReadsPerSecond: f.Q.ReadsPerSecond,
+			return granted{outbox.PermitRequest{Account: f.Q.Account, Limits: payment.RateLimits{ReadsPerSecond: f.Q.ReadsPerSecond,
 				WritesPerSecond: f.Q.WritesPerSecond, Burst: f.Q.Burst},
 				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Unused: payment.Permits{f.Q.Unused[0], f.Q.Unused[1]},
 				Limited: f.Q.Limited},

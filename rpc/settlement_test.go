@@ -138,7 +138,7 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			return g
 		}
 		first := ask(a, 1)
-		if len(first.Permits) != payment.Classes || first.Permits[payment.PriorityCapture] != 0 || first.RetryAfter == 0 {
+		if len(first.Permits) != payment.NumPriorityClasses || first.Permits[payment.PriorityCapture] != 0 || first.RetryAfter == 0 {
 			t.Errorf("a new leader granted %+v", first)
 		}
 		got := uint32(0)

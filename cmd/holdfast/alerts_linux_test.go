@@ -314,8 +314,8 @@ func (d *alertDrill) machineFaults() {
 func (d *alertDrill) paymentFaults() {
 	d.expect("PaymentsDiffer", func() {
 		payments := d.bank.Payments()
-		paid := slices.IndexFunc(payments, func(e sandbox.Entry) bool { return e.CapturedMinor > 0 })
-		must(d, d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.Arguments{}))
+		paid := slices.IndexFunc(payments, func(e sandbox.PaymentSummary) bool { return e.CapturedMinor > 0 })
+		must(d, d.bank.Act(payment.Ref(payments[paid].Payment), sandbox.ActRefund, sandbox.ActArguments{}))
 	})
 	d.expect("ProviderFails", func() {
 		must(d, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))

@@ -49,7 +49,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
 		w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
-			Limits: payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate}})
+			RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 		must(b, err)
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.Run(ctx) })

@@ -37,10 +37,10 @@ func newBrowserShell(t *testing.T) *browserShell {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	s.site = "http://" + listener.Addr().String()
-	public := checkout.Provider{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
+	public := checkout.ProviderInfo{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
 	f, err := frontend.New(frontend.Config{Name: "f1", Client: s.cluster.Client(), Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}),
 		Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
-		Payments: checkout.NewSettlement(s.cluster.Client(), s.pay, s.worker, public)})
+		Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public)})
 	must(t, err)
 	must(t, f.Open(t.Context()))
 	t.Cleanup(func() { _ = f.Close() })
@@ -149,7 +149,7 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
 				t.Fatalf("the provider was asked for %d %s, want %d", entry.AmountMinor, entry.Currency, c.bank)
 			}
-			card := sandbox.Arguments{Method: "pm_card_visa"}
+			card := sandbox.ActArguments{Method: "pm_card_visa"}
 			must(t, s.bank.Act(payment.Ref(entry.Payment), sandbox.ActConfirm, card))
 			order := field(t, s.ask("POST", "/api/v1/holds/"+hold+"/confirm", nil), "order")[:len("ord_")+32]
 			s.settled()

@@ -282,7 +282,7 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Name: f.Name, Limits: f.provider.Limits(), Handlers: handlers, Logger: f.Logger,
+	worker, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Name: f.Name, RateLimits: f.provider.Limits(), Handlers: handlers, Logger: f.Logger,
 		ReconcileEvery: f.reconcileEvery})
 	if err != nil {
 		closeHandlers()
@@ -298,7 +298,7 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
 	running.Go(func() { sweeper.Run(ctx) })
 	if p != nil {
-		f.Payments = checkout.NewSettlement(c, p, worker, f.browserSettings())
+		f.Payments = checkout.NewDirectPayments(c, p, worker, f.browserSettings())
 	}
 	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
 	running.Go(func() { watcher.Run(ctx) })
@@ -312,8 +312,8 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 		return err
 	}
 	public := f.browserSettings()
-	public.TestMode = checkout.TestMode(f.publishableKey)
-	settlementClient, err := checkout.NewSettlementClient(f.Secret.SettlementKeys, f.settlementURLs, public)
+	public.TestMode = checkout.IsTestKey(f.publishableKey)
+	settlementClient, err := checkout.NewForwardedPayments(f.Secret.SettlementKeys, f.settlementURLs, public)
 	if err != nil {
 		return console.Usage(cmd, "--settlement: %v", err)
 	}
@@ -374,8 +374,8 @@ func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ 
 }
 
 // browserSettings returns the payment provider's settings that are sent to browsers, such as the publishable key.
-func (f *frontendFlags) browserSettings() checkout.Provider {
-	public := checkout.Provider{Name: f.provider.Name, PublishableKey: f.publishableKey, Methods: f.provider.Methods}
+func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
+	public := checkout.ProviderInfo{Name: f.provider.Name, PublishableKey: f.publishableKey, Methods: f.provider.Methods}
 	if f.provider.Name == payments.ProviderSandbox {
 		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxURLDefault), "/")
 		for _, m := range sandbox.Methods() {

@@ -48,7 +48,7 @@ func newPaidShell(t *testing.T) *paidShell {
 	secret, _ := bank.Keys()
 	t.Setenv(payments.StripeKeyEnv, secret.Reveal())
 	s.bank, s.url = bank, web.URL
-	s.pay, err = stripe.New(stripe.Config{Key: secret, Backend: web.URL})
+	s.pay, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	must(t, err)
 	s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
 	must(t, err)
@@ -74,10 +74,10 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 		Promo: command.PromoOf("early"), Contact: holdfast.ContactID{1}}); err != nil {
 		s.t.Fatal(err)
 	}
-	p, err := s.pay.Create(ctx, payment.Intent{Key: payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: s.event.ID, Hold: hold, Attempt: 1},
-		Amount: q.Total, Capture: holdfast.CaptureManual, Since: time.Now()})
+	p, err := s.pay.Create(ctx, payment.CreateRequest{Key: payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: s.event.ID, Hold: hold, Attempt: 1},
+		Amount: q.Total, CaptureMethod: holdfast.CaptureManual, FirstSentAt: time.Now()})
 	must(s.t, err)
-	must(s.t, s.bank.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
+	must(s.t, s.bank.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 	if v, err := s.worker.CheckStatus(ctx, p.Ref, q.ClusterIdentity); err != nil || v.Order == nil {
 		s.t.Fatalf("CheckStatus returned %+v, %v", v, err)
 	}
@@ -130,7 +130,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	// Make a refund directly at the provider, bypassing the cluster. Reconciliation must detect it.
 	book, err := s.client.Payments(t.Context(), s.event)
 	must(t, err)
-	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActRefund, sandbox.Arguments{AmountMinor: 100}))
+	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 100}))
 	code, out, errs := s.run(reconcile...)
 	compareGolden(t, "reconcile-differs", stable(out))
 	if code != exitUnhealthy {
@@ -141,7 +141,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	s.must(reconcile...)
 
 	// Both refunds now fail at the buyer's bank, so the organizer has to pay them manually.
-	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActFailRefunds, sandbox.Arguments{}))
+	must(t, s.bank.Act(payment.Ref(book.Payments[0].Ref), sandbox.ActFailRefunds, sandbox.ActArguments{}))
 	s.exits(exitUnhealthy, append(reconcile, "--repair")...)
 	compareGolden(t, "order-refund-failed", stable(s.must("order", "show", "paid", order.String())))
 	o, err := s.client.GetOrder(t.Context(), s.event, order)
@@ -226,7 +226,7 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		t.Fatalf("the message is %q", line)
 	}
-	p, err := stripe.New(stripe.Config{Key: payment.NewSecret(os.Getenv(payments.StripeKeyEnv)), Backend: "http://" + address})
+	p, err := stripe.New(stripe.Config{APIKey: payment.NewSecret(os.Getenv(payments.StripeKeyEnv)), BaseURL: "http://" + address})
 	must(t, err)
 	if account, err := p.Account(t.Context()); err != nil || account != "acct_sandbox" {
 		t.Errorf("the account is %q, %v", account, err)

@@ -136,14 +136,14 @@ func openTheatre(t *testing.T) *theatreWorld {
 	w.bank, err = sandbox.New(sandbox.Config{})
 	must(t, err)
 	secret, publishable := w.bank.Keys()
-	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: w.bank.Transport()})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: w.bank.Transport()})
 	must(t, err)
 	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1})
 	must(t, err)
 	running.Go(func() { _ = worker.Run(ctx) })
 	shop, err := frontend.New(frontend.Config{Name: "shop", Client: c, Listener: listen("shop"), Now: w.Now, PublicURL: "http://shop",
 		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(person.RandomMasterKeys(), c),
-		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", SandboxURL: "http://bank",
+		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
 			PublishableKey: publishable.Reveal(), TestMode: true})})
 	must(t, err)
 	must(t, shop.Open(ctx))

@@ -20,19 +20,19 @@ import (
 
 // Payments is the checkout's interface to the payment provider. All methods are idempotent.
 type Payments interface {
-	// Provider returns what browsers need to know about the provider.
-	Provider() Provider
-	// Begin creates the provider's payment for an attempt, unless it already exists, and returns the secret that the
+	// ProviderInfo returns what browsers need to know about the provider.
+	ProviderInfo() ProviderInfo
+	// Create creates the provider's payment for an attempt, unless it already exists, and returns the secret that the
 	// browser needs in order to pay. It returns ErrAttemptOver if that payment has failed or was cancelled.
-	Begin(ctx context.Context, a Attempt) (clientSecret string, err error)
-	// Check asks the provider for the status of an attempt, and records it in the shard.
-	Check(ctx context.Context, a Attempt) (PaymentStatus, error)
-	// Webhook handles a webhook of the provider. It returns after the resulting changes are committed.
-	Webhook(ctx context.Context, body []byte, signature string) error
+	Create(ctx context.Context, a Attempt) (clientSecret string, err error)
+	// CheckStatus asks the provider for the status of an attempt, and records it in the shard.
+	CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error)
+	// HandleWebhook handles a webhook of the provider. It returns after the resulting changes are committed.
+	HandleWebhook(ctx context.Context, body []byte, signature string) error
 }
 
-// Provider is what browsers need to know about the payment provider.
-type Provider struct {
+// ProviderInfo is what browsers need to know about the payment provider.
+type ProviderInfo struct {
 	Name            string // "stripe" or "sandbox"
 	PublishableKey  string
 	TestMode        bool
@@ -43,7 +43,7 @@ type Provider struct {
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.
-func (p Provider) Mode() holdfast.PaymentMode {
+func (p ProviderInfo) Mode() holdfast.PaymentMode {
 	switch {
 	case p.PublishableKey == "":
 		return 0
@@ -58,26 +58,26 @@ type TestCard struct{ ID, Text string }
 
 // Attempt is one attempt to pay for a hold, already recorded in the shard.
 type Attempt struct {
-	Event  client.EventRef
-	Hold   holdfast.HoldID
-	Number holdfast.Attempt
-	Amount holdfast.Money
-	Since  time.Time // a lower bound on the attempt's start time
+	Event         client.EventRef
+	Hold          holdfast.HoldID
+	Number        holdfast.Attempt
+	Amount        holdfast.Money
+	EarliestStart time.Time // a lower bound on the attempt's start time
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
 	Mode    holdfast.PaymentMode // whether the payment form uses a live or a test key
 
-	// terms caches the settings needed to create the payment, such as the provider account, if this process has just
+	// quote caches the settings needed to create the payment, such as the provider account, if this process has just
 	// read them from the shard. It is nil in an attempt received from another frontend.
-	terms *client.Quote
+	quote *client.Quote
 }
 
-// withTerms returns a copy of a with the terms field set from q and capture, so that they need not be read from the
+// withQuote returns a copy of a with the terms field set from q and capture, so that they need not be read from the
 // shard again. If q is nil, it returns a unchanged.
-func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
+func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
-		a.terms = new(*q)
-		a.terms.CaptureMethod = capture
+		a.quote = new(*q)
+		a.quote.CaptureMethod = capture
 	}
 	return a
 }
@@ -85,8 +85,8 @@ func (a Attempt) withTerms(q *client.Quote, capture holdfast.CaptureMethod) Atte
 // PaymentStatus is the status of an attempt.
 type PaymentStatus struct {
 	State PaymentState
-	// Declined is the provider's code for why the last card failed. The buyer may try another card.
-	Declined string
+	// DeclineCode is the provider's code for why the last card failed. The buyer may try another card.
+	DeclineCode string
 }
 
 // PaymentState is the state of an attempt.
@@ -103,11 +103,11 @@ const (
 var (
 	ErrUnavailable = &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payments_unavailable", RetryAfter: 5 * time.Second,
 		Message: "payments are not available right now; nothing was charged, and your seats stay held until the hold expires"}
-	// ErrAttemptOver says that the provider's payment was cancelled or failed.
-	ErrAttemptOver = apierror.New(http.StatusConflict, "payment_over", "this payment attempt has failed, and nothing was charged: pay again")
+	// ErrAttemptFailed says that the provider's payment was cancelled or failed.
+	ErrAttemptFailed = apierror.New(http.StatusConflict, "payment_over", "this payment attempt has failed, and nothing was charged: pay again")
 )
 
-// TestMode reports whether a publishable key is for the provider's test mode.
-func TestMode(publishableKey string) bool {
+// IsTestKey reports whether a publishable key is for the provider's test mode.
+func IsTestKey(publishableKey string) bool {
 	return publishableKey != "" && !strings.HasPrefix(publishableKey, "pk_live_")
 }

@@ -16,8 +16,8 @@ import (
 // This file validates buyers' answers to the organizer's checkout questions. The shard cannot do that, because it only
 // sees the answers encrypted.
 
-// AnswerField is put before an AnswerKey to form the field name used in forms and errors, such as "answers.terms".
-const AnswerField = "answers."
+// AnswerFieldPrefix is put before an AnswerKey to form the field name used in forms and errors, such as "answers.terms".
+const AnswerFieldPrefix = "answers."
 
 // AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question
 // it is the question's name, such as "terms". A per-ticket question also gets the seat index, as in "guest.17".
@@ -54,7 +54,7 @@ func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[st
 		}
 		value, problem := checkAnswer(&q, value)
 		if problem != "" {
-			return person.Answers{}, apierror.Invalid(AnswerField+AnswerKey(q.Name, seat), "%s", problem)
+			return person.Answers{}, apierror.Invalid(AnswerFieldPrefix+AnswerKey(q.Name, seat), "%s", problem)
 		}
 		if value != "" {
 			list = append(list, person.Answer{Question: q.Name, Seat: seat, Value: value})

@@ -56,7 +56,7 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 	}
 	q := h.Quote
 	if q == nil || promo != "" {
-		read, err := s.Client.Quote(ctx, event.Ref, h.ID, promoCode(promo))
+		read, err := s.Client.Quote(ctx, event.Ref, h.ID, hashPromoCode(promo))
 		if err != nil {
 			return Quote{}, err
 		}
@@ -84,8 +84,8 @@ func Total(event *client.Event, h *client.Hold) holdfast.Money {
 	return total
 }
 
-// FixedQuote returns the amount of a payment in progress, or the balance of an unpaid order.
-func FixedQuote(h client.Hold) Quote {
+// SingleLineQuote returns the amount of a payment in progress, or the balance of an unpaid order.
+func SingleLineQuote(h client.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
 }
 
@@ -94,34 +94,34 @@ func IsPromoError(err error) bool {
 	return errors.Is(err, holdfast.PromoUnknown) || errors.Is(err, holdfast.PromoUsedUp)
 }
 
-func promoCode(code string) holdfast.PromoCode {
+func hashPromoCode(code string) holdfast.PromoCode {
 	if strings.TrimSpace(code) == "" {
 		return holdfast.PromoCode{}
 	}
 	return command.PromoOf(code)
 }
 
-// Contact returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
+// ContactID returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
 // returns zero if s.Persons is nil.
-func (s *Service) Contact(event holdfast.EventID, address string) holdfast.ContactID {
-	if s.Persons == nil {
+func (s *Service) ContactID(event holdfast.EventID, address string) holdfast.ContactID {
+	if s.Vault == nil {
 		return holdfast.ContactID{}
 	}
-	return s.Persons.ContactID(event, address)
+	return s.Vault.ContactID(event, address)
 }
 
 // encryptDetails checks and encrypts the buyer's details. It returns nil if there is nothing to store: s.Persons is
 // nil, or the hold already has the same details. Each encryption uses up one of a limited number of keys per hold.
-func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details Buyer) ([]byte, error) {
+func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details BuyerDetails) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
 		return nil, err
-	case s.Persons == nil && answers != (person.Answers{}):
+	case s.Vault == nil && answers != (person.Answers{}):
 		// Without s.Persons, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
 		// instead of losing them.
 		return nil, ErrUnavailable
-	case s.Persons == nil:
+	case s.Vault == nil:
 		return nil, nil
 	}
 	p, err := person.Clean(person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language, Answers: answers})
@@ -129,9 +129,9 @@ func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client
 		return nil, err
 	}
 	if h.Quote == nil || h.HasPerson {
-		if stored, found, err := s.Persons.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
+		if stored, found, err := s.Vault.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
 			return nil, nil
 		}
 	}
-	return s.Persons.Encrypt(ctx, e.ID, h.ID, p)
+	return s.Vault.Encrypt(ctx, e.ID, h.ID, p)
 }

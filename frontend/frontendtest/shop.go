@@ -44,7 +44,7 @@ type Shop struct {
 
 // New starts a shop that runs until the test ends. Visitors who join the queue are admitted at the next tick. The
 // options modify the provider settings that are sent to browsers.
-func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.Provider)) *Shop {
+func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: clienttest.New(tb, clienttest.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
@@ -74,14 +74,14 @@ func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.Provid
 }
 
 // payments starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
-func (s *Shop) payments(options []func(*checkout.Provider)) checkout.Payments {
+func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payments {
 	sandboxServer, err := sandbox.New(sandbox.Config{})
 	s.must(err)
 	s.Provider = sandboxServer
 	web := httptest.NewServer(sandboxServer.Handler())
 	s.tb.Cleanup(func() { web.Close(); sandboxServer.Close() })
 	secret, publishable := sandboxServer.Keys()
-	provider, err := stripe.New(stripe.Config{Key: secret, Backend: web.URL})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	s.must(err)
 	worker, err := settlement.New(s.tb.Context(), settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1})
 	s.must(err)
@@ -89,7 +89,7 @@ func (s *Shop) payments(options []func(*checkout.Provider)) checkout.Payments {
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
 	s.tb.Cleanup(func() { cancel(); running.Wait(); worker.Close() })
-	public := checkout.Provider{Name: "sandbox", PublishableKey: publishable.Reveal(), SandboxURL: web.URL, TestMode: true}
+	public := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal(), SandboxURL: web.URL, TestMode: true}
 	for _, m := range sandbox.Methods() {
 		if m.Type == "card" {
 			public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
@@ -98,7 +98,7 @@ func (s *Shop) payments(options []func(*checkout.Provider)) checkout.Payments {
 	for _, change := range options {
 		change(&public)
 	}
-	return checkout.NewSettlement(s.client, provider, worker, public)
+	return checkout.NewDirectPayments(s.client, provider, worker, public)
 }
 
 // run simulates the periodic work of a shard leader: it advances the clock and admits visitors from the waiting room.

@@ -86,7 +86,7 @@ func permanentError(code, message string) error {
 
 // temporaryError returns an error that causes the message to be retried.
 func temporaryError(code, message string) error {
-	return &payment.Error{Kind: payment.Unknown, Op: "mail", Code: code, Message: message}
+	return &payment.Error{Kind: payment.ResultUnknown, Op: "mail", Code: code, Message: message}
 }
 
 // Log is a Sender for demos and tests that logs messages, without the recipient, instead of sending them.

@@ -161,9 +161,9 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	case response.StatusCode == http.StatusTooManyRequests:
 		return sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
 	case response.StatusCode >= 300 && response.StatusCode < 400:
-		return sendError(payment.Unknown, code, "the endpoint responded with a redirect; redirects are not followed")
+		return sendError(payment.ResultUnknown, code, "the endpoint responded with a redirect; redirects are not followed")
 	}
-	return sendError(payment.Unknown, code, "the endpoint refused the notification")
+	return sendError(payment.ResultUnknown, code, "the endpoint refused the notification")
 }
 
 // classifyError converts an HTTP client error into one that omits the endpoint's URL, which may contain a secret token.
@@ -174,14 +174,14 @@ func classifyError(err error) error {
 	case errors.Is(err, errPrivate):
 		return sendError(payment.Invalid, "private", "the endpoint's name resolves to a private address, and allow_private is not set")
 	case errors.As(err, &network) && network.Timeout():
-		return sendError(payment.Unknown, "timeout", "the endpoint did not respond in time")
+		return sendError(payment.ResultUnknown, "timeout", "the endpoint did not respond in time")
 	case errors.As(err, &certificate):
-		return sendError(payment.Unknown, "certificate", "the endpoint's certificate is invalid")
+		return sendError(payment.ResultUnknown, "certificate", "the endpoint's certificate is invalid")
 	}
-	return sendError(payment.Unknown, "unreachable", "the endpoint is unreachable")
+	return sendError(payment.ResultUnknown, "unreachable", "the endpoint is unreachable")
 }
 
-func sendError(kind payment.Kind, code, message string) error {
+func sendError(kind payment.ErrorKind, code, message string) error {
 	return &payment.Error{Kind: kind, Op: "notify", Code: code, Message: message}
 }
 

@@ -217,8 +217,8 @@ func TestStatusDecidesRetry(t *testing.T) {
 	s, o := newShop(t), newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
 	other := newOrganizer(t)
-	for status, want := range map[int]payment.Kind{200: 0, 299: 0, 301: payment.Unknown, 307: payment.Unknown, 400: payment.Unknown, 404: payment.Unknown,
-		410: payment.Invalid, 429: payment.RateLimited, 500: payment.Unknown, 503: payment.Unknown} {
+	for status, want := range map[int]payment.ErrorKind{200: 0, 299: 0, 301: payment.ResultUnknown, 307: payment.ResultUnknown, 400: payment.ResultUnknown, 404: payment.ResultUnknown,
+		410: payment.Invalid, 429: payment.RateLimited, 500: payment.ResultUnknown, 503: payment.ResultUnknown} {
 		o.mu.Lock()
 		o.status, o.header, o.answer = status, http.Header{"Location": {other.URL}}, strings.Repeat("x", 1<<20)
 		o.mu.Unlock()

@@ -60,7 +60,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		var all []*settlement.Worker
 		for i := range workers {
 			w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
-				Limits: payment.Limits{ReadsPerSecond: rate, WritesPerSecond: rate}})
+				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -81,7 +81,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		leases := uint64(0)
 		for _, w := range all {
 			w.Close()
-			leases += w.Stats().Leases.Load()
+			leases += w.Stats().LeaseRequests.Load()
 		}
 
 		t.Logf("%d effects in %v: %d log entries, %d requests for effects", effects, took, entries, leases)

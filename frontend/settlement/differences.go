@@ -14,66 +14,66 @@ type DifferenceKind string
 
 // The kinds of differences.
 const (
-	ChargedUnknown      DifferenceKind = "charged_unknown"       // captured, but the shard does not know the payment
-	AuthorisedUnknown   DifferenceKind = "authorised_unknown"    // authorised, but the shard does not know the payment
-	ChargedAfterEnd     DifferenceKind = "charged_after_end"     // captured, although the payment attempt has ended
-	AuthorisedAfterEnd  DifferenceKind = "authorised_after_end"  // authorised, although the payment attempt has ended
-	SoldUnpaid          DifferenceKind = "sold_unpaid"           // the order counts as paid, but nothing was captured
-	AmountDiffers       DifferenceKind = "amount_differs"        // the payment and attempt amounts differ
-	CapturedDiffers     DifferenceKind = "captured_differs"      // the captured amounts differ
-	RefundedOutside     DifferenceKind = "refunded_outside"      // the provider refunded more than the shard recorded
-	RefundMissing       DifferenceKind = "refund_missing"        // the provider refunded less than the shard recorded
-	DisputeDiffers      DifferenceKind = "dispute_differs"       // the dispute states differ
-	MissingAtProvider   DifferenceKind = "missing_at_provider"   // the provider does not know the payment of an order
-	EffectDeadLettered  DifferenceKind = "effect_dead_lettered"  // a task such as a refund has failed for good
-	OrderWithoutPayment DifferenceKind = "order_without_payment" // a paid order has no payment
+	ChargedWithoutRecord        DifferenceKind = "charged_unknown"       // captured, but the shard does not know the payment
+	AuthorisedWithoutRecord     DifferenceKind = "authorised_unknown"    // authorised, but the shard does not know the payment
+	ChargedAfterAttemptEnded    DifferenceKind = "charged_after_end"     // captured, although the payment attempt has ended
+	AuthorisedAfterAttemptEnded DifferenceKind = "authorised_after_end"  // authorised, although the payment attempt has ended
+	SoldButNotCaptured          DifferenceKind = "sold_unpaid"           // the order counts as paid, but nothing was captured
+	AmountDiffers               DifferenceKind = "amount_differs"        // the payment and attempt amounts differ
+	CapturedDiffers             DifferenceKind = "captured_differs"      // the captured amounts differ
+	RefundNotRecorded           DifferenceKind = "refunded_outside"      // the provider refunded more than the shard recorded
+	RefundMissingAtProvider     DifferenceKind = "refund_missing"        // the provider refunded less than the shard recorded
+	DisputeDiffers              DifferenceKind = "dispute_differs"       // the dispute states differ
+	MissingAtProvider           DifferenceKind = "missing_at_provider"   // the provider does not know the payment of an order
+	EffectDeadLettered          DifferenceKind = "effect_dead_lettered"  // a task such as a refund has failed for good
+	OrderWithoutPayment         DifferenceKind = "order_without_payment" // a paid order has no payment
 )
 
-var repairs = map[DifferenceKind]string{
-	ChargedUnknown:      "run payments reconcile --repair: the payment is refunded, or sells the same seats after all",
-	AuthorisedUnknown:   "run payments reconcile --repair: the payment is cancelled",
-	ChargedAfterEnd:     "run payments reconcile --repair: the payment is refunded, or sells the same seats after all",
-	AuthorisedAfterEnd:  "run payments reconcile --repair: the payment is cancelled",
-	SoldUnpaid:          "the payment was changed at the provider, or this is a bug: capture it there while it is authorised, otherwise refund the order",
-	AmountDiffers:       "find out who changed the payment at the provider; refund the order with --reason organizer and sell it again",
-	CapturedDiffers:     "find out who captured at the provider; refund the difference there, or refund the order",
-	RefundedOutside:     "the refund was made at the provider: order refund takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
-	RefundMissing:       "run payments reconcile --repair: the order then says that the refund failed, and the organizer returns the money",
-	DisputeDiffers:      "run payments reconcile --repair: the shard gets the state of the dispute",
-	MissingAtProvider:   "check which account the workers' keys belong to; if it is the right one, refund the order",
-	EffectDeadLettered:  "remove the cause, then run payments retry; or return the money of a refund by other means, then run payments mark-refunded",
-	OrderWithoutPayment: "this is a bug: please report it; refunding the order ends the difference",
+var repairAdvice = map[DifferenceKind]string{
+	ChargedWithoutRecord:        "run payments reconcile --repair: the payment is refunded, or sells the same seats after all",
+	AuthorisedWithoutRecord:     "run payments reconcile --repair: the payment is cancelled",
+	ChargedAfterAttemptEnded:    "run payments reconcile --repair: the payment is refunded, or sells the same seats after all",
+	AuthorisedAfterAttemptEnded: "run payments reconcile --repair: the payment is cancelled",
+	SoldButNotCaptured:          "the payment was changed at the provider, or this is a bug: capture it there while it is authorised, otherwise refund the order",
+	AmountDiffers:               "find out who changed the payment at the provider; refund the order with --reason organizer and sell it again",
+	CapturedDiffers:             "find out who captured at the provider; refund the difference there, or refund the order",
+	RefundNotRecorded:           "the refund was made at the provider: order refund takes the tickets back, and no money moves again; payments reconcile --accept-refunds leaves them valid",
+	RefundMissingAtProvider:     "run payments reconcile --repair: the order then says that the refund failed, and the organizer returns the money",
+	DisputeDiffers:              "run payments reconcile --repair: the shard gets the state of the dispute",
+	MissingAtProvider:           "check which account the workers' keys belong to; if it is the right one, refund the order",
+	EffectDeadLettered:          "remove the cause, then run payments retry; or return the money of a refund by other means, then run payments mark-refunded",
+	OrderWithoutPayment:         "this is a bug: please report it; refunding the order ends the difference",
 }
 
 // repairable lists the differences that are repaired by reading the payment and reporting it to the shard.
-var repairable = []DifferenceKind{ChargedUnknown, AuthorisedUnknown, ChargedAfterEnd, AuthorisedAfterEnd, DisputeDiffers, RefundMissing}
+var repairable = []DifferenceKind{ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded, DisputeDiffers, RefundMissingAtProvider}
 
 // Difference is one payment on which the provider and the shard differ.
 type Difference struct {
-	Kind          DifferenceKind
-	Payment       payment.Ref
-	Hold          holdfast.HoldID // the hold being paid for; its order has the same id
-	Attempt       holdfast.Attempt
-	Shard         holdfast.PaymentState // state in the shard; 0 if the payment is unknown there
-	Provider      payment.Status        // status at the provider; 0 if the payment is unknown there
-	ShardMinor    int64                 // amount that the shard expects, in minor currency units
-	ProviderMinor int64                 // amount captured and not refunded, according to the provider
-	Currency      holdfast.Currency
-	Effect        holdfast.EffectID
-	Repair        string // suggested fix
-	Repaired      bool   // true if the provider's state has now been reported to the shard
+	Kind           DifferenceKind
+	Payment        payment.Ref
+	Hold           holdfast.HoldID // the hold being paid for; its order has the same id
+	Attempt        holdfast.Attempt
+	ShardState     holdfast.PaymentState // state in the shard; 0 if the payment is unknown there
+	ProviderStatus payment.Status        // status at the provider; 0 if the payment is unknown there
+	ShardMinor     int64                 // amount that the shard expects, in minor currency units
+	ProviderMinor  int64                 // amount captured and not refunded, according to the provider
+	Currency       holdfast.Currency
+	Effect         holdfast.EffectID
+	RepairAdvice   string // suggested fix
+	Repaired       bool   // true if the provider's state has now been reported to the shard
 
-	captured int64 // captured amount according to the shard
+	shardCapturedMinor int64 // captured amount according to the shard
 }
 
 func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Payment) Difference {
-	d := Difference{Kind: kind, Repair: repairs[kind]}
+	d := Difference{Kind: kind, RepairAdvice: repairAdvice[kind]}
 	if recorded != nil {
-		d.Payment, d.Hold, d.Attempt, d.Shard = payment.Ref(recorded.Ref), recorded.Hold, recorded.Attempt, recorded.State
-		d.captured, d.ShardMinor, d.Currency, d.Effect = recorded.CapturedMinor, recorded.CapturedMinor-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
+		d.Payment, d.Hold, d.Attempt, d.ShardState = payment.Ref(recorded.Ref), recorded.Hold, recorded.Attempt, recorded.State
+		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.CapturedMinor, recorded.CapturedMinor-refundedByProvider(recorded), recorded.Amount.Currency, recorded.Effect
 	}
 	if p != nil {
-		d.Payment, d.Hold, d.Attempt, d.Provider = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
+		d.Payment, d.Hold, d.Attempt, d.ProviderStatus = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
 		d.ProviderMinor, d.Currency = p.CapturedMinor-p.RefundedMinor, p.Amount.Currency
 	}
 	return d
@@ -84,10 +84,10 @@ func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Pay
 func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	switch {
 	case recorded == nil:
-		return unexpectedMoney(p, ChargedUnknown, AuthorisedUnknown)
+		return unexpectedMoney(p, ChargedWithoutRecord, AuthorisedWithoutRecord)
 	case recorded.EffectDeadLettered:
 		return EffectDeadLettered
-	case isReturned(recorded, p):
+	case isFullyRefunded(recorded, p):
 		return ""
 	case p == nil:
 		if recorded.Ref != "" && (recorded.State == holdfast.PaymentCaptured || recorded.State == holdfast.PaymentCapturing) {
@@ -102,7 +102,7 @@ func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind 
 		if inProgress(recorded) {
 			return ""
 		}
-		return unexpectedMoney(p, ChargedAfterEnd, AuthorisedAfterEnd)
+		return unexpectedMoney(p, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded)
 	case holdfast.PaymentCaptured, holdfast.PaymentReturned:
 		return compareCaptured(recorded, p)
 	}
@@ -127,9 +127,9 @@ func refundedByProvider(recorded *client.Payment) int64 {
 	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
 }
 
-// isReturned reports whether the buyer has been fully refunded, through the provider or manually. Once that is so, a
+// isFullyRefunded reports whether the buyer has been fully refunded, through the provider or manually. Once that is so, a
 // mismatch in the payment's records no longer needs repair.
-func isReturned(recorded *client.Payment, p *payment.Payment) bool {
+func isFullyRefunded(recorded *client.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {
 		left = p.CapturedMinor - p.RefundedMinor
@@ -138,16 +138,16 @@ func isReturned(recorded *client.Payment, p *payment.Payment) bool {
 }
 
 func compareCaptured(recorded *client.Payment, p *payment.Payment) DifferenceKind {
-	refunded := refundedOf(*p, recorded.CapturedMinor)
+	refunded := refundedSinceRecorded(*p, recorded.CapturedMinor)
 	switch {
 	case p.Status != payment.StatusCaptured:
-		return SoldUnpaid
+		return SoldButNotCaptured
 	case p.CapturedMinor < recorded.CapturedMinor || refunded < 0:
 		return CapturedDiffers
 	case refunded > refundedByProvider(recorded)+recorded.OwedMinor:
-		return RefundedOutside
+		return RefundNotRecorded
 	case refunded < refundedByProvider(recorded):
-		return RefundMissing
+		return RefundMissingAtProvider
 	case p.Dispute.State != recorded.Dispute && !(recorded.Dispute == holdfast.DisputeLost && p.Dispute.State != 0):
 		return DisputeDiffers
 	}

@@ -20,7 +20,7 @@ func TestRefundsEndDifferences(t *testing.T) {
 		p    *payment.Payment
 	}{
 		{MissingAtProvider, nil},
-		{SoldUnpaid, at(payment.StatusCancelled, 100, 0, 0)},
+		{SoldButNotCaptured, at(payment.StatusCancelled, 100, 0, 0)},
 		{AmountDiffers, at(payment.StatusCaptured, 90, 90, 0)},
 		{CapturedDiffers, at(payment.StatusCaptured, 100, 60, 0)},
 	} {

@@ -15,9 +15,9 @@ import (
 // to the shard. If a method returns an error, nothing was acknowledged, and the effect is retried after its lease
 // expires.
 
-// Handle executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result, or
+// Execute executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result, or
 // if the effect is obsolete.
-func (c *Executor) Handle(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
+func (c *Executor) Execute(ctx context.Context, e client.Effect, id client.ClusterIdentity) error {
 	// The payment's key includes the restore epoch, which changes when the cluster is restored from a backup. Use the
 	// epoch stored in the effect, if any, so that the key stays the same.
 	key := payment.Key{Cluster: id.Cluster, RestoreEpoch: cmp.Or(e.RestoreEpoch, id.RestoreEpoch), Event: e.Event.ID,
@@ -70,12 +70,12 @@ func (c *Executor) checkAtDeadline(ctx context.Context, e client.Effect, a payme
 		return nil
 	}
 	// The shard has refused the command, so the effect is still pending.
-	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.Refused.String()})
+	return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectRetry, Code: result.RefusalReason.String()})
 }
 
 func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttempt) error {
 	var p payment.Payment
-	err := c.Call(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
+	err := c.CallProvider(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
 		p, err = c.Provider.Capture(ctx, a.operation(e))
 		return err
 	})
@@ -84,7 +84,7 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttemp
 		return c.ackDone(ctx, e, ackDetails{ref: p.Ref, amountMinor: p.CapturedMinor})
 	case kind == payment.Declined:
 		return c.voidAfterDecline(ctx, e, a, errorCode(err))
-	case kind == payment.Missing, kind == payment.WrongState && isCancelled(err):
+	case kind == payment.NotFound, kind == payment.WrongState && isCancelled(err):
 		return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
@@ -93,11 +93,11 @@ func (c *Executor) capture(ctx context.Context, e client.Effect, a paymentAttemp
 // voidAfterDecline cancels a payment whose capture was declined, which releases the buyer's money. It then reports the
 // failed capture to the shard. If the worker crashes in between, the retry will find the payment already cancelled.
 func (c *Executor) voidAfterDecline(ctx context.Context, e client.Effect, a paymentAttempt, code string) error {
-	err := c.Call(ctx, payment.PriorityVoid, "void", func(ctx context.Context) error {
+	err := c.CallProvider(ctx, payment.PriorityVoid, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
 		return err
 	})
-	if err == nil || payment.KindOf(err) == payment.Missing {
+	if err == nil || payment.KindOf(err) == payment.NotFound {
 		return c.ackFailed(ctx, e, ackDetails{}, code)
 	}
 	// The void failed, so retry the effect. If the payment was captured after all, the retry will see that.
@@ -120,7 +120,7 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 		// The payment may exist even if its reference is unknown here, because the frontend that created it may have
 		// crashed. The way to find it is to repeat the create request with the same idempotency key.
 		p, err := c.fetchOrCreatePayment(ctx, a)
-		if payment.KindOf(err) == payment.Missing {
+		if payment.KindOf(err) == payment.NotFound {
 			return c.ackDone(ctx, e, ackDetails{})
 		} else if isProviderError(err) {
 			return c.ackRetry(ctx, e, err)
@@ -138,13 +138,13 @@ func (c *Executor) void(ctx context.Context, e client.Effect, a paymentAttempt) 
 	if e.BlocksSeats {
 		class = payment.PriorityUrgentVoid
 	}
-	err := c.Call(ctx, class, "void", func(ctx context.Context) error {
+	err := c.CallProvider(ctx, class, "void", func(ctx context.Context) error {
 		_, err := c.Provider.Void(ctx, a.operation(e))
 		return err
 	})
 	var failure *payment.Error
 	switch kind := payment.KindOf(err); {
-	case err == nil, kind == payment.Missing:
+	case err == nil, kind == payment.NotFound:
 		return c.ackDone(ctx, e, ackDetails{ref: a.Ref})
 	case kind == payment.WrongState && errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCaptured:
 		p := failure.Payment
@@ -173,7 +173,7 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 		return c.ackDone(ctx, e, ackDetails{amountMinor: e.Amount.AmountMinor})
 	}
 	if operation := a.operation(e); r.Effect != operation.Effect {
-		err = c.Call(ctx, payment.PriorityRefund, "refund", func(ctx context.Context) (err error) {
+		err = c.CallProvider(ctx, payment.PriorityRefund, "refund", func(ctx context.Context) (err error) {
 			r, err = c.Provider.Refund(ctx, operation)
 			return err
 		})
@@ -184,8 +184,8 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 	case err == nil && r.Status == payment.RefundPending:
 		return c.ack(ctx, e, client.EffectReport{Result: holdfast.EffectInProgress, Code: "pending"})
 	case err == nil:
-		return c.ackFailed(ctx, e, ackDetails{}, cmp.Or(r.Failure, "refund_failed"))
-	case kind == payment.Declined, kind == payment.Missing, kind == payment.WrongState, isInvalidRequest(kind):
+		return c.ackFailed(ctx, e, ackDetails{}, cmp.Or(r.FailureReason, "refund_failed"))
+	case kind == payment.Declined, kind == payment.NotFound, kind == payment.WrongState, isInvalidRequest(kind):
 		return c.ackFailed(ctx, e, ackDetails{}, errorCode(err))
 	}
 	return c.ackRetry(ctx, e, err)
@@ -194,7 +194,7 @@ func (c *Executor) refund(ctx context.Context, e client.Effect, a paymentAttempt
 // isInvalidRequest reports whether the provider rejected the request itself, so that an identical retry would fail too.
 // After such an error, a void or refund is immediately left to an operator. A capture is still retried, because giving
 // up would cost the buyer their seats.
-func isInvalidRequest(kind payment.Kind) bool {
+func isInvalidRequest(kind payment.ErrorKind) bool {
 	return kind == payment.Invalid || kind == payment.IdempotencyConflict
 }
 
@@ -203,7 +203,7 @@ func isInvalidRequest(kind payment.Kind) bool {
 // further refund is needed.
 func (c *Executor) findRefund(ctx context.Context, e client.Effect, a paymentAttempt) (ownRefund payment.Refund, refundedManually bool, err error) {
 	var all []payment.Refund
-	err = c.Call(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
+	err = c.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
 		all, err = c.Provider.Refunds(ctx, a.Ref)
 		return err
 	})
@@ -253,7 +253,7 @@ func (c *Executor) ackRetry(ctx context.Context, e client.Effect, err error) err
 func (c *Executor) ack(ctx context.Context, e client.Effect, report client.EffectReport) error {
 	report.Effect, report.Event = e.ID, e.Event
 	report.Amount.Currency = e.Total.Currency
-	err := c.Command(ctx, "ack "+report.Result.String(), func(ctx context.Context) error { return c.Cluster.ReportEffect(ctx, report) })
+	err := c.SendCommand(ctx, "ack "+report.Result.String(), func(ctx context.Context) error { return c.Cluster.ReportEffect(ctx, report) })
 	switch {
 	case errors.Is(err, holdfast.EffectNotFound):
 		return nil
@@ -284,5 +284,5 @@ func errorCode(err error) string {
 	if failure.Kind == payment.WrongState && failure.Payment != nil {
 		return failure.Payment.Status.String()
 	}
-	return cmp.Or(failure.Decline, failure.Code, failure.Kind.String())
+	return cmp.Or(failure.DeclineCode, failure.Code, failure.Kind.String())
 }

@@ -22,18 +22,18 @@ type Executor struct {
 	// Command. This lets the owner add timeouts and rate limits. Each runs its callback and returns the callback's
 	// error, or an error that prevented it from running. class is the request's priority under the provider's rate
 	// limit; step names the operation, such as "capture".
-	Call    func(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error
-	Command func(ctx context.Context, step string, send func(context.Context) error) error
+	CallProvider func(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error
+	SendCommand  func(ctx context.Context, step string, send func(context.Context) error) error
 
-	// Account returns the id of the provider account whose payments this executor handles.
-	Account func(context.Context) (string, error)
-	// Identity returns the cluster's name and restore epoch, by which the executor recognizes this cluster's payments.
-	Identity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
-	Now      func() time.Time // wall clock
+	// ProviderAccountID returns the id of the provider account whose payments this executor handles.
+	ProviderAccountID func(context.Context) (string, error)
+	// ClusterIdentity returns the cluster's name and restore epoch, by which the executor recognizes this cluster's payments.
+	ClusterIdentity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
+	Now             func() time.Time // wall clock
 
-	// Sold looks up whether a payment has already bought its order, and returns that order or nil. It only saves work
+	// FindPaidOrder looks up whether a payment has already bought its order, and returns that order or nil. It only saves work
 	// and may be nil: without it, the executor sends the sale again, and the shard deduplicates it.
-	Sold func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
+	FindPaidOrder func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
 
 	Stats *Stats
 	Log   *slog.Logger

@@ -81,7 +81,7 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 	w.settled(10 * time.Minute)
 
-	strange, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_another"), Backend: "http://bank", Transport: w.bank.Transport()})
+	strange, err := stripe.New(stripe.Config{APIKey: payment.NewSecret("sk_test_another"), BaseURL: "http://bank", Transport: w.bank.Transport()})
 	w.must(err)
 	if _, err := settlement.New(w.ctx, settlement.Config{Client: w.client, Provider: strange, Name: "strange"}); payment.KindOf(err) != payment.WrongAccount {
 		t.Errorf("keys of an unknown account: %v", err)
@@ -155,13 +155,13 @@ func (w *world) everyEnding() {
 	// Buyer 8 is asked for 3-D Secure authentication and never completes it.
 	w.pay(w.begin(8, 1, manual), "pm_card_authenticationRequired")
 	cancelled := w.begin(6, 1, manual)
-	w.must(w.bank.Act(cancelled.paying.Ref, sandbox.ActCancel, sandbox.Arguments{}))
+	w.must(w.bank.Act(cancelled.paying.Ref, sandbox.ActCancel, sandbox.ActArguments{}))
 	// Buyer 7 starts a second payment attempt, and then pays both the first and the second.
 	twice := w.begin(7, 1, atOnce)
 	first := twice.paying
 	w.must(w.attempt(w.ctx, &twice, 2, atOnce))
 	// Ignore the error: a worker may have cancelled the first payment already.
-	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"})
+	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"})
 	// Check the status before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the
 	// worker.
 	_, _ = w.worker.CheckStatus(w.ctx, first.Ref, twice.quote.ClusterIdentity)
@@ -269,9 +269,9 @@ func (w *world) buyer(p plan) {
 	}
 	// Pay the latest attempt, and also the first if there were several. Errors are ignored, because a worker may have
 	// cancelled either payment.
-	_ = w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: p.method})
+	_ = w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: p.method})
 	if p.attempts > 1 {
-		_ = w.bank.Act(first, sandbox.ActConfirm, sandbox.Arguments{Method: p.method})
+		_ = w.bank.Act(first, sandbox.ActConfirm, sandbox.ActArguments{Method: p.method})
 	}
 	if p.returns {
 		w.mu.Lock()

@@ -77,7 +77,7 @@ func TestWebhookResponses(t *testing.T) {
 			{Cluster: paid.quote.Cluster, RestoreEpoch: 7, Event: w.event.ID, Hold: holdfast.HoldID{7}, Attempt: 1},
 			{Cluster: paid.quote.Cluster, Event: 77, Hold: holdfast.HoldID{7}, Attempt: 1}} {
 			foreign := stats.WebhooksForeign.Load()
-			p, err := w.provider.Create(t.Context(), payment.Intent{Key: key, Amount: paid.quote.Total, Capture: manual, Since: time.Now()})
+			p, err := w.provider.Create(t.Context(), payment.CreateRequest{Key: key, Amount: paid.quote.Total, CaptureMethod: manual, FirstSentAt: time.Now()})
 			w.must(err)
 			w.pay(begun{paying: p}, "pm_card_visa")
 			w.await("the payment counts as foreign", time.Minute, func() bool { return stats.WebhooksForeign.Load() > foreign })
@@ -88,7 +88,7 @@ func TestWebhookResponses(t *testing.T) {
 
 		// A wrong signature is refused.
 		var failure *payment.Error
-		if err := w.worker.Webhook(t.Context(), []byte(`{"id":"evt_1"}`), "t=1,v1=00"); !errors.As(err, &failure) || failure.Kind != payment.Forged {
+		if err := w.worker.HandleWebhook(t.Context(), []byte(`{"id":"evt_1"}`), "t=1,v1=00"); !errors.As(err, &failure) || failure.Kind != payment.Forged {
 			t.Errorf("a forged webhook returned %v", err)
 		}
 		w.mu.Lock()
@@ -109,7 +109,7 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 			inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 				b := w.beginWithoutPayment()
 				key := payment.Key{Cluster: b.quote.Cluster, Event: w.event.ID, Hold: b.hold.ID, Attempt: 1}
-				p, err := w.provider.Create(t.Context(), payment.Intent{Key: key, Amount: b.quote.Total, Capture: manual, Since: time.Now()})
+				p, err := w.provider.Create(t.Context(), payment.CreateRequest{Key: key, Amount: b.quote.Total, CaptureMethod: manual, FirstSentAt: time.Now()})
 				w.must(err)
 				if late > 0 {
 					w.halt() // stop the worker, so that the payment stays unprocessed during the sleep below
@@ -162,12 +162,12 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 	stranger := func(w *world, status string, hold holdfast.HoldID) {
 		q := w.begin(2, 1, manual).quote
 		w.offline()
-		p, err := w.provider.Create(w.ctx, payment.Intent{Key: payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: hold, Attempt: 1}, Amount: q.Total,
-			Capture: manual, Since: time.Now()})
+		p, err := w.provider.Create(w.ctx, payment.CreateRequest{Key: payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: hold, Attempt: 1}, Amount: q.Total,
+			CaptureMethod: manual, FirstSentAt: time.Now()})
 		w.must(err)
 		w.pay(begun{paying: p}, "pm_card_visa")
 		if status == "captured" {
-			w.must(w.bank.Act(p.Ref, sandbox.ActCapture, sandbox.Arguments{}))
+			w.must(w.bank.Act(p.Ref, sandbox.ActCapture, sandbox.ActArguments{}))
 		}
 	}
 	over := func(w *world, act sandbox.Act) {
@@ -176,10 +176,10 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 		w.offline()
 		w.pay(b, "pm_card_visa")
 		if act != "" {
-			w.must(w.bank.Act(b.paying.Ref, act, sandbox.Arguments{}))
+			w.must(w.bank.Act(b.paying.Ref, act, sandbox.ActArguments{}))
 		}
 	}
-	act := func(w *world, b begun, act sandbox.Act, with sandbox.Arguments) {
+	act := func(w *world, b begun, act sandbox.Act, with sandbox.ActArguments) {
 		w.offline()
 		w.must(w.bank.Act(b.paying.Ref, act, with))
 	}
@@ -188,13 +188,13 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 		"authorised_unknown":   func(w *world) { stranger(w, "", holdfast.HoldID{9}) },
 		"charged_after_end":    func(w *world) { over(w, sandbox.ActCapture) },
 		"authorised_after_end": func(w *world) { over(w, "") },
-		"refunded_outside":     func(w *world) { act(w, paid(w), sandbox.ActRefund, sandbox.Arguments{AmountMinor: 100}) },
-		"dispute_differs":      func(w *world) { act(w, paid(w), sandbox.ActDispute, sandbox.Arguments{}) },
+		"refunded_outside":     func(w *world) { act(w, paid(w), sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 100}) },
+		"dispute_differs":      func(w *world) { act(w, paid(w), sandbox.ActDispute, sandbox.ActArguments{}) },
 		"refund_missing": func(w *world) {
 			b := paid(w)
 			w.refund(b)
 			w.await("the refund is booked", time.Minute, func() bool { return w.order(b).RefundedMinor > 0 })
-			act(w, b, sandbox.ActFailRefunds, sandbox.Arguments{})
+			act(w, b, sandbox.ActFailRefunds, sandbox.ActArguments{})
 		},
 	} {
 		t.Run(kind, func(t *testing.T) {
@@ -203,7 +203,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
 				r, err := w.worker.Reconcile(ctx, w.event, reconcileOptions)
-				if err != nil || len(r.Differences) != 1 || string(r.Differences[0].Kind) != kind || r.Differences[0].Repair == "" {
+				if err != nil || len(r.Differences) != 1 || string(r.Differences[0].Kind) != kind || r.Differences[0].RepairAdvice == "" {
 					t.Fatalf("got %+v, %v", r.Differences, err)
 				}
 				span := reconcileOptions
@@ -246,7 +246,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 			w.must(w.client.MarkRefunded(t.Context(), w.event, r.Effect, "SEPA 7"))
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
-		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.RefundedManually != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
+		if o := w.order(b); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.OwedMinor != 0 || o.RefundedMinor != 2*5150 ||
 			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" || o.ManualRefunds[0].At.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)
 		}
@@ -264,7 +264,7 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 		w.pay(b, "pm_card_visa")
 		w.await("the payment is voided", 20*time.Minute, func() bool { return w.bank.Payments()[0].Status == "canceled" })
 		stats := w.worker.Stats()
-		w.await("a reconciliation finds no difference", 40*time.Minute, func() bool { return stats.Reconciled.Load() > 0 && stats.Differences.Load() == 0 })
+		w.await("a reconciliation finds no difference", 40*time.Minute, func() bool { return stats.LastReconciledUnixMs.Load() > 0 && stats.Differences.Load() == 0 })
 		if stats.UnmatchedPayments.Load() != 1 || stats.ReconcileFailures.Load() != 0 {
 			t.Errorf("%d unmatched payments, %d failures", stats.UnmatchedPayments.Load(), stats.ReconcileFailures.Load())
 		}
@@ -288,12 +288,12 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		stats := w.worker.Stats()
 		w.must(w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "cancel"}))
 		b := w.begin(1, 2, atOnce)
-		w.await("the metric shows a payment that has waited for two hours", 4*time.Hour, func() bool { return stats.WaitingSeconds.Load() > 7200 })
+		w.await("the metric shows a payment that has waited for two hours", 4*time.Hour, func() bool { return stats.OldestWaitSeconds.Load() > 7200 })
 		if h, err := w.client.GetHold(w.ctx, w.event, b.hold.ID); err != nil || h.State != holdfast.HoldCancelling || stats.Differences.Load() != 0 {
 			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())
 		}
 		w.must(w.bank.SetFaults())
-		w.await("no payment waits any more", 4*time.Hour, func() bool { return stats.WaitingSeconds.Load() == 0 })
+		w.await("no payment waits any more", 4*time.Hour, func() bool { return stats.OldestWaitSeconds.Load() == 0 })
 		w.settled(10 * time.Minute)
 	})
 }

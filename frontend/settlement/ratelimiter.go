@@ -18,26 +18,26 @@ import (
 // account's limits, so that payments continue.
 type RateLimiter struct {
 	client     *client.Client
-	account    func() string // returns the provider account's id, or "" if it is not known yet
-	limits     payment.Limits
+	accountID  func() string // returns the provider account's id, or "" if it is not known yet
+	limits     payment.RateLimits
 	ctx        context.Context // cancelled by Close
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup
 
-	mu             sync.Mutex
-	waiting        [payment.Classes][]chan struct{} // each channel is closed when its call is permitted
-	spare          payment.Permits                  // prefetched permits
-	spareUntil     [payment.Classes]time.Time
-	running        bool                // true while a goroutine is executing run
-	limited        bool                // the provider throttled a call; reported with the next request for permits
-	reserve        *payment.RateBudget // local fallback budget, used while the directory is unavailable
-	reserveUpdated time.Time           // when reserve was last refilled
+	mu                 sync.Mutex
+	waiting            [payment.NumPriorityClasses][]chan struct{} // each channel is closed when its call is permitted
+	prefetched         payment.Permits                             // prefetched permits
+	prefetchedUntil    [payment.NumPriorityClasses]time.Time
+	running            bool                // true while a goroutine is executing run
+	throttled          bool                // the provider throttled a call; reported with the next request for permits
+	fallback           *payment.RateBudget // local fallback budget, used while the directory is unavailable
+	fallbackRefilledAt time.Time           // when reserve was last refilled
 }
 
 const (
-	// reserveDivisor sizes the fallback budget. While the directory is unavailable, each process uses a tenth of the
+	// fallbackDivisor sizes the fallback budget. While the directory is unavailable, each process uses a tenth of the
 	// limits, so that ten processes stay within them.
-	reserveDivisor = 10
+	fallbackDivisor = 10
 	// grantTimeout is how long to wait for permits from the directory before using the local fallback budget.
 	grantTimeout = time.Second
 	// waitingMax limits the waiting callers of each class.
@@ -45,9 +45,9 @@ const (
 )
 
 // newRateLimiter returns the limiter of this process for one account.
-func newRateLimiter(c *client.Client, account func() string, limits payment.Limits) *RateLimiter {
-	g := &RateLimiter{client: c, account: account, limits: limits, reserve: payment.NewRateBudget(payment.Limits{
-		ReadsPerSecond: max(limits.ReadsPerSecond/reserveDivisor, 1), WritesPerSecond: max(limits.WritesPerSecond/reserveDivisor, 1)})}
+func newRateLimiter(c *client.Client, account func() string, limits payment.RateLimits) *RateLimiter {
+	g := &RateLimiter{client: c, accountID: account, limits: limits, fallback: payment.NewRateBudget(payment.RateLimits{
+		ReadsPerSecond: max(limits.ReadsPerSecond/fallbackDivisor, 1), WritesPerSecond: max(limits.WritesPerSecond/fallbackDivisor, 1)})}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	return g
 }
@@ -60,23 +60,23 @@ func (g *RateLimiter) Close() {
 	g.goroutines.Wait()
 }
 
-// limitDefault is the default rate limit for calls to the provider, in requests per second. It applies to reads and
+// requestsPerSecondDefault is the default rate limit for calls to the provider, in requests per second. It applies to reads and
 // writes separately. Stripe allows 100 for a live account.
-const limitDefault = 80
+const requestsPerSecondDefault = 80
 
-func withDefaults(l payment.Limits) payment.Limits {
-	l.ReadsPerSecond = cmp.Or(l.ReadsPerSecond, limitDefault)
-	l.WritesPerSecond = cmp.Or(l.WritesPerSecond, limitDefault)
+func withDefaults(l payment.RateLimits) payment.RateLimits {
+	l.ReadsPerSecond = cmp.Or(l.ReadsPerSecond, requestsPerSecondDefault)
+	l.WritesPerSecond = cmp.Or(l.WritesPerSecond, requestsPerSecondDefault)
 	l.Burst = cmp.Or(l.Burst, time.Second)
 	return l
 }
 
 // Wait blocks until the rate limit permits one provider call of the given class.
-func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
+func (g *RateLimiter) Wait(ctx context.Context, class payment.PriorityClass) error {
 	granted := make(chan struct{})
 	g.mu.Lock()
-	if g.spare[class] > 0 && time.Now().Before(g.spareUntil[class]) {
-		g.spare[class]--
+	if g.prefetched[class] > 0 && time.Now().Before(g.prefetchedUntil[class]) {
+		g.prefetched[class]--
 		g.mu.Unlock()
 		return nil
 	}
@@ -87,7 +87,7 @@ func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 	g.waiting[class] = append(g.waiting[class], granted)
 	if !g.running && g.ctx.Err() == nil {
 		g.running = true
-		g.reserveUpdated = time.Now()
+		g.fallbackRefilledAt = time.Now()
 		g.goroutines.Go(g.run)
 	}
 	g.mu.Unlock()
@@ -102,7 +102,7 @@ func (g *RateLimiter) Wait(ctx context.Context, class payment.Class) error {
 }
 
 // removeWaiter removes a caller that gave up. If its permit arrives at the same moment, the permit is lost.
-func (g *RateLimiter) removeWaiter(class payment.Class, granted chan struct{}) {
+func (g *RateLimiter) removeWaiter(class payment.PriorityClass, granted chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if i := slices.Index(g.waiting[class], granted); i >= 0 {
@@ -110,12 +110,12 @@ func (g *RateLimiter) removeWaiter(class payment.Class, granted chan struct{}) {
 	}
 }
 
-// ReportLimited reports that the provider refused a request because of its rate limit. The whole cluster then slows
+// ReportRateLimited reports that the provider refused a request because of its rate limit. The whole cluster then slows
 // down.
-func (g *RateLimiter) ReportLimited() {
+func (g *RateLimiter) ReportRateLimited() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.limited, g.spare = true, payment.Permits{}
+	g.throttled, g.prefetched = true, payment.Permits{}
 }
 
 // run requests permits for all waiting callers, and returns when there are none.
@@ -127,13 +127,13 @@ func (g *RateLimiter) run() {
 		}
 		ask := want
 		for class, n := range want {
-			ask[class] += min(n, 1) * g.spareMax()
+			ask[class] += min(n, 1) * g.prefetchMax()
 		}
 		grant, err := g.requestPermits(client.GrantRequest{Want: ask[:], Limited: limited})
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
-			permits, grant.RetryAfter = g.takeFromReserve(want, limited), reserveInterval
+			permits, grant.RetryAfter = g.takeFromFallback(want, limited), fallbackInterval
 		}
 		if unused := g.distribute(permits, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
 			g.returnPermits(unused)
@@ -144,14 +144,14 @@ func (g *RateLimiter) run() {
 	}
 }
 
-// spareMax returns how many permits to prefetch for each class of call, which saves requests to the directory. It
+// prefetchMax returns how many permits to prefetch for each class of call, which saves requests to the directory. It
 // returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving some unused.
-func (g *RateLimiter) spareMax() uint32 {
+func (g *RateLimiter) prefetchMax() uint32 {
 	return min(g.limits.ReadsPerSecond/200, g.limits.WritesPerSecond/200, 16)
 }
 
-// reserveInterval is how long to wait before asking the local fallback budget for permits again.
-const reserveInterval = 100 * time.Millisecond
+// fallbackInterval is how long to wait before asking the local fallback budget for permits again.
+const fallbackInterval = 100 * time.Millisecond
 
 // countWaiting returns the number of waiting callers in each class. If there are none, ok is false and run must exit.
 func (g *RateLimiter) countWaiting() (want payment.Permits, limited, ok bool) {
@@ -164,19 +164,19 @@ func (g *RateLimiter) countWaiting() (want payment.Permits, limited, ok bool) {
 		g.running = false
 		return want, false, false
 	}
-	limited, g.limited = g.limited, false
+	limited, g.throttled = g.throttled, false
 	return want, limited, true
 }
 
-// takeFromReserve returns permits from the local fallback budget.
-func (g *RateLimiter) takeFromReserve(want payment.Permits, limited bool) payment.Permits {
+// takeFromFallback returns permits from the local fallback budget.
+func (g *RateLimiter) takeFromFallback(want payment.Permits, limited bool) payment.Permits {
 	now := time.Now()
-	g.reserve.Refill(now.Sub(g.reserveUpdated))
-	g.reserveUpdated = now
+	g.fallback.Refill(now.Sub(g.fallbackRefilledAt))
+	g.fallbackRefilledAt = now
 	if limited {
-		g.reserve.ReportLimited()
+		g.fallback.ReportRateLimited()
 	}
-	return g.reserve.Grant(want)
+	return g.fallback.Grant(want)
 }
 
 // distribute hands permits to waiting callers, keeps some as spares, and returns the rest. valid is how long the spares
@@ -191,8 +191,8 @@ func (g *RateLimiter) distribute(permits payment.Permits, valid time.Duration) (
 		}
 		g.waiting[class] = g.waiting[class][n:]
 		unused[class] = permits[class] - uint32(n)
-		if keep := min(unused[class], g.spareMax()); keep > 0 {
-			g.spare[class], g.spareUntil[class] = keep, time.Now().Add(valid)
+		if keep := min(unused[class], g.prefetchMax()); keep > 0 {
+			g.prefetched[class], g.prefetchedUntil[class] = keep, time.Now().Add(valid)
 			unused[class] -= keep
 		}
 	}
@@ -207,7 +207,7 @@ func (g *RateLimiter) returnPermits(unused payment.Permits) {
 
 // requestPermits asks the directory for permits. It fails with errNoAccount while the provider account is unknown.
 func (g *RateLimiter) requestPermits(q client.GrantRequest) (client.Grant, error) {
-	if q.Account = g.account(); q.Account == "" {
+	if q.Account = g.accountID(); q.Account == "" {
 		return client.Grant{}, errNoAccount
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, grantTimeout)

@@ -21,27 +21,27 @@ import (
 
 // Report is the result of a reconciliation of one event.
 type Report struct {
-	Event         client.EventRef
-	From, To      time.Time // time range of the payments listed at the provider
-	Index         uint64    // shard log index at which the payments were read
-	RestoreEpoch  holdfast.RestoreEpoch
-	InShard       int       // payments of the event in the shard
-	AtProvider    int       // payments of the event at the provider
-	InProgress    int       // payments with work in progress
-	OldestWaiting time.Time // start of the oldest payment attempt that is waiting for the provider; zero if none
-	Ledger        client.Ledger
-	Captured      int64 // total captured at the provider, in minor currency units
-	Refunded      int64
-	// RefundedManually is the part of Ledger.Refunded that the organizer paid back without the provider.
-	RefundedManually int64
-	Differences      []Difference
+	Event              client.EventRef
+	From, To           time.Time // time range of the payments listed at the provider
+	LogIndex           uint64    // shard log index at which the payments were read
+	RestoreEpoch       holdfast.RestoreEpoch
+	PaymentsInShard    int       // payments of the event in the shard
+	PaymentsAtProvider int       // payments of the event at the provider
+	PaymentsInProgress int       // payments with work in progress
+	OldestWaitingSince time.Time // start of the oldest payment attempt that is waiting for the provider; zero if none
+	Ledger             client.Ledger
+	CapturedMinor      int64 // total captured at the provider, in minor currency units
+	RefundedMinor      int64
+	// ManuallyRefundedMinor is the part of Ledger.Refunded that the organizer paid back without the provider.
+	ManuallyRefundedMinor int64
+	Differences           []Difference
 }
 
 // ReconcileOptions selects the payments to compare.
 type ReconcileOptions struct {
-	// Since is how far back to list the provider's payments (default one week). The range is extended to cover the
+	// LookBack is how far back to list the provider's payments (default one week). The range is extended to cover the
 	// oldest payment in the shard.
-	Since time.Duration
+	LookBack time.Duration
 	// Repair fixes the differences that can be fixed by reporting the provider's state to the shard.
 	Repair bool
 	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each is deducted from
@@ -50,10 +50,10 @@ type ReconcileOptions struct {
 }
 
 const (
-	sinceDefault = 7 * 24 * time.Hour
-	recheckDelay = 3 * time.Second // wait before a difference is checked again
-	listedMax    = 8 << 20         // limit on payments listed from the provider
-	rechecksMax  = 10_000          // limit on rechecks; further differences are reported as first found
+	lookBackDefault   = 7 * 24 * time.Hour
+	recheckDelay      = 3 * time.Second // wait before a difference is checked again
+	listedPaymentsMax = 8 << 20         // limit on payments listed from the provider
+	rechecksMax       = 10_000          // limit on rechecks; further differences are reported as first found
 )
 
 // Reconcile compares the provider's and the shard's records of one event's payments, and reports the differences.
@@ -65,25 +65,25 @@ func (w *Worker) Reconcile(ctx context.Context, event client.EventRef, options R
 	return w.reconcile(ctx, event, options, nil)
 }
 
-// listing is the provider's list of payments by event.
-type listing struct {
-	span   payment.Span
-	events map[holdfast.EventID][]payment.Payment
+// providerPayments is the provider's list of payments by event.
+type providerPayments struct {
+	period  payment.TimeRange
+	byEvent map[holdfast.EventID][]payment.Payment
 }
 
-func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, list *listing) (Report, error) {
+func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, list *providerPayments) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
-	from := records.listingStart(time.Now().Add(-cmp.Or(options.Since, sinceDefault)))
-	if list == nil || list.span.From.After(from) {
-		if list, err = w.list(ctx, records.Cluster, from); err != nil {
+	from := records.listingStart(time.Now().Add(-cmp.Or(options.LookBack, lookBackDefault)))
+	if list == nil || list.period.From.After(from) {
+		if list, err = w.listProviderPayments(ctx, records.Cluster, from); err != nil {
 			return Report{}, err
 		}
 	}
-	r := Report{Event: event, From: list.span.From, To: list.span.To, Index: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, InShard: len(records.Payments), Ledger: records.Ledger}
-	suspected := records.compare(list.events[event.ID], &r)
+	r := Report{Event: event, From: list.period.From, To: list.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Ledger: records.Ledger}
+	suspected := records.compare(list.byEvent[event.ID], &r)
 	if len(suspected) == 0 {
 		return r, nil
 	}
@@ -100,9 +100,9 @@ func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options R
 // shardRecords are the payments and paid orders of an event in its shard.
 type shardRecords struct {
 	client.EventPayments
-	byRef  map[payment.Ref]*client.Payment
-	byHold map[holdfast.HoldID][]*client.Payment
-	orders []client.Order // paid orders whose payment the shard does not list
+	byRef                map[payment.Ref]*client.Payment
+	byHold               map[holdfast.HoldID][]*client.Payment
+	ordersWithoutPayment []client.Order // paid orders whose payment the shard does not list
 }
 
 func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*shardRecords, error) {
@@ -125,7 +125,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 			return nil, err
 		}
 		if o.SaleKind == command.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
-			b.orders = append(b.orders, o)
+			b.ordersWithoutPayment = append(b.ordersWithoutPayment, o)
 		}
 	}
 	return b, nil
@@ -135,21 +135,21 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 // whichever is earlier.
 func (b *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range b.Payments {
-		if begun := b.Payments[i].StartedAt.Add(-clockSlack); !b.Payments[i].StartedAt.IsZero() && begun.Before(since) {
+		if begun := b.Payments[i].StartedAt.Add(-clockSkewMax); !b.Payments[i].StartedAt.IsZero() && begun.Before(since) {
 			since = begun
 		}
 	}
 	return since
 }
 
-// list reads the provider's payments of all events of the cluster.
-func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*listing, error) {
-	l := &listing{span: payment.Span{From: from, To: time.Now().Add(clockSlack)}, events: map[holdfast.EventID][]payment.Payment{}}
+// listProviderPayments reads the provider's payments of all events of the cluster.
+func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from time.Time) (*providerPayments, error) {
+	l := &providerPayments{period: payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)}, byEvent: map[holdfast.EventID][]payment.Payment{}}
 	count := 0
 	for after := payment.Cursor(""); ; {
 		var page payment.Page
-		err := w.Call(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
-			page, err = w.cfg.Provider.List(ctx, l.span, after)
+		err := w.CallProvider(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
+			page, err = w.cfg.Provider.List(ctx, l.period, after)
 			return err
 		})
 		if payment.KindOf(err).Retryable() && err != nil {
@@ -162,11 +162,11 @@ func (w *Worker) list(ctx context.Context, cluster string, from time.Time) (*lis
 		}
 		for _, p := range page.Payments {
 			if p.Key.Cluster == cluster {
-				l.events[p.Key.Event] = append(l.events[p.Key.Event], p)
+				l.byEvent[p.Key.Event] = append(l.byEvent[p.Key.Event], p)
 			}
 		}
-		if count += len(page.Payments); count > listedMax {
-			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "reconcile", Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period", listedMax)}
+		if count += len(page.Payments); count > listedPaymentsMax {
+			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "reconcile", Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period", listedPaymentsMax)}
 		}
 		if after = page.Next; after == "" {
 			return l, nil
@@ -189,12 +189,12 @@ func (b *shardRecords) find(p *payment.Payment) *client.Payment {
 
 // compare returns all differences and fills in the report's counters.
 func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
-	r.AtProvider = len(listed)
+	r.PaymentsAtProvider = len(listed)
 	seen := make(map[*client.Payment]bool, len(listed))
 	for i := range listed {
 		p := &listed[i]
-		r.Captured += p.CapturedMinor
-		r.Refunded += p.RefundedMinor
+		r.CapturedMinor += p.CapturedMinor
+		r.RefundedMinor += p.RefundedMinor
 		recorded := b.find(p)
 		if recorded != nil {
 			seen[recorded] = true
@@ -209,20 +209,20 @@ func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Dif
 	}
 	for i := range b.Payments {
 		recorded := &b.Payments[i]
-		r.RefundedManually += recorded.ManuallyRefundedMinor
+		r.ManuallyRefundedMinor += recorded.ManuallyRefundedMinor
 		if inProgress(recorded) {
-			r.InProgress++
+			r.PaymentsInProgress++
 		}
-		if awaitsProvider(recorded) && (r.OldestWaiting.IsZero() || recorded.StartedAt.Before(r.OldestWaiting)) {
-			r.OldestWaiting = recorded.StartedAt
+		if awaitsProvider(recorded) && (r.OldestWaitingSince.IsZero() || recorded.StartedAt.Before(r.OldestWaitingSince)) {
+			r.OldestWaitingSince = recorded.StartedAt
 		}
 		if !seen[recorded] {
 			found = appendDifference(found, recorded, nil)
 		}
 	}
-	for _, o := range b.orders {
+	for _, o := range b.ordersWithoutPayment {
 		found = append(found, Difference{Kind: OrderWithoutPayment, Hold: o.ID.Hold(), Attempt: o.Attempt, Payment: payment.Ref(o.Payment), ShardMinor: o.Amount.AmountMinor,
-			Currency: o.Amount.Currency, Repair: repairs[OrderWithoutPayment]})
+			Currency: o.Amount.Currency, RepairAdvice: repairAdvice[OrderWithoutPayment]})
 	}
 	return found
 }
@@ -262,7 +262,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
-			if slices.ContainsFunc(b.orders, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
+			if slices.ContainsFunc(b.ordersWithoutPayment, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
 				found = append(found, d)
 			}
 			continue
@@ -272,7 +272,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 			current, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
 			if err == nil {
 				p = &current
-			} else if payment.KindOf(err) != payment.Missing {
+			} else if payment.KindOf(err) != payment.NotFound {
 				return suspected, err
 			}
 		}
@@ -298,15 +298,15 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]
-		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && d.Kind == RefundedOutside
+		chosen := options.Repair && slices.Contains(repairable, d.Kind) || options.AcceptRefunds && d.Kind == RefundNotRecorded
 		if d.Payment == "" || !chosen {
 			continue
 		}
 		p, err := w.executor.fetchOrCreatePayment(ctx, paymentAttempt{Ref: d.Payment})
-		if err == nil && (d.Kind == RefundMissing || d.Kind == RefundedOutside) {
-			err = w.executor.reportRefunds(ctx, event, p, d.captured, d.captured-d.ShardMinor)
+		if err == nil && (d.Kind == RefundMissingAtProvider || d.Kind == RefundNotRecorded) {
+			err = w.executor.reportRefunds(ctx, event, p, d.shardCapturedMinor, d.shardCapturedMinor-d.ShardMinor)
 		} else if err == nil {
-			_, err = w.executor.applyPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}, p)
+			_, err = w.executor.reportPayment(ctx, paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
 		}
 		d.Repaired = err == nil
 		if err != nil {
@@ -329,7 +329,7 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 			w.log.Warn("reconciliation failed", "error", err)
 			continue
 		}
-		w.stats.Reconciled.Store(time.Now().UnixMilli())
+		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
 		w.stats.Differences.Store(int64(n))
 		if n > 0 {
 			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile", "differences", n)
@@ -339,7 +339,7 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 
 // ReconcileAll reconciles all events of the account and returns the number of differences that it could not repair.
 func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) {
-	account, err := w.providerAccount(ctx)
+	account, err := w.providerAccountID(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -347,7 +347,7 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 	if err != nil {
 		return 0, err
 	}
-	var listed *listing
+	var listed *providerPayments
 	oldest := time.Now()
 	for _, e := range events {
 		event, err := w.cfg.Client.Event(ctx, e.EventRef, client.AllowStale())
@@ -358,11 +358,11 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			continue
 		}
 		if listed == nil {
-			id, err := w.Identity(ctx, event.Shard)
+			id, err := w.ClusterIdentity(ctx, event.Shard)
 			if err != nil {
 				return differences, err
 			}
-			if listed, err = w.list(ctx, id.Cluster, time.Now().Add(-sinceDefault)); err != nil {
+			if listed, err = w.listProviderPayments(ctx, id.Cluster, time.Now().Add(-lookBackDefault)); err != nil {
 				return differences, err
 			}
 		}
@@ -370,8 +370,8 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 		if err != nil {
 			return differences, err
 		}
-		if !r.OldestWaiting.IsZero() && r.OldestWaiting.Before(oldest) {
-			oldest = r.OldestWaiting
+		if !r.OldestWaitingSince.IsZero() && r.OldestWaitingSince.Before(oldest) {
+			oldest = r.OldestWaitingSince
 		}
 		for _, d := range r.Differences {
 			w.log.Warn("a payment differs between the provider and the shard", "event", event.Name, "kind", string(d.Kind), "payment", string(d.Payment), "hold", d.Hold.String(),
@@ -381,6 +381,6 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			}
 		}
 	}
-	w.stats.WaitingSeconds.Store(int64(time.Since(oldest) / time.Second))
+	w.stats.OldestWaitSeconds.Store(int64(time.Since(oldest) / time.Second))
 	return differences, nil
 }

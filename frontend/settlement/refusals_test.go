@@ -22,7 +22,7 @@ type refusingProvider struct {
 }
 
 func (p *refusingProvider) refusal() error {
-	if kind := payment.Kind(p.kind.Load()); kind != 0 {
+	if kind := payment.ErrorKind(p.kind.Load()); kind != 0 {
 		p.calls.Add(1)
 		return &payment.Error{Kind: kind, Op: "test"}
 	}
@@ -51,7 +51,7 @@ func (p *refusingProvider) Refund(ctx context.Context, operation payment.Operati
 }
 
 // refuse restarts the worker with a provider that refuses captures, voids and refunds.
-func (w *world) refuse(kind payment.Kind) *refusingProvider {
+func (w *world) refuse(kind payment.ErrorKind) *refusingProvider {
 	w.halt()
 	p := &refusingProvider{Provider: w.provider}
 	p.kind.Store(uint32(kind))
@@ -79,7 +79,7 @@ func TestCaptureWaitsForValidKeys(t *testing.T) {
 		w.pay(b, "pm_card_visa")
 		w.await("the provider has refused the keys", time.Minute, func() bool { return p.calls.Load() > 3 })
 		w.wantOrder(b, holdfast.OrderCapturing)
-		if n := w.worker.Stats().Calls[payment.PriorityCapture].Denied.Load(); n < 3 {
+		if n := w.worker.Stats().ProviderCalls[payment.PriorityCapture].Denied.Load(); n < 3 {
 			t.Errorf("%d calls count as denied", n)
 		}
 		p.kind.Store(0)

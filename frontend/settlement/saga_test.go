@@ -23,7 +23,7 @@ func TestPaymentBecomesPaidOrder(t *testing.T) {
 			t.Errorf("the order is %+v", o)
 		}
 		r := w.settled(time.Minute)
-		if r.InShard != 1 || r.AtProvider != 1 || r.Captured != 2*5150 || r.Ledger.Captured != 2*5150 || r.Ledger.NetSales != 2*5150 {
+		if r.PaymentsInShard != 1 || r.PaymentsAtProvider != 1 || r.CapturedMinor != 2*5150 || r.Ledger.Captured != 2*5150 || r.Ledger.NetSales != 2*5150 {
 			t.Errorf("the reconciliation returned %+v", r)
 		}
 	})
@@ -202,7 +202,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		}
 
 		// An operator refunds the payment at the provider and retries the effect. Then the shard records the refund.
-		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.Arguments{AmountMinor: 5150}))
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
 		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
 		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).RefundedMinor == 5150 })
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
@@ -216,7 +216,7 @@ func TestDisputeReachesOrder(t *testing.T) {
 		b := w.begin(1, 1, manual)
 		w.pay(b, "pm_card_createDispute")
 		w.await("the order is disputed", 5*time.Minute, func() bool { return w.order(b).Disputed })
-		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
 		w.await("the disputed amount is charged back", 5*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
@@ -242,7 +242,7 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		})
 		w.start()
 		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
-		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
+		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
 		w.await("the disputed amount is charged back", 30*time.Minute, func() bool { return w.order(b).ChargedBackMinor == 5150 })
 	})
 }
@@ -255,7 +255,7 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 		var first atomic.Bool
 		w.onStep(func(ctx context.Context, step string) error {
 			if step == "before dispute" && !first.Swap(true) {
-				if err := w.bank.Act(b.paying.Ref, sandbox.ActWinDispute, sandbox.Arguments{}); err != nil {
+				if err := w.bank.Act(b.paying.Ref, sandbox.ActWinDispute, sandbox.ActArguments{}); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(3 * time.Second) // delay this stale report until the win has been reported

@@ -9,10 +9,10 @@ import (
 
 // Stats are a worker's counters since its start, for metrics.
 type Stats struct {
-	Leases, LeaseFailures atomic.Uint64 // requests for effects, and those that failed
+	LeaseRequests, LeaseFailures atomic.Uint64 // requests for effects, and those that failed
 
-	Effects [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
-	Calls   [payment.Classes]CallStats             // provider calls, indexed by class
+	Effects       [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
+	ProviderCalls [payment.NumPriorityClasses]CallStats  // provider calls, indexed by class
 
 	// Done, Failed and Retried count effect results that the shard accepted. Unacknowledged counts results that could
 	// not be committed to its log.
@@ -25,11 +25,11 @@ type Stats struct {
 	// had a bad signature, deferred ones got status 503, and ignored ones were not about a payment.
 	WebhooksHandled, WebhooksForeign, WebhooksForged, WebhooksDeferred, WebhooksIgnored atomic.Uint64
 
-	Reconciled atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
+	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
 	// Differences counts the mismatches that the last complete reconciliation found. Each needs an operator.
 	Differences atomic.Int64
-	// WaitingSeconds is the age of the oldest attempt that was waiting for the provider at the last reconciliation.
-	WaitingSeconds    atomic.Int64
+	// OldestWaitSeconds is the age of the oldest attempt that was waiting for the provider at the last reconciliation.
+	OldestWaitSeconds atomic.Int64
 	ReconcileFailures atomic.Uint64
 }
 
@@ -41,7 +41,7 @@ type EffectStats struct {
 
 // CallStats counts one class of calls to the provider.
 type CallStats struct {
-	OK, Refused, Unknown, Limited atomic.Uint64
+	OK, Refused, ResultUnknown, RateLimited atomic.Uint64
 	// Denied counts calls that failed because of the API keys or the account's settings. An operator must fix those.
 	Denied atomic.Uint64
 }
@@ -58,17 +58,17 @@ func (s *Stats) countEffect(kind holdfast.EffectKind, err error) {
 	e.Acknowledged.Add(1)
 }
 
-func (s *Stats) countCall(class payment.Class, err error) {
-	c := &s.Calls[class]
+func (s *Stats) countCall(class payment.PriorityClass, err error) {
+	c := &s.ProviderCalls[class]
 	switch kind := payment.KindOf(err); {
 	case err == nil:
 		c.OK.Add(1)
 	case kind == payment.RateLimited:
-		c.Limited.Add(1)
+		c.RateLimited.Add(1)
 	case kind == payment.WrongAccount:
 		c.Denied.Add(1)
 	case kind.Retryable():
-		c.Unknown.Add(1)
+		c.ResultUnknown.Add(1)
 	default:
 		c.Refused.Add(1)
 	}

@@ -38,8 +38,8 @@ func (a paymentAttempt) operation(e client.Effect) payment.Operation {
 	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, FirstSentAt: a.StartedAt}
 }
 
-// clientRef returns the attempt in the form in which package client sends it to the shard.
-func (a paymentAttempt) clientRef() client.AttemptRef {
+// attemptRef returns the attempt in the form in which package client sends it to the shard.
+func (a paymentAttempt) attemptRef() client.AttemptRef {
 	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
 }
 
@@ -51,8 +51,8 @@ type CheckResult struct {
 	Failed  bool          // the attempt failed and nothing was charged
 	// Unmatched means that the buyer paid, but the shard refused the sale, for example because the hold had expired.
 	// The shard has recorded the payment, and returns the money unless it can still sell the seats.
-	Unmatched bool
-	Refused   holdfast.Outcome // why the shard refused to sell
+	Unmatched     bool
+	RefusalReason holdfast.Outcome // why the shard refused to sell
 }
 
 // CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
@@ -65,7 +65,7 @@ func (c *Executor) CheckStatus(ctx context.Context, ref payment.Ref, id client.C
 	if p.Key.Cluster != id.Cluster || p.Key.RestoreEpoch != id.RestoreEpoch {
 		return CheckResult{Payment: p}, ErrForeignPayment
 	}
-	return c.applyPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}, p)
+	return c.reportPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
 }
 
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
@@ -74,14 +74,14 @@ var ErrForeignPayment = errors.New("the payment belongs to another cluster, or t
 // checkAttempt is CheckStatus for a caller that knows the attempt, but perhaps not the provider's id of its payment.
 func (c *Executor) checkAttempt(ctx context.Context, a paymentAttempt) (CheckResult, error) {
 	p, err := c.fetchOrCreatePayment(ctx, a)
-	if payment.KindOf(err) == payment.Missing {
+	if payment.KindOf(err) == payment.NotFound {
 		// This is final: the provider does not know the payment's id, or the attempt is too old to get a payment.
 		return c.failAttempt(ctx, a, CheckResult{})
 	}
 	if err != nil {
 		return CheckResult{}, err
 	}
-	return c.applyPayment(ctx, a, p)
+	return c.reportPayment(ctx, a, p)
 }
 
 // fetchOrCreatePayment returns an attempt's payment from the provider, or an error of kind Missing:
@@ -93,23 +93,23 @@ func (c *Executor) checkAttempt(ctx context.Context, a paymentAttempt) (CheckRes
 func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
 	switch {
 	case a.Ref != "":
-		err = c.Call(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
+		err = c.CallProvider(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
 			p, err = c.Provider.Fetch(ctx, a.Ref)
 			return err
 		})
 	case !payment.IdempotencyKeyMayHaveExpired(a.StartedAt, c.Now()):
-		err = c.Call(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
-			p, err = c.Provider.Create(ctx, payment.Intent{Key: a.Key, Amount: a.Total, Capture: a.CaptureMethod, Since: a.StartedAt})
+		err = c.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
+			p, err = c.Provider.Create(ctx, payment.CreateRequest{Key: a.Key, Amount: a.Total, CaptureMethod: a.CaptureMethod, FirstSentAt: a.StartedAt})
 			return err
 		})
 	default:
 		var found []payment.Payment
-		err = c.Call(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = c.Provider.Find(ctx, a.Key, payment.Span{From: a.StartedAt.Add(-clockSlack), To: a.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSlack)})
+		err = c.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
+			found, err = c.Provider.Find(ctx, a.Key, payment.TimeRange{From: a.StartedAt.Add(-clockSkewMax), To: a.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax)})
 			return err
 		})
 		if err == nil && len(found) == 0 {
-			err = &payment.Error{Kind: payment.Missing, Op: "find", Message: "no payment has this key"}
+			err = &payment.Error{Kind: payment.NotFound, Op: "find", Message: "no payment has this key"}
 		} else if err == nil {
 			p = found[0]
 		}
@@ -117,11 +117,11 @@ func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (
 	return p, err
 }
 
-// clockSlack is the largest expected difference between the provider's clock and ours.
-const clockSlack = 10 * time.Minute
+// clockSkewMax is the largest expected difference between the provider's clock and ours.
+const clockSkewMax = 10 * time.Minute
 
-// applyPayment sends the shard the command that follows from the payment's state.
-func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (CheckResult, error) {
+// reportPayment sends the shard the command that follows from the payment's state.
+func (c *Executor) reportPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (CheckResult, error) {
 	result := CheckResult{Payment: p}
 	otherAttempt := p.Key != a.Key
 	mixesTestAndLive := p.Mode != c.Provider.Mode()
@@ -154,14 +154,14 @@ func (c *Executor) applyPayment(ctx context.Context, a paymentAttempt, p payment
 // unmatched, that is, paid but without an order.
 func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result CheckResult) (CheckResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
-	if result.Order = c.knownOrder(ctx, a); result.Order != nil {
+	if result.Order = c.paidOrder(ctx, a); result.Order != nil {
 		return result, nil
 	}
-	account, err := c.Account(ctx)
+	account, err := c.ProviderAccountID(ctx)
 	if err != nil {
 		return result, err
 	}
-	err = c.Command(ctx, "sell", func(ctx context.Context) error {
+	err = c.SendCommand(ctx, "sell", func(ctx context.Context) error {
 		order, err := c.Cluster.Sell(ctx, client.SellRequest{Event: a.Event, Hold: a.Key.Hold, SaleKind: command.SoldByPayment, Attempt: a.Key.Attempt,
 			Amount: available, Payment: string(a.Ref), Mode: p.Mode, Account: account, CaptureBefore: p.CaptureBefore})
 		if err == nil {
@@ -173,9 +173,9 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 	if !errors.As(err, &refused) || temporaryRefusals[refused.Outcome] {
 		return result, err
 	}
-	result.Refused = refused.Outcome
-	err = c.Command(ctx, "unmatched", func(ctx context.Context) error {
-		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.clientRef(), Amount: available,
+	result.RefusalReason = refused.Outcome
+	err = c.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
+		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.attemptRef(), Amount: available,
 			Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
 	})
 	switch {
@@ -183,7 +183,7 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 		result.Unmatched = true
 		c.Stats.UnmatchedPayments.Add(1)
 		c.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(a.Ref),
-			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", result.Refused.String(), "captured", p.Status == payment.StatusCaptured)
+			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", result.RefusalReason.String(), "captured", p.Status == payment.StatusCaptured)
 	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
@@ -196,26 +196,26 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 	return result, err
 }
 
-func (c *Executor) knownOrder(ctx context.Context, a paymentAttempt) *client.Order {
-	if c.Sold == nil {
+func (c *Executor) paidOrder(ctx context.Context, a paymentAttempt) *client.Order {
+	if c.FindPaidOrder == nil {
 		return nil
 	}
-	return c.Sold(ctx, a.Event, a.Key, a.Ref)
+	return c.FindPaidOrder(ctx, a.Event, a.Key, a.Ref)
 }
 
 // browserHeadStart is how long webhook handling is delayed so that the buyer's browser can report the payment first. If
 // it does, the webhook needs no call to the provider.
 const browserHeadStart = 250 * time.Millisecond
 
-// awaitSold reports whether the payment already has its order, or gets it within browserHeadStart.
-func (c *Executor) awaitSold(ctx context.Context, a paymentAttempt) bool {
-	if c.Sold == nil {
+// awaitPaidOrder reports whether the payment already has its order, or gets it within browserHeadStart.
+func (c *Executor) awaitPaidOrder(ctx context.Context, a paymentAttempt) bool {
+	if c.FindPaidOrder == nil {
 		return false
 	}
-	if c.knownOrder(ctx, a) != nil {
+	if c.paidOrder(ctx, a) != nil {
 		return true
 	}
-	return timing.Sleep(ctx, browserHeadStart) && c.knownOrder(ctx, a) != nil
+	return timing.Sleep(ctx, browserHeadStart) && c.paidOrder(ctx, a) != nil
 }
 
 // temporaryRefusals are outcomes that do not depend on the payment, so that a later try may succeed.
@@ -225,13 +225,13 @@ var temporaryRefusals = map[holdfast.Outcome]bool{
 
 // failAttempt reports that the attempt has failed.
 func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result CheckResult) (CheckResult, error) {
-	err := c.Command(ctx, "fail", func(ctx context.Context) error {
-		return c.Cluster.ReportPaymentFailure(ctx, a.clientRef())
+	err := c.SendCommand(ctx, "fail", func(ctx context.Context) error {
+		return c.Cluster.ReportPaymentFailure(ctx, a.attemptRef())
 	})
 	if refused, ok := errors.AsType[*client.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
-		result.Refused, err = refused.Outcome, nil // the attempt has ended already, or is unknown
+		result.RefusalReason, err = refused.Outcome, nil // the attempt has ended already, or is unknown
 	}
-	result.Failed = err == nil && result.Refused == 0
+	result.Failed = err == nil && result.RefusalReason == 0
 	return result, err
 }
 
@@ -240,7 +240,7 @@ func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result Che
 // newer. If the shard has not recorded the capture yet, it refuses the report, and the caller must retry.
 func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p payment.Payment) error {
 	for {
-		err := c.Command(ctx, "dispute", func(ctx context.Context) error {
+		err := c.SendCommand(ctx, "dispute", func(ctx context.Context) error {
 			return c.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: a.Event, Payment: string(a.Ref), State: p.Dispute.State,
 				Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}})
 		})
@@ -264,12 +264,12 @@ func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p paymen
 func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := c.resolveEvent(ctx, webhook.Key)
-		if err != nil || webhook.Paid && c.awaitSold(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
+		if err != nil || webhook.Paid && c.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
 			return err
 		}
 	}
 	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: webhook.Payment})
-	if payment.KindOf(err) == payment.Missing {
+	if payment.KindOf(err) == payment.NotFound {
 		return ErrForeignPayment // the payment belongs to another account or mode (test or live)
 	} else if err != nil {
 		return err
@@ -278,8 +278,8 @@ func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	if err != nil {
 		return err
 	}
-	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.Capture, StartedAt: p.Created}
-	if _, err = c.applyPayment(ctx, a, p); err != nil || webhook.Kind != payment.WebhookRefund {
+	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}
+	if _, err = c.reportPayment(ctx, a, p); err != nil || webhook.Kind != payment.WebhookRefund {
 		return err
 	}
 	return c.checkRefunds(ctx, a, p)
@@ -298,20 +298,20 @@ func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment
 	for _, r := range order.ManualRefunds {
 		recorded -= r.AmountMinor
 	}
-	if order.Payment != string(a.Ref) || refundedOf(p, order.CapturedMinor) >= recorded {
+	if order.Payment != string(a.Ref) || refundedSinceRecorded(p, order.CapturedMinor) >= recorded {
 		return nil
 	}
 	// Fetch the payment again. p was read before the order, so it may lack a refund that the order already shows, and
 	// that refund would appear to have failed.
-	if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || refundedOf(p, order.CapturedMinor) >= recorded {
+	if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || refundedSinceRecorded(p, order.CapturedMinor) >= recorded {
 		return err
 	}
 	return c.reportRefunds(ctx, a.Event, p, order.CapturedMinor, recorded)
 }
 
-// refundedOf returns a payment's refunded amount, excluding refunds made before the shard learned of the payment. Those
+// refundedSinceRecorded returns a payment's refunded amount, excluding refunds made before the shard learned of the payment. Those
 // were already deducted from recordedCaptured.
-func refundedOf(p payment.Payment, recordedCaptured int64) int64 {
+func refundedSinceRecorded(p payment.Payment, recordedCaptured int64) int64 {
 	return p.RefundedMinor - max(p.CapturedMinor-recordedCaptured, 0)
 }
 
@@ -319,10 +319,10 @@ func refundedOf(p payment.Payment, recordedCaptured int64) int64 {
 // the captured and refunded amounts according to the shard. The caller must read them before fetching p. Otherwise a
 // refund made in between would be missing from p, and would appear to have failed.
 func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, captured, recorded int64) error {
-	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedOf(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
+	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
 	if q.Refunded.AmountMinor < recorded {
 		var refunds []payment.Refund // the provider lists the newest refund first
-		err := c.Call(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
+		err := c.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
 			refunds, err = c.Provider.Refunds(ctx, p.Ref)
 			return err
 		})
@@ -330,14 +330,14 @@ func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 			return err
 		}
 		q.Code = "refund_failed"
-		if i := slices.IndexFunc(refunds, func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.Failure != "" }); i >= 0 {
-			q.Code = refunds[i].Failure
+		if i := slices.IndexFunc(refunds, func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" }); i >= 0 {
+			q.Code = refunds[i].FailureReason
 		}
 	}
 	c.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", q.Payment,
 		"event", p.Key.Event.String(), "hold", p.Key.Hold.String(),
 		"refunded", q.Refunded.String(), "recorded_minor", recorded, "code", q.Code)
-	return c.Command(ctx, "report refunds", func(ctx context.Context) error { return c.Cluster.ReportRefunds(ctx, q) })
+	return c.SendCommand(ctx, "report refunds", func(ctx context.Context) error { return c.Cluster.ReportRefunds(ctx, q) })
 }
 
 // resolveEvent returns the event that a payment's key names. It returns ErrForeignPayment if the key was made by
@@ -352,7 +352,7 @@ func (c *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.Ev
 	} else if err != nil {
 		return event, err
 	}
-	id, err := c.Identity(ctx, event.Shard)
+	id, err := c.ClusterIdentity(ctx, event.Shard)
 	if err != nil {
 		return event, err
 	}

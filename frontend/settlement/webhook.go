@@ -14,10 +14,10 @@ import (
 // The frontend answers only after the shard has committed the result, so that the provider redelivers webhooks that
 // were lost.
 
-// Webhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
+// HandleWebhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
 // If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider should
 // send it again.
-func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) error {
+func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	webhook, err := w.cfg.Provider.ParseWebhook(body, signature)
 	switch kind := payment.KindOf(err); {
 	case kind == payment.Forged:
@@ -49,13 +49,13 @@ func (w *Worker) Webhook(ctx context.Context, body []byte, signature string) err
 	return nil
 }
 
-// soldTimeout limits the optional order lookup in sold, so that an unresponsive node does not delay a sale.
-const soldTimeout = 500 * time.Millisecond
+// findPaidOrderTimeout limits the optional order lookup in sold, so that an unresponsive node does not delay a sale.
+const findPaidOrderTimeout = 500 * time.Millisecond
 
-// sold returns the order that the payment has paid for, or nil if none is found. A stale read is enough: a payment's
+// findPaidOrder returns the order that the payment has paid for, or nil if none is found. A stale read is enough: a payment's
 // order never changes, and if the read misses an order, the caller just repeats the sale, which the shard deduplicates.
-func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
-	ctx, cancel := context.WithTimeout(ctx, soldTimeout)
+func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
+	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
 	o, err := w.cfg.Client.GetOrder(ctx, event, key.Hold.Order(), client.AllowStale())
 	if err != nil || o.Payment != string(ref) || o.State != holdfast.OrderCapturing && o.State != holdfast.OrderPaid {
@@ -64,9 +64,9 @@ func (w *Worker) sold(ctx context.Context, event client.EventRef, key payment.Ke
 	return &o
 }
 
-// Identity returns the cluster's name and its restore epoch, which changes with each restore from backup. The values
+// ClusterIdentity returns the cluster's name and its restore epoch, which changes with each restore from backup. The values
 // are cached from the shard's last lease response, so the epoch may be out of date for a few seconds after a restore.
-func (w *Worker) Identity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
+func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	if id, ok := w.identityByShard.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil
 	}

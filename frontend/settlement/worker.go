@@ -21,14 +21,14 @@ import (
 // Config configures a Worker. Client and Name are required. Without a Provider, the worker only runs its Handlers,
 // which is enough for a shop that takes no payments.
 type Config struct {
-	Client   *client.Client
-	Provider payment.Provider
-	Name     string         // process name, for logs; New appends a random suffix
-	Limits   payment.Limits // rate limits of our account at the provider; default 80 reads and 80 writes per second
+	Client     *client.Client
+	Provider   payment.Provider
+	Name       string             // process name, for logs; New appends a random suffix
+	RateLimits payment.RateLimits // rate limits of our account at the provider; default 80 reads and 80 writes per second
 
-	// EffectsAtOnce limits the effects that run concurrently for each external service. Zero means
+	// ConcurrentEffectsMax limits the effects that run concurrently for each external service. Zero means
 	// EffectsAtOnceDefault.
-	EffectsAtOnce int
+	ConcurrentEffectsMax int
 	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is how often Run compares the provider's payments with the shards' records. Zero means
@@ -36,9 +36,9 @@ type Config struct {
 	ReconcileEvery time.Duration
 	Logger         *slog.Logger // nil means no logs
 
-	// Step lets tests simulate a crash. It is called before and after each call to the provider or the cluster, with a
+	// CrashPoint lets tests simulate a crash. It is called before and after each call to the provider or the cluster, with a
 	// name such as "before capture". If it returns an error, the work on the effect stops there.
-	Step func(ctx context.Context, step string) error
+	CrashPoint func(ctx context.Context, step string) error
 }
 
 // EffectHandler executes an effect that does not need the payment provider, such as sending a receipt. It may be called
@@ -47,8 +47,8 @@ type EffectHandler func(ctx context.Context, e client.Effect) error
 
 // Defaults and limits.
 const (
-	EffectsAtOnceDefault = 64
-	CallTimeout          = 10 * time.Second // timeout of one call to the provider
+	ConcurrentEffectsMaxDefault = 64
+	ProviderCallTimeout         = 10 * time.Second // timeout of one call to the provider
 	// ReconcileEveryDefault is the default for Config.ReconcileEvery. Each run lists a week of the provider's payments.
 	ReconcileEveryDefault = 10 * time.Minute
 
@@ -57,7 +57,7 @@ const (
 	// The worker pauses between lease requests, so that each request gets more effects and their results share log
 	// entries. An idle worker does not pause.
 	busyPause       = 50 * time.Millisecond  // while effects are running
-	tricklePause    = 250 * time.Millisecond // instead of busyPause, if the last request got only a few effects
+	lightLoadPause  = 250 * time.Millisecond // instead of busyPause, if the last request got only a few effects
 	shardsInterval  = 2 * time.Second        // how often to check for new shards
 	commandTimeout  = 10 * time.Second       // timeout of one command to the shard
 	nameBytesMax    = 128                    // length limit of Config.Name
@@ -75,13 +75,13 @@ type Worker struct {
 	executor *Executor
 	name     string // Config.Name plus a random suffix
 	mode     holdfast.PaymentMode
-	services []service // the payment provider, if there is one, and one for each handler
+	services []externalService // the payment provider, if there is one, and one for each handler
 	stats    Stats
 
-	lastDeniedLogUnix atomic.Int64 // lets logDenied log at most once a minute
+	lastConfigurationLogUnix atomic.Int64 // lets logDenied log at most once a minute
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
-	account     atomic.Pointer[string] // id of the provider account; nil until it has been looked up
+	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
 	identityByShard sync.Map // ShardID → ClusterIdentity: the part of a payment key that names the cluster
 }
@@ -101,19 +101,19 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	case cfg.Name == "":
 		return nil, refuse("name", "the worker's name is missing")
 	}
-	cfg.EffectsAtOnce = cmp.Or(cfg.EffectsAtOnce, EffectsAtOnceDefault)
+	cfg.ConcurrentEffectsMax = cmp.Or(cfg.ConcurrentEffectsMax, ConcurrentEffectsMaxDefault)
 	cfg.ReconcileEvery = cmp.Or(cfg.ReconcileEvery, ReconcileEveryDefault)
-	cfg.Limits = withDefaults(cfg.Limits)
-	if cfg.Step == nil {
-		cfg.Step = func(ctx context.Context, _ string) error { return ctx.Err() }
+	cfg.RateLimits = withDefaults(cfg.RateLimits)
+	if cfg.CrashPoint == nil {
+		cfg.CrashPoint = func(ctx context.Context, _ string) error { return ctx.Err() }
 	}
 	w := &Worker{cfg: cfg, log: cfg.Logger, accountLock: make(chan struct{}, 1),
 		name: cfg.Name[:min(len(cfg.Name), nameBytesMax)] + "/" + rand.Text()}
 	w.log = cmp.Or(w.log, slog.New(slog.DiscardHandler))
 	w.services = w.splitByService()
-	w.limiter = newRateLimiter(cfg.Client, w.knownAccount, cfg.Limits)
-	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, Call: w.Call, Command: w.command, Account: w.providerAccount,
-		Identity: w.Identity, Sold: w.sold, Now: time.Now, Stats: &w.stats, Log: w.log}
+	w.limiter = newRateLimiter(cfg.Client, w.cachedAccountID, cfg.RateLimits)
+	w.executor = &Executor{Cluster: cfg.Client, Provider: cfg.Provider, Handlers: cfg.Handlers, CallProvider: w.CallProvider, SendCommand: w.sendCommand, ProviderAccountID: w.providerAccountID,
+		ClusterIdentity: w.ClusterIdentity, FindPaidOrder: w.findPaidOrder, Now: time.Now, Stats: &w.stats, Log: w.log}
 	if cfg.Provider == nil {
 		w.cfg.ReconcileEvery = -1 // never
 		return w, nil
@@ -121,7 +121,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	w.mode = cfg.Provider.Mode()
 	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	switch _, err := w.providerAccount(startCtx); {
+	switch _, err := w.providerAccountID(startCtx); {
 	case err != nil && (ctx.Err() != nil || !payment.KindOf(err).Retryable()):
 		w.limiter.Close()
 		return nil, err
@@ -132,19 +132,19 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 }
 
 // Account returns the id of the provider account ("" if not known yet) and its mode, live or test.
-func (w *Worker) Account() (string, holdfast.PaymentMode) { return w.knownAccount(), w.mode }
+func (w *Worker) Account() (string, holdfast.PaymentMode) { return w.cachedAccountID(), w.mode }
 
-// knownAccount returns the id of the provider account, or "" if it has not been looked up yet.
-func (w *Worker) knownAccount() string {
-	if account := w.account.Load(); account != nil {
+// cachedAccountID returns the id of the provider account, or "" if it has not been looked up yet.
+func (w *Worker) cachedAccountID() string {
+	if account := w.accountID.Load(); account != nil {
 		return *account
 	}
 	return ""
 }
 
-// providerAccount returns the id of the provider account. It asks the provider once and caches the answer.
-func (w *Worker) providerAccount(ctx context.Context) (string, error) {
-	if account := w.knownAccount(); account != "" {
+// providerAccountID returns the id of the provider account. It asks the provider once and caches the answer.
+func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
+	if account := w.cachedAccountID(); account != "" {
 		return account, nil
 	}
 	select {
@@ -153,10 +153,10 @@ func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
-	if account := w.knownAccount(); account != "" {
+	if account := w.cachedAccountID(); account != "" {
 		return account, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
 	defer cancel()
 	account, err := w.cfg.Provider.Account(ctx)
 	if err != nil && !payment.KindOf(err).Retryable() {
@@ -164,14 +164,14 @@ func (w *Worker) providerAccount(ctx context.Context) (string, error) {
 	} else if err != nil {
 		return "", &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the payment provider does not respond; its account is not known yet", Err: err}
 	}
-	w.account.Store(&account)
+	w.accountID.Store(&account)
 	return account, nil
 }
 
 // awaitAccount repeats providerAccount until it succeeds.
 func (w *Worker) awaitAccount(ctx context.Context) {
 	for ctx.Err() == nil && w.cfg.Provider != nil {
-		_, err := w.providerAccount(ctx)
+		_, err := w.providerAccountID(ctx)
 		if err == nil {
 			return
 		}
@@ -188,33 +188,33 @@ func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id client.Clu
 // Logger returns the worker's logger.
 func (w *Worker) Logger() *slog.Logger { return w.log }
 
-// Limits returns the rate limits of the provider account.
-func (w *Worker) Limits() payment.Limits { return w.cfg.Limits }
+// RateLimits returns the rate limits of the provider account.
+func (w *Worker) RateLimits() payment.RateLimits { return w.cfg.RateLimits }
 
 // Close releases the worker's resources. Call it after Run has returned.
 func (w *Worker) Close() { w.limiter.Close() }
 
-// service groups the kinds of effects that depend on one external service. Each group is leased separately and has its
+// externalService groups the kinds of effects that depend on one external service. Each group is leased separately and has its
 // own concurrency limit, so that, for example, a hanging mail server cannot delay captures.
-type service struct {
-	worker string // worker name sent in this service's lease requests
-	kinds  []holdfast.EffectKind
-	slots  chan struct{} // semaphore that limits the effects running concurrently
+type externalService struct {
+	workerName string // worker name sent in this service's lease requests
+	kinds      []holdfast.EffectKind
+	slots      chan struct{} // semaphore that limits the effects running concurrently
 }
 
 // splitByService groups the effect kinds by the external service that they need: one group for the payment provider,
 // and one for each configured handler.
-func (w *Worker) splitByService() []service {
-	var all []service
+func (w *Worker) splitByService() []externalService {
+	var all []externalService
 	if w.cfg.Provider != nil {
-		all = append(all, service{worker: w.name, kinds: []holdfast.EffectKind{
+		all = append(all, externalService{workerName: w.name, kinds: []holdfast.EffectKind{
 			holdfast.EffectCheckStatus, holdfast.EffectCapture, holdfast.EffectVoid, holdfast.EffectRefund}})
 	}
 	for _, kind := range slices.Sorted(maps.Keys(w.cfg.Handlers)) {
-		all = append(all, service{worker: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}})
+		all = append(all, externalService{workerName: w.name + "/" + kind.String(), kinds: []holdfast.EffectKind{kind}})
 	}
 	for i := range all {
-		all[i].slots = make(chan struct{}, w.cfg.EffectsAtOnce)
+		all[i].slots = make(chan struct{}, w.cfg.ConcurrentEffectsMax)
 	}
 	return all
 }
@@ -237,7 +237,7 @@ func (w *Worker) Run(ctx context.Context) error {
 			if !started[shard] {
 				started[shard] = true
 				for _, s := range w.services {
-					running.Go(func() { w.handleShard(ctx, shard, s) })
+					running.Go(func() { w.runShard(ctx, shard, s) })
 				}
 			}
 		}
@@ -253,10 +253,10 @@ func (w *Worker) Run(ctx context.Context) error {
 
 // inFlightEffects are the effects of one shard and one service that the worker has leased.
 type inFlightEffects struct {
-	mu          sync.Mutex
-	effects     map[holdfast.EffectID]bool
-	lastRequest uint64        // sequence number of the latest lease request
-	removed     chan struct{} // signals that an effect was removed; capacity 1
+	mu           sync.Mutex
+	effects      map[holdfast.EffectID]bool
+	lastSequence uint64        // sequence number of the latest lease request
+	removed      chan struct{} // signals that an effect was removed; capacity 1
 }
 
 func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
@@ -265,11 +265,11 @@ func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
 	return slices.Collect(maps.Keys(inFlight.effects))
 }
 
-// nextRequest returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
+// nextSequence returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
 // after a restart.
-func (inFlight *inFlightEffects) nextRequest() uint64 {
-	inFlight.lastRequest = max(inFlight.lastRequest+1, uint64(time.Now().UnixNano()))
-	return inFlight.lastRequest
+func (inFlight *inFlightEffects) nextSequence() uint64 {
+	inFlight.lastSequence = max(inFlight.lastSequence+1, uint64(time.Now().UnixNano()))
+	return inFlight.lastSequence
 }
 
 // add marks an effect as in flight. It returns false if it already was.
@@ -293,20 +293,20 @@ func (inFlight *inFlightEffects) remove(id holdfast.EffectID) {
 	}
 }
 
-// handleShard leases and executes one shard's effects for the service s, until ctx ends.
-func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s service) {
+// runShard leases and executes one shard's effects for the service s, until ctx ends.
+func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, s externalService) {
 	inFlight := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
 	var handlers sync.WaitGroup
 	defer w.releaseLeases(shard, s, inFlight)
 	defer handlers.Wait()
 	for leased := 0; ctx.Err() == nil; {
-		trickling := leased > 0 && leased < w.shardCapacity()/4 && len(inFlight.ids()) <= leased
+		trickling := leased > 0 && leased < w.leasesPerShardMax()/4 && len(inFlight.ids()) <= leased
 		if trickling {
-			timing.Sleep(ctx, tricklePause)
+			timing.Sleep(ctx, lightLoadPause)
 		} else if len(inFlight.ids()) > 0 {
 			timing.Sleep(ctx, busyPause)
 		}
-		free := w.shardCapacity() - len(inFlight.ids())
+		free := w.leasesPerShardMax() - len(inFlight.ids())
 		if free <= 0 {
 			select {
 			case <-inFlight.removed:
@@ -334,23 +334,23 @@ func (w *Worker) handleShard(ctx context.Context, shard holdfast.ShardID, s serv
 		}
 		for _, e := range lease.Effects {
 			if inFlight.add(e.ID) {
-				handlers.Go(func() { w.handleEffect(ctx, s, inFlight, e, lease) })
+				handlers.Go(func() { w.runEffect(ctx, s, inFlight, e, lease) })
 			}
 		}
 	}
 }
 
-// shardCapacity returns how many effects of one shard the worker may lease at once. It is at most four seconds' worth
+// leasesPerShardMax returns how many effects of one shard the worker may lease at once. It is at most four seconds' worth
 // of provider calls, so that leases do not expire while effects wait for the rate limit.
-func (w *Worker) shardCapacity() int {
-	startableSoon := int(min(w.cfg.Limits.ReadsPerSecond, w.cfg.Limits.WritesPerSecond)) * 4
-	return min(w.cfg.EffectsAtOnce, max(startableSoon, 1))
+func (w *Worker) leasesPerShardMax() int {
+	startableSoon := int(min(w.cfg.RateLimits.ReadsPerSecond, w.cfg.RateLimits.WritesPerSecond)) * 4
+	return min(w.cfg.ConcurrentEffectsMax, max(startableSoon, 1))
 }
 
 // lease long-polls the shard's leader for effects to execute. The request lists the effects that this worker is still
 // executing, and the leader does not hand those out. If one of them finishes during the poll, lease cancels the
 // request, because the outdated list would delay a retry of that effect.
-func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, inFlight *inFlightEffects, free int) (client.Lease, error) {
+func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	select {
@@ -367,8 +367,8 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s service, i
 		case <-answered:
 		}
 	}()
-	w.stats.Leases.Add(1)
-	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Kinds: s.kinds, Account: w.knownAccount(), Mode: w.mode,
+	w.stats.LeaseRequests.Add(1)
+	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.workerName, Number: inFlight.nextSequence(), Kinds: s.kinds, Account: w.cachedAccountID(), Mode: w.mode,
 		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
@@ -381,26 +381,26 @@ var errEffectFinished = errors.New("an effect has finished")
 
 // releaseLeases gives up this worker's leases, so that other workers can take over its effects without waiting for the
 // leases to expire.
-func (w *Worker) releaseLeases(shard holdfast.ShardID, s service, inFlight *inFlightEffects) {
+func (w *Worker) releaseLeases(shard holdfast.ShardID, s externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.worker, Number: inFlight.nextRequest(), Account: w.knownAccount(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.workerName, Number: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
-// handleEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
+// runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
 // from inFlight. Otherwise the shard would hand it out again at once, causing a tight retry loop.
-func (w *Worker) handleEffect(ctx context.Context, s service, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
+func (w *Worker) runEffect(ctx context.Context, s externalService, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer inFlight.remove(e.ID)
-	if err := w.handleWithinLease(ctx, s, e, lease); err != nil {
+	if err := w.executeWithinLease(ctx, s, e, lease); err != nil {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
 		timing.Sleep(ctx, errorPause)
 	}
 }
 
-// handleWithinLease executes one effect, with the lease's duration as its timeout. Cancelling ctx does not interrupt
+// executeWithinLease executes one effect, with the lease's duration as its timeout. Cancelling ctx does not interrupt
 // it.
-func (w *Worker) handleWithinLease(ctx context.Context, s service, e client.Effect, lease client.Lease) error {
+func (w *Worker) executeWithinLease(ctx context.Context, s externalService, e client.Effect, lease client.Lease) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
 	select {
@@ -409,58 +409,58 @@ func (w *Worker) handleWithinLease(ctx context.Context, s service, e client.Effe
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	err := w.cfg.Step(ctx, "begin "+e.Kind.String())
+	err := w.cfg.CrashPoint(ctx, "begin "+e.Kind.String())
 	if err == nil {
-		err = w.executor.Handle(ctx, e, lease.ClusterIdentity)
+		err = w.executor.Execute(ctx, e, lease.ClusterIdentity)
 	}
 	w.stats.countEffect(e.Kind, err)
 	return err
 }
 
-// logDenied logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
-func (w *Worker) logDenied(err error) {
+// logConfigurationError logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
+func (w *Worker) logConfigurationError(err error) {
 	switch payment.KindOf(err) {
 	case payment.WrongAccount, payment.Invalid, payment.IdempotencyConflict:
 	default:
 		return
 	}
-	now, last := time.Now().Unix(), w.lastDeniedLogUnix.Load()
-	if now-last >= 60 && w.lastDeniedLogUnix.CompareAndSwap(last, now) {
+	now, last := time.Now().Unix(), w.lastConfigurationLogUnix.Load()
+	if now-last >= 60 && w.lastConfigurationLogUnix.CompareAndSwap(last, now) {
 		w.log.Error("the payment provider refuses requests: check the keys, the account's settings and the payment methods", "error", err)
 	}
 }
 
-// Call makes one call to the provider within the rate limits, and counts its result.
-func (w *Worker) Call(ctx context.Context, class payment.Class, step string, call func(context.Context) error) error {
-	if err := w.cfg.Step(ctx, "before "+step); err != nil {
+// CallProvider makes one call to the provider within the rate limits, and counts its result.
+func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error {
+	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err
 	}
 	if err := w.limiter.Wait(ctx, class); err != nil {
 		return err
 	}
-	callCtx, cancel := context.WithTimeout(ctx, CallTimeout)
+	callCtx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
 	err := call(callCtx)
 	cancel()
 	w.stats.countCall(class, err)
-	w.logDenied(err)
+	w.logConfigurationError(err)
 	if payment.KindOf(err) == payment.RateLimited {
-		w.limiter.ReportLimited()
+		w.limiter.ReportRateLimited()
 	}
-	if stepErr := w.cfg.Step(ctx, "after "+step); stepErr != nil {
+	if stepErr := w.cfg.CrashPoint(ctx, "after "+step); stepErr != nil {
 		return stepErr
 	}
 	return err
 }
 
-// command sends one command to the shard.
-func (w *Worker) command(ctx context.Context, step string, send func(context.Context) error) error {
-	if err := w.cfg.Step(ctx, "before "+step); err != nil {
+// sendCommand sends one command to the shard.
+func (w *Worker) sendCommand(ctx context.Context, step string, send func(context.Context) error) error {
+	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err
 	}
 	sendCtx, cancel := context.WithTimeout(ctx, commandTimeout)
 	err := send(sendCtx)
 	cancel()
-	if stepErr := w.cfg.Step(ctx, "after "+step); stepErr != nil {
+	if stepErr := w.cfg.CrashPoint(ctx, "after "+step); stepErr != nil {
 		return stepErr
 	}
 	return err

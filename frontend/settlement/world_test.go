@@ -94,7 +94,7 @@ func (w *world) openBank(cfg sandbox.Config) {
 	bank, err := sandbox.New(cfg)
 	w.must(err)
 	secret, _ := bank.Keys()
-	provider, err := stripe.New(stripe.Config{Key: secret, Backend: "http://bank", Transport: bank.Transport(), WebhookSecrets: []payment.Secret{hook}})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: bank.Transport(), WebhookSecrets: []payment.Secret{hook}})
 	w.must(err)
 	w.bank, w.provider = bank, provider
 }
@@ -146,7 +146,7 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	// Use the same timeout as the frontend's webhook handler.
 	ctx, cancel := context.WithTimeout(r.Context(), 4*time.Second)
 	defer cancel()
-	err = worker.Webhook(ctx, body, r.Header.Get("Stripe-Signature"))
+	err = worker.HandleWebhook(ctx, body, r.Header.Get("Stripe-Signature"))
 	if failure, ok := errors.AsType[*payment.Error](err); ok && failure.Kind == payment.Forged {
 		rec.WriteHeader(http.StatusBadRequest)
 	} else if err != nil {
@@ -162,8 +162,8 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	worker, err := settlement.New(ctx, settlement.Config{Client: w.client, Provider: w.provider, Name: "w" + time.Now().Format("150405.000000"), EffectsAtOnce: 16, Handlers: w.handlers, Logger: testLog(), ReconcileEvery: w.reconcileEvery,
-		Step: func(ctx context.Context, step string) error {
+	worker, err := settlement.New(ctx, settlement.Config{Client: w.client, Provider: w.provider, Name: "w" + time.Now().Format("150405.000000"), ConcurrentEffectsMax: 16, Handlers: w.handlers, Logger: testLog(), ReconcileEvery: w.reconcileEvery,
+		CrashPoint: func(ctx context.Context, step string) error {
 			w.mu.Lock()
 			hook := w.step
 			w.mu.Unlock()
@@ -247,7 +247,7 @@ func (w *world) attempt(ctx context.Context, b *begun, number holdfast.Attempt, 
 	}
 	key := payment.Key{Cluster: b.quote.Cluster, RestoreEpoch: b.quote.RestoreEpoch, Event: w.event.ID, Hold: b.hold.ID, Attempt: number}
 	for try := 0; try < 5; try++ {
-		if b.paying, err = w.provider.Create(ctx, payment.Intent{Key: key, Amount: b.quote.Total, Capture: capture, Since: since, Methods: w.methods}); !payment.KindOf(err).Retryable() {
+		if b.paying, err = w.provider.Create(ctx, payment.CreateRequest{Key: key, Amount: b.quote.Total, CaptureMethod: capture, FirstSentAt: since, Methods: w.methods}); !payment.KindOf(err).Retryable() {
 			break
 		}
 		time.Sleep(time.Second)
@@ -318,7 +318,7 @@ func (w *world) wantOrder(b begun, want holdfast.OrderState) {
 // pay pays with a test card.
 func (w *world) pay(b begun, method string) {
 	w.t.Helper()
-	err := w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method})
+	err := w.bank.Act(b.paying.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method})
 	var failure *payment.Error
 	if errors.As(err, &failure) && failure.Code != "card_declined" {
 		w.t.Fatal(err)
@@ -371,8 +371,8 @@ func (w *world) settled(within time.Duration) settlement.Report {
 	for _, d := range r.Differences {
 		w.t.Errorf("the reconciliation found differences: %+v", d)
 	}
-	if r.InProgress != 0 {
-		w.t.Errorf("%d payments are in progress after all work is finished", r.InProgress)
+	if r.PaymentsInProgress != 0 {
+		w.t.Errorf("%d payments are in progress after all work is finished", r.PaymentsInProgress)
 	}
 	w.moneyEqualsSeats()
 	return r

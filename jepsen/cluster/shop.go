@@ -246,9 +246,9 @@ func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
 }
 
 // Payments returns all payments of the provider.
-func (s *Shop) Payments() ([]sandbox.Entry, error) {
+func (s *Shop) Payments() ([]sandbox.PaymentSummary, error) {
 	var books struct {
-		Payments []sandbox.Entry `json:"payments"`
+		Payments []sandbox.PaymentSummary `json:"payments"`
 	}
 	err := s.get(s.provider+"/sandbox/books", &books)
 	return books.Payments, err

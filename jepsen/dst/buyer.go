@@ -142,7 +142,7 @@ func (b *buyer) attemptPayment(number, last holdfast.Attempt) bool {
 	var p payment.Payment
 	for range triesMax {
 		var err error
-		p, err = provider.Create(sim.ctx, payment.Intent{Key: keyOf(b.hold, number), Amount: quote.Total, Capture: capture, Since: since})
+		p, err = provider.Create(sim.ctx, payment.CreateRequest{Key: keyOf(b.hold, number), Amount: quote.Total, CaptureMethod: capture, FirstSentAt: since})
 		if !payment.KindOf(err).Retryable() {
 			break
 		}

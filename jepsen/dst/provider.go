@@ -37,7 +37,7 @@ func (pp *paymentProvider) trace(what string, stored *storedPayment) {
 	pp.sim.trace(what, string(stored.Ref), uint64(stored.CapturedMinor), uint64(stored.RefundedMinor))
 }
 
-func refused(kind payment.Kind, op string, stored *storedPayment) error {
+func refused(kind payment.ErrorKind, op string, stored *storedPayment) error {
 	e := &payment.Error{Kind: kind, Op: op}
 	if stored != nil {
 		now := stored.Payment
@@ -50,18 +50,18 @@ func (pp *paymentProvider) find(op string, ref payment.Ref) (*storedPayment, err
 	if stored := pp.byRef[ref]; stored != nil {
 		return stored, nil
 	}
-	return nil, refused(payment.Missing, op, nil)
+	return nil, refused(payment.NotFound, op, nil)
 }
 
-func (pp *paymentProvider) create(in payment.Intent) (*storedPayment, error) {
+func (pp *paymentProvider) create(in payment.CreateRequest) (*storedPayment, error) {
 	if stored := pp.byKey[in.Key]; stored != nil {
-		if stored.Amount != in.Amount || stored.Capture != in.Capture {
+		if stored.Amount != in.Amount || stored.CaptureMethod != in.CaptureMethod {
 			return nil, refused(payment.IdempotencyConflict, "create", nil)
 		}
 		return stored, nil
 	}
 	stored := &storedPayment{random: newRandom(pp.sim.plan.Seed, randomPart(in.Key.Hold)+uint64(in.Key.Attempt)), Payment: payment.Payment{Ref: payment.Ref(fmt.Sprintf("pi_%d", len(pp.payments)+1)), Key: in.Key, Mode: holdfast.ModeTest, Status: payment.StatusOpen,
-		Capture: in.Capture, Amount: in.Amount, Created: pp.sim.wallClock().Truncate(time.Second)}}
+		CaptureMethod: in.CaptureMethod, Amount: in.Amount, Created: pp.sim.wallClock().Truncate(time.Second)}}
 	pp.payments = append(pp.payments, stored)
 	pp.byKey[in.Key], pp.byRef[stored.Ref] = stored, stored
 	pp.trace("payment created", stored)
@@ -137,11 +137,11 @@ func (pp *paymentProvider) refund(op payment.Operation) (payment.Refund, error) 
 // confirm simulates a buyer confirming a payment on the provider's page. The authorisation may take a while.
 func (pp *paymentProvider) confirm(ref payment.Ref, declined, captureFails bool, after time.Duration) {
 	stored := pp.byRef[ref]
-	if stored == nil || stored.Status != payment.StatusOpen && stored.Status != payment.StatusAction {
+	if stored == nil || stored.Status != payment.StatusOpen && stored.Status != payment.StatusRequiresAction {
 		return
 	}
 	if declined {
-		stored.Failure = payment.Failure{Code: "card_declined"}
+		stored.LastFailure = payment.Failure{Code: "card_declined"}
 		pp.trace("card declined", stored)
 		return
 	}
@@ -160,7 +160,7 @@ func (pp *paymentProvider) authorise(stored *storedPayment) {
 		return
 	}
 	stored.Status = payment.StatusAuthorised
-	if stored.Capture == holdfast.CaptureAutomatic {
+	if stored.CaptureMethod == holdfast.CaptureAutomatic {
 		stored.Status, stored.CapturedMinor = payment.StatusCaptured, stored.Amount.AmountMinor
 	}
 	pp.trace("payment confirmed", stored)

@@ -22,12 +22,12 @@ var _ payment.Provider = (*providerClient)(nil)
 func (pc *providerClient) request(op string, apply func() error) (err error) {
 	sim, random := pc.provider.sim, pc.co.random
 	sim.counts.ProviderCalls++
-	unknown := &payment.Error{Kind: payment.Unknown, Op: op, Message: "no answer"}
+	unknown := &payment.Error{Kind: payment.ResultUnknown, Op: op, Message: "no answer"}
 	requestDelay := time.Duration(20+random.IntN(150)) * time.Millisecond
 	answerDelay := time.Duration(20+random.IntN(150)) * time.Millisecond
 	switch {
 	case sim.faultActive(ProviderDown):
-		pc.co.sleep(min(requestDelay, settlement.CallTimeout))
+		pc.co.sleep(min(requestDelay, settlement.ProviderCallTimeout))
 		return unknown
 	case sim.faultActive(ProviderErrorBefore):
 		pc.co.sleep(requestDelay + answerDelay)
@@ -48,7 +48,7 @@ func (pc *providerClient) request(op string, apply func() error) (err error) {
 	sim.after(requestDelay, func() { err = apply() })
 	wake := pc.co.waker()
 	sim.after(requestDelay+answerDelay, func() { done = true; wake() })
-	sim.after(settlement.CallTimeout, wake)
+	sim.after(settlement.ProviderCallTimeout, wake)
 	pc.co.park()
 	if !done || fails {
 		return unknown
@@ -72,7 +72,7 @@ func (pc *providerClient) Mode() holdfast.PaymentMode { return holdfast.ModeTest
 
 func (pc *providerClient) Account(context.Context) (string, error) { return accountID, nil }
 
-func (pc *providerClient) Create(_ context.Context, in payment.Intent) (payment.Payment, error) {
+func (pc *providerClient) Create(_ context.Context, in payment.CreateRequest) (payment.Payment, error) {
 	return pc.requestPayment("create", func() (*storedPayment, error) { return pc.provider.create(in) })
 }
 
@@ -86,7 +86,7 @@ func (pc *providerClient) Fetch(_ context.Context, ref payment.Ref) (payment.Pay
 	})
 }
 
-func (pc *providerClient) Find(_ context.Context, key payment.Key, _ payment.Span) (found []payment.Payment, err error) {
+func (pc *providerClient) Find(_ context.Context, key payment.Key, _ payment.TimeRange) (found []payment.Payment, err error) {
 	err = pc.request("find", func() error {
 		found = nil
 		if stored := pc.provider.byKey[key]; stored != nil {
@@ -133,7 +133,7 @@ func (pc *providerClient) Refunds(_ context.Context, ref payment.Ref) (all []pay
 }
 
 // List is needed only for reconciliation, which is not simulated.
-func (pc *providerClient) List(context.Context, payment.Span, payment.Cursor) (payment.Page, error) {
+func (pc *providerClient) List(context.Context, payment.TimeRange, payment.Cursor) (payment.Page, error) {
 	return payment.Page{}, &payment.Error{Kind: payment.Invalid, Op: "list"}
 }
 

@@ -47,13 +47,13 @@ const (
 )
 
 // providerLimits are deliberately low, so that the simulation exercises rate limiting.
-var providerLimits = payment.Limits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
+var providerLimits = payment.RateLimits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
 // startWorker starts a worker process. A restarted worker keeps its name. incarnation differs for each restart, so that
 // the new process gets different random numbers.
 func (sim *simulation) startWorker(index int, incarnation uint64) {
 	wk := &worker{sim: sim, name: "settle" + string(rune('a'+index)), random: newRandom(sim.plan.Seed, 1<<33+uint64(index)<<16+incarnation),
-		spareBudget: payment.NewRateBudget(payment.Limits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: sim.now}
+		spareBudget: payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: sim.now}
 	wk.client = sim.newClusterClient(wk.name, uint64(index)<<16+incarnation)
 	sim.workers[index] = wk
 	sim.after(time.Duration(wk.random.IntN(200))*time.Millisecond, wk.poll)
@@ -124,7 +124,7 @@ func (wk *worker) execute(co *coroutine, e fsm.EffectView) {
 	co.deadline = sim.now + outbox.LeaseTTL
 	sim.trace("effect "+e.Kind.String(), wk.name, uint64(e.ID), uint64(e.Attempt))
 	wk.maybeDie(co)
-	if err := wk.executor(co).Handle(sim.ctx, clientEffect(e), clusterIdentity); err != nil {
+	if err := wk.executor(co).Execute(sim.ctx, clientEffect(e), clusterIdentity); err != nil {
 		co.sleep(errorPause)
 	}
 	wk.inFlightEffects = slices.DeleteFunc(wk.inFlightEffects, func(id holdfast.EffectID) bool { return id == e.ID })
@@ -148,9 +148,9 @@ func (wk *worker) executor(co *coroutine) *settlement.Executor {
 	sim := wk.sim
 	return &settlement.Executor{
 		Cluster: &settlementClient{co: co, client: wk.client}, Provider: &providerClient{co: co, provider: sim.provider}, Stats: &sim.stats, Log: discardLogger, Now: sim.wallClock,
-		Account:  func(context.Context) (string, error) { return accountID, nil },
-		Identity: func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error) { return clusterIdentity, nil },
-		Call: func(ctx context.Context, class payment.Class, _ string, call func(context.Context) error) error {
+		ProviderAccountID: func(context.Context) (string, error) { return accountID, nil },
+		ClusterIdentity:   func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error) { return clusterIdentity, nil },
+		CallProvider: func(ctx context.Context, class payment.PriorityClass, _ string, call func(context.Context) error) error {
 			wk.maybeDie(co)
 			if err := wk.awaitPermit(co, class); err != nil {
 				return err
@@ -162,7 +162,7 @@ func (wk *worker) executor(co *coroutine) *settlement.Executor {
 			wk.maybeDie(co)
 			return err
 		},
-		Command: func(ctx context.Context, _ string, send func(context.Context) error) error {
+		SendCommand: func(ctx context.Context, _ string, send func(context.Context) error) error {
 			wk.maybeDie(co)
 			err := send(ctx)
 			wk.maybeDie(co)
@@ -178,7 +178,7 @@ var (
 
 // awaitPermit waits until the leader's rate limiter allows one call to the provider. After spareBudgetAfter without a
 // leader, it falls back to the worker's own small spareBudget.
-func (wk *worker) awaitPermit(co *coroutine, class payment.Class) error {
+func (wk *worker) awaitPermit(co *coroutine, class payment.PriorityClass) error {
 	sim := wk.sim
 	began := sim.now
 	for co.deadline == 0 || sim.now < co.deadline {

@@ -114,7 +114,7 @@ func (s *shop) forWorkloads() *workload.Shop {
 	return &workload.Shop{
 		Frontends: []string{s.url(0), s.url(1)}, Provider: providerURL, Account: providerAccount, Transport: s, Beacon: &beacon,
 		Act: func(ref, act string) error {
-			err := s.provider.Act(payment.Ref(ref), sandbox.Act(act), sandbox.Arguments{})
+			err := s.provider.Act(payment.Ref(ref), sandbox.Act(act), sandbox.ActArguments{})
 			if payment.KindOf(err) == payment.WrongState {
 				return nil // an earlier call has already made this change
 			}
@@ -277,14 +277,14 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
 	secret, publishable := s.provider.Keys()
 	var provider payment.Provider
-	provider, err := stripe.New(stripe.Config{Key: secret, Backend: providerURL, Transport: s.provider.Transport(), WebhookSecrets: []payment.Secret{s.secret}})
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: providerURL, Transport: s.provider.Transport(), WebhookSecrets: []payment.Secret{s.secret}})
 	if err != nil {
 		return err
 	}
 	if sabotage.Provider != nil {
 		provider = sabotage.Provider(provider)
 	}
-	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: name, EffectsAtOnce: 16, ReconcileEvery: reconcileEvery, Logger: logger,
+	worker, err := settlement.New(ctx, settlement.Config{Client: c, Provider: provider, Name: name, ConcurrentEffectsMax: 16, ReconcileEvery: reconcileEvery, Logger: logger,
 		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: s.sendReceipt}})
 	if err != nil {
 		return err
@@ -298,7 +298,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	const unlimited = 1 << 30
 	server, err := frontend.New(frontend.Config{
 		Name: name, Client: c, Listener: listener, Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: person.NewVault(s.masterKeys, c), Logger: logger, FetchRound: fetchRound,
-		Payments: checkout.NewSettlement(c, provider, worker, checkout.Provider{Name: "sandbox", PublishableKey: publishable.Reveal()}),
+		Payments: checkout.NewDirectPayments(c, provider, worker, checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}),
 		Limits: frontend.Limits{InFlightMax: inFlightMax, Frontends: frontendCount, AddressPerSecond: unlimited, AddressBurst: unlimited, AddressJoinsPerMinute: unlimited, AddressFailedPaymentsPerHour: unlimited,
 			SessionPerSecond: 100, SessionBurst: 200},
 	})

@@ -394,7 +394,7 @@ func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
 }
 
 // Charges converts the sandbox's records to those of a history.
-func Charges(entries []sandbox.Entry) (all []history.Charge, err error) {
+func Charges(entries []sandbox.PaymentSummary) (all []history.Charge, err error) {
 	for _, e := range entries {
 		key, err := payment.ParseKey(e.Key)
 		if err != nil {

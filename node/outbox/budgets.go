@@ -32,15 +32,15 @@ const (
 
 type account struct {
 	budget           *payment.RateBudget
-	limits           payment.Limits
+	limits           payment.RateLimits
 	refilledAt       time.Duration // Clock.Monotonic at the last refill of the budget
 	limitsReportedAt time.Duration // Clock.Monotonic when a caller last reported these limits
 }
 
 // PermitRequest requests permits for calls to a payment provider.
 type PermitRequest struct {
-	Account string         // account at the provider
-	Limits  payment.Limits // rate limits of the account
+	Account string             // account at the provider
+	Limits  payment.RateLimits // rate limits of the account
 	Want    payment.Permits
 	Unused  payment.Permits // permits of earlier grants that were not used
 	Limited bool            // the provider has refused a call because of its rate limit
@@ -63,7 +63,7 @@ func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
 	a.refilledAt = now
 	a.budget.GiveBack(q.Unused)
 	if q.Limited {
-		a.budget.ReportLimited()
+		a.budget.ReportRateLimited()
 	}
 	g := Granted{Permits: a.budget.Grant(q.Want), ValidFor: GrantTTL}
 	if g.Permits == (payment.Permits{}) && q.Want != (payment.Permits{}) {
@@ -74,7 +74,7 @@ func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
 
 // account returns the named account's budget, creating it if necessary. It returns nil if that would exceed
 // AccountsMax.
-func (b *Budgets) account(now time.Duration, name string, limits payment.Limits) *account {
+func (b *Budgets) account(now time.Duration, name string, limits payment.RateLimits) *account {
 	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, rateDefault), cmp.Or(limits.WritesPerSecond, rateDefault)
 	a := b.accounts[name]
 	if a == nil && len(b.accounts) >= AccountsMax {
@@ -92,7 +92,7 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.Limits)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
 		// ReportLimited empties the budget, so that a new budget does not start with a burst of permits.
-		a.budget.ReportLimited()
+		a.budget.ReportRateLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}
 		}

@@ -8,11 +8,11 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-var all = payment.Limits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.Second}
+var all = payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.Second}
 
 // draw requests more capture permits than the budget allows, every 10 ms for the given duration. It returns how many
 // were granted.
-func draw(b *Budgets, from, lasting time.Duration, limits payment.Limits) (got uint32) {
+func draw(b *Budgets, from, lasting time.Duration, limits payment.RateLimits) (got uint32) {
 	for now := from; now < from+lasting; now += 10 * time.Millisecond {
 		got += b.Grant(now, PermitRequest{Account: "acct", Limits: limits, Want: payment.Permits{payment.PriorityCapture: 1000}}).Permits[payment.PriorityCapture]
 	}
@@ -38,7 +38,7 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 }
 
 func TestLowestReportedLimitsApply(t *testing.T) {
-	low := payment.Limits{ReadsPerSecond: 10, WritesPerSecond: 10, Burst: time.Second}
+	low := payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10, Burst: time.Second}
 	var b Budgets
 	got := uint32(0)
 	for at := time.Duration(0); at < 10*time.Second; at += 100 * time.Millisecond {

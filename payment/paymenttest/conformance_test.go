@@ -22,7 +22,7 @@ func TestSandbox(t *testing.T) {
 		web := httptest.NewServer(s.Handler())
 		t.Cleanup(web.Close)
 		secret, _ := s.Keys()
-		client, err := stripe.New(stripe.Config{Key: secret, Backend: web.URL, Now: s.Now})
+		client, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL, Now: s.Now})
 		must(t, err)
 		return Fixture{Provider: client, Pay: payer(secret, web.URL), Now: s.Now}
 	})
@@ -36,7 +36,7 @@ func TestStripe(t *testing.T) {
 	}
 	secret, err := payment.ReadSecret(file, "")
 	must(t, err)
-	client, err := stripe.New(stripe.Config{Key: secret})
+	client, err := stripe.New(stripe.Config{APIKey: secret})
 	must(t, err)
 	if err := client.CheckPublishable("pk_test_"); err != nil {
 		t.Fatal("the key is not of test mode")

@@ -28,12 +28,12 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 		t.Skip("builds a tool")
 	}
 	heard, mock := &recorder{}, startMock(t)
-	client, err := stripe.New(stripe.Config{Key: payment.NewSecret("sk_test_123"), Backend: mock, Transport: heard})
+	client, err := stripe.New(stripe.Config{APIKey: payment.NewSecret("sk_test_123"), BaseURL: mock, Transport: heard})
 	must(t, err)
 	ctx, key, now := t.Context(), NewKey(), time.Now()
 	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: eur(10_00), Effect: 3, FirstSentAt: now}
 	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
-		_, _ = client.Create(ctx, payment.Intent{Key: key, Amount: act.Amount, Capture: capture, Since: now})
+		_, _ = client.Create(ctx, payment.CreateRequest{Key: key, Amount: act.Amount, CaptureMethod: capture, FirstSentAt: now})
 	}
 	_, _ = client.Account(ctx)
 	_, _ = client.Fetch(ctx, act.Payment)
@@ -41,8 +41,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.Void(ctx, act)
 	_, _ = client.Refund(ctx, act)
 	_, _ = client.Refunds(ctx, act.Payment)
-	_, _ = client.Find(ctx, key, payment.Span{From: now.Add(-time.Hour), To: now})
-	_, _ = client.List(ctx, payment.Span{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
+	_, _ = client.Find(ctx, key, payment.TimeRange{From: now.Add(-time.Hour), To: now})
+	_, _ = client.List(ctx, payment.TimeRange{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
 	act.FirstSentAt = time.Time{}
 	_, _ = client.Refund(ctx, act)
 	// Two kinds of requests are sent only in reaction to a response: one that shows a disputed charge, or one that is

@@ -36,7 +36,7 @@ func Run(t *testing.T, open func(t *testing.T) Fixture) {
 		"a key makes one payment":                        testOneKey,
 		"a void is final":                                testVoid,
 		"a declined buyer tries again":                   testDecline,
-		"immediate capture":                              testAtOnce,
+		"immediate capture":                              testImmediateCapture,
 		"payments are found by key and time":             testFind,
 		"invalid requests are refused":                   testRefused,
 		"currencies without two decimals":                testCurrencies,
@@ -59,9 +59,9 @@ func eur(amount int64) holdfast.Money {
 
 func (b Fixture) create(t *testing.T, amount holdfast.Money, capture holdfast.CaptureMethod) payment.Payment {
 	t.Helper()
-	p, err := b.Provider.Create(t.Context(), payment.Intent{Key: NewKey(), Amount: amount, Capture: capture, Since: b.Now()})
+	p, err := b.Provider.Create(t.Context(), payment.CreateRequest{Key: NewKey(), Amount: amount, CaptureMethod: capture, FirstSentAt: b.Now()})
 	must(t, err)
-	if p.Status != payment.StatusOpen || p.Amount != amount || p.Capture != capture || p.Mode != b.Provider.Mode() || p.ClientSecret.IsZero() {
+	if p.Status != payment.StatusOpen || p.Amount != amount || p.CaptureMethod != capture || p.Mode != b.Provider.Mode() || p.ClientSecret.IsZero() {
 		t.Fatalf("created %+v", p)
 	}
 	return p
@@ -72,7 +72,7 @@ func (b Fixture) pay(t *testing.T, p payment.Payment, method string) {
 	must(t, b.Pay(t.Context(), p, method))
 }
 
-func (b Fixture) act(p payment.Payment) payment.Operation {
+func (b Fixture) operation(p payment.Payment) payment.Operation {
 	return payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, FirstSentAt: b.Now()}
 }
 
@@ -94,7 +94,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func wantError(t *testing.T, err error, kind payment.Kind) *payment.Error {
+func wantError(t *testing.T, err error, kind payment.ErrorKind) *payment.Error {
 	t.Helper()
 	var e *payment.Error
 	if !errors.As(err, &e) || e.Kind != kind {
@@ -111,13 +111,13 @@ func testCapture(t *testing.T, b Fixture) {
 		t.Errorf("the authorisation ends in %v", left)
 	}
 	for range 2 {
-		got, err := b.Provider.Capture(t.Context(), b.act(p))
+		got, err := b.Provider.Capture(t.Context(), b.operation(p))
 		must(t, err)
 		if got.Status != payment.StatusCaptured || got.CapturedMinor != 12_50 {
 			t.Fatalf("captured %+v", got)
 		}
 	}
-	_, err := b.Provider.Void(t.Context(), b.act(p))
+	_, err := b.Provider.Void(t.Context(), b.operation(p))
 	if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.CapturedMinor != 12_50 {
 		t.Errorf("the error does not contain the captured amount: %v", err)
 	}
@@ -126,7 +126,7 @@ func testCapture(t *testing.T, b Fixture) {
 
 func testOneKey(t *testing.T, b Fixture) {
 	p := b.create(t, eur(20_00), holdfast.CaptureManual)
-	in := payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now()}
+	in := payment.CreateRequest{Key: p.Key, Amount: p.Amount, CaptureMethod: p.CaptureMethod, FirstSentAt: b.Now()}
 	again, err := b.Provider.Create(t.Context(), in)
 	must(t, err)
 	if again.Ref != p.Ref || again.ClientSecret != p.ClientSecret {
@@ -141,7 +141,7 @@ func testOneKey(t *testing.T, b Fixture) {
 	in.Amount = eur(21_00)
 	_, err = b.Provider.Create(t.Context(), in)
 	wantError(t, err, payment.IdempotencyConflict)
-	_, err = b.Provider.Void(t.Context(), b.act(p))
+	_, err = b.Provider.Void(t.Context(), b.operation(p))
 	must(t, err)
 }
 
@@ -152,7 +152,7 @@ func testVoid(t *testing.T, b Fixture) {
 			b.pay(t, p, method)
 		}
 		for range 2 {
-			got, err := b.Provider.Void(t.Context(), b.act(p))
+			got, err := b.Provider.Void(t.Context(), b.operation(p))
 			must(t, err)
 			if got.Status != payment.StatusCancelled {
 				t.Fatalf("voided %+v", got)
@@ -161,7 +161,7 @@ func testVoid(t *testing.T, b Fixture) {
 		if err := b.Pay(t.Context(), p, "pm_card_visa"); err == nil {
 			t.Error("a void payment was paid")
 		}
-		_, err := b.Provider.Capture(t.Context(), b.act(p))
+		_, err := b.Provider.Capture(t.Context(), b.operation(p))
 		if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
 			t.Errorf("the error does not show the payment: %v", err)
 		}
@@ -179,24 +179,24 @@ func testDecline(t *testing.T, b Fixture) {
 		t.Error("a declined card paid")
 	}
 	p = b.wantPayment(t, p.Ref, payment.StatusOpen, 0, 0)
-	if p.Failure.Code != "card_declined" || p.Failure.Decline != "generic_decline" {
-		t.Errorf("the failure is %+v", p.Failure)
+	if p.LastFailure.Code != "card_declined" || p.LastFailure.DeclineCode != "generic_decline" {
+		t.Errorf("the failure is %+v", p.LastFailure)
 	}
-	_, err := b.Provider.Capture(t.Context(), b.act(p))
+	_, err := b.Provider.Capture(t.Context(), b.operation(p))
 	wantError(t, err, payment.WrongState)
 	b.pay(t, p, "pm_card_visa")
 	b.wantPayment(t, p.Ref, payment.StatusAuthorised, 0, 0)
-	_, err = b.Provider.Void(t.Context(), b.act(p))
+	_, err = b.Provider.Void(t.Context(), b.operation(p))
 	must(t, err)
 }
 
-func testAtOnce(t *testing.T, b Fixture) {
+func testImmediateCapture(t *testing.T, b Fixture) {
 	p := b.create(t, eur(15_00), holdfast.CaptureAutomatic)
 	b.pay(t, p, "pm_card_visa")
 	b.wantPayment(t, p.Ref, payment.StatusCaptured, 15_00, 0)
-	_, err := b.Provider.Void(t.Context(), b.act(p))
+	_, err := b.Provider.Void(t.Context(), b.operation(p))
 	wantError(t, err, payment.WrongState)
-	got, err := b.Provider.Capture(t.Context(), b.act(p))
+	got, err := b.Provider.Capture(t.Context(), b.operation(p))
 	must(t, err)
 	if got.Status != payment.StatusCaptured {
 		t.Errorf("captured %+v", got)
@@ -206,7 +206,7 @@ func testAtOnce(t *testing.T, b Fixture) {
 func testFind(t *testing.T, b Fixture) {
 	p := b.create(t, eur(10_00), holdfast.CaptureManual)
 	other := b.create(t, eur(11_00), holdfast.CaptureManual)
-	span := payment.Span{From: p.Created.Add(-time.Minute), To: other.Created.Add(time.Minute)}
+	span := payment.TimeRange{From: p.Created.Add(-time.Minute), To: other.Created.Add(time.Minute)}
 	found, err := b.Provider.Find(t.Context(), p.Key, span)
 	must(t, err)
 	if len(found) != 1 || found[0].Ref != p.Ref || found[0].Key != p.Key {
@@ -241,19 +241,19 @@ func testRefused(t *testing.T, b Fixture) {
 		t.Errorf("account: %v", err)
 	}
 	_, err := b.Provider.Fetch(t.Context(), "pi_3AAAAAAAAAAAAAAAAAAAAAAA")
-	wantError(t, err, payment.Missing)
+	wantError(t, err, payment.NotFound)
 	_, err = b.Provider.Fetch(t.Context(), "pi_/../refunds")
 	wantError(t, err, payment.Invalid)
 	_, err = b.Provider.Void(t.Context(), payment.Operation{Payment: "pi_3AAAAAAAAAAAAAAAAAAAAAAA", Key: NewKey(), FirstSentAt: b.Now()})
-	wantError(t, err, payment.Missing)
-	for name, in := range map[string]payment.Intent{
-		"below the minimum":             {Key: NewKey(), Amount: eur(49), Capture: holdfast.CaptureManual, Since: b.Now()},
-		"nothing":                       {Key: NewKey(), Amount: eur(0), Capture: holdfast.CaptureManual, Since: b.Now()},
-		"no currency":                   {Key: NewKey(), Amount: holdfast.Money{AmountMinor: 100}, Capture: holdfast.CaptureManual, Since: b.Now()},
-		"three decimals":                {Key: NewKey(), Amount: holdfast.Money{AmountMinor: 10_001, Currency: "kwd"}, Capture: holdfast.CaptureManual, Since: b.Now()},
-		"no capture method":             {Key: NewKey(), Amount: eur(100), Capture: 9, Since: b.Now()},
-		"no time":                       {Key: NewKey(), Amount: eur(100), Capture: holdfast.CaptureManual},
-		"a colon in the cluster's name": {Key: payment.Key{Cluster: "a:b"}, Amount: eur(100), Capture: holdfast.CaptureManual, Since: b.Now()},
+	wantError(t, err, payment.NotFound)
+	for name, in := range map[string]payment.CreateRequest{
+		"below the minimum":             {Key: NewKey(), Amount: eur(49), CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()},
+		"nothing":                       {Key: NewKey(), Amount: eur(0), CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()},
+		"no currency":                   {Key: NewKey(), Amount: holdfast.Money{AmountMinor: 100}, CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()},
+		"three decimals":                {Key: NewKey(), Amount: holdfast.Money{AmountMinor: 10_001, Currency: "kwd"}, CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()},
+		"no capture method":             {Key: NewKey(), Amount: eur(100), CaptureMethod: 9, FirstSentAt: b.Now()},
+		"no time":                       {Key: NewKey(), Amount: eur(100), CaptureMethod: holdfast.CaptureManual},
+		"a colon in the cluster's name": {Key: payment.Key{Cluster: "a:b"}, Amount: eur(100), CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()},
 	} {
 		_, err := b.Provider.Create(t.Context(), in)
 		if payment.KindOf(err) != payment.Invalid {
@@ -266,7 +266,7 @@ func testRefused(t *testing.T, b Fixture) {
 	if err == nil {
 		t.Error("a payment that was not captured was refunded")
 	}
-	_, err = b.Provider.Void(t.Context(), b.act(p))
+	_, err = b.Provider.Void(t.Context(), b.operation(p))
 	must(t, err)
 }
 
@@ -274,7 +274,7 @@ func testCurrencies(t *testing.T, b Fixture) {
 	for _, amount := range []holdfast.Money{{AmountMinor: 1200, Currency: "jpy"}, {AmountMinor: 5_120, Currency: "kwd"}, {AmountMinor: 2500, Currency: "isk"}} {
 		p := b.create(t, amount, holdfast.CaptureManual)
 		b.pay(t, p, "pm_card_visa")
-		got, err := b.Provider.Capture(t.Context(), b.act(p))
+		got, err := b.Provider.Capture(t.Context(), b.operation(p))
 		must(t, err)
 		if got.CapturedMinor != amount.AmountMinor {
 			t.Errorf("captured %d of %v", got.CapturedMinor, amount)
@@ -294,13 +294,13 @@ func testCurrencies(t *testing.T, b Fixture) {
 // have forgotten its idempotency key.
 func testOldOperations(t *testing.T, b Fixture) {
 	p := b.create(t, eur(40_00), holdfast.CaptureManual)
-	again, err := b.Provider.Create(t.Context(), payment.Intent{Key: p.Key, Amount: p.Amount, Capture: p.Capture, Since: b.Now().Add(-payment.IdempotencyKeyValidFor)})
+	again, err := b.Provider.Create(t.Context(), payment.CreateRequest{Key: p.Key, Amount: p.Amount, CaptureMethod: p.CaptureMethod, FirstSentAt: b.Now().Add(-payment.IdempotencyKeyValidFor)})
 	must(t, err)
 	if again.Ref != p.Ref {
 		t.Errorf("an old create made a second payment %s beside %s", again.Ref, p.Ref)
 	}
 	b.pay(t, p, "pm_card_visa")
-	act := b.act(p)
+	act := b.operation(p)
 	act.FirstSentAt = time.Time{}
 	for range 2 {
 		_, err = b.Provider.Capture(t.Context(), act)
@@ -320,7 +320,7 @@ func testOldOperations(t *testing.T, b Fixture) {
 func testRefundOnce(t *testing.T, b Fixture) {
 	p := b.create(t, eur(50_00), holdfast.CaptureManual)
 	b.pay(t, p, "pm_card_visa")
-	_, err := b.Provider.Capture(t.Context(), b.act(p))
+	_, err := b.Provider.Capture(t.Context(), b.operation(p))
 	must(t, err)
 	refund := func(effect holdfast.EffectID, amount int64) (payment.Refund, error) {
 		return b.Provider.Refund(t.Context(), payment.Operation{Payment: p.Ref, Key: p.Key, Amount: eur(amount), Effect: effect, FirstSentAt: b.Now()})

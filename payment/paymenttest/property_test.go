@@ -24,7 +24,7 @@ type world struct {
 
 // attempt holds what the simulated workers know about one payment attempt.
 type attempt struct {
-	intent  payment.Intent
+	intent  payment.CreateRequest
 	ref     payment.Ref                 // empty until Create has succeeded
 	since   map[string]time.Time        // when each operation was first tried, by name
 	refunds map[holdfast.EffectID]int64 // amount of each requested refund, by refund task
@@ -41,7 +41,7 @@ func TestPaymentsConvergeUnderFaults(t *testing.T) {
 		}
 		defer s.Close()
 		secret, _ := s.Keys()
-		client, err := stripe.New(stripe.Config{Key: secret, Backend: "http://sandbox", Transport: s.Transport(), Now: s.Now})
+		client, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now})
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -50,7 +50,7 @@ func TestPaymentsConvergeUnderFaults(t *testing.T) {
 			key := payment.Key{Cluster: "property", RestoreEpoch: 1, Event: 7, Hold: holdfast.HoldID{hold}, Attempt: 1}
 			capture := rapid.SampledFrom([]holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic}).Draw(rt, "capture")
 			w.keys = append(w.keys, &attempt{
-				intent: payment.Intent{Key: key, Amount: holdfast.Money{AmountMinor: 100_00, Currency: "eur"}, Capture: capture, Since: s.Now()},
+				intent: payment.CreateRequest{Key: key, Amount: holdfast.Money{AmountMinor: 100_00, Currency: "eur"}, CaptureMethod: capture, FirstSentAt: s.Now()},
 				since:  map[string]time.Time{}, refunds: map[holdfast.EffectID]int64{}, done: map[holdfast.EffectID]string{},
 			})
 		}
@@ -122,7 +122,7 @@ func (w *world) createOnce(a *attempt) error {
 
 // words maps payment states to their names in Stripe's API.
 var words = map[payment.Status]string{
-	payment.StatusOpen: "requires_payment_method", payment.StatusAction: "requires_action", payment.StatusProcessing: "processing",
+	payment.StatusOpen: "requires_payment_method", payment.StatusRequiresAction: "requires_action", payment.StatusProcessing: "processing",
 	payment.StatusAuthorised: "requires_capture", payment.StatusCaptured: "succeeded", payment.StatusCancelled: "canceled",
 }
 
@@ -132,9 +132,9 @@ func (w *world) pay(rt *rapid.T) {
 		return
 	}
 	method := rapid.SampledFrom([]string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_captureFail", "pm_card_refundFail", "pm_card_authenticationRequired"}).Draw(rt, "method")
-	if w.bank.Act(a.ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}) != nil {
+	if w.bank.Act(a.ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}) != nil {
 		// Confirming fails if the payment is waiting for the buyer to authenticate, so try that step instead.
-		_ = w.bank.Act(a.ref, sandbox.ActAuthenticate, sandbox.Arguments{})
+		_ = w.bank.Act(a.ref, sandbox.ActAuthenticate, sandbox.ActArguments{})
 	}
 }
 
@@ -145,7 +145,7 @@ func (w *world) clerk(rt *rapid.T) {
 	}
 	act := rapid.SampledFrom([]sandbox.Act{sandbox.ActCancel, sandbox.ActRefund, sandbox.ActCapture, sandbox.ActDispute}).Draw(rt, "act")
 	// Ignore the error: the payment's state may not allow the randomly chosen action.
-	_ = w.bank.Act(a.ref, act, sandbox.Arguments{AmountMinor: 5_00})
+	_ = w.bank.Act(a.ref, act, sandbox.ActArguments{AmountMinor: 5_00})
 }
 
 func (a *attempt) act(w *world, name string) payment.Operation {
@@ -243,14 +243,14 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 }
 
 // entry returns a payment from the sandbox's data.
-func (w *world) entry(ref payment.Ref) sandbox.Entry {
+func (w *world) entry(ref payment.Ref) sandbox.PaymentSummary {
 	for _, e := range w.bank.Payments() {
 		if e.Payment == string(ref) {
 			return e
 		}
 	}
 	w.Fatalf("%s is not in the sandbox", ref)
-	return sandbox.Entry{}
+	return sandbox.PaymentSummary{}
 }
 
 // check verifies the invariants of the sandbox's payments, and that Fetch reports their true state.

@@ -36,14 +36,14 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	defer bank.Close()
 	secret, _ := s.Keys()
 	var err error
-	if client, err = stripe.New(stripe.Config{Key: secret, Backend: bank.URL, WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)}}); err != nil {
+	if client, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: bank.URL, WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)}}); err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
 	if err := s.AddEndpoint(sandbox.Endpoint{URL: shop.URL + "/webhooks/stripe", Secret: payment.NewSecret(secretText)}); err != nil {
 		t.Fatal(err)
 	}
-	in := payment.Intent{Key: NewKey(), Amount: eur(80_00), Since: s.Now()}
+	in := payment.CreateRequest{Key: NewKey(), Amount: eur(80_00), FirstSentAt: s.Now()}
 	p, err := client.Create(t.Context(), in)
 	must(t, err)
 	must(t, payer(secret, bank.URL)(t.Context(), p, "pm_card_visa"))

@@ -18,7 +18,7 @@ func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin := func(pattern string, do func(r *http.Request) (any, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			r.Body = http.MaxBytesReader(w, r.Body, bodyBytesMax)
-			if refused := s.authenticated(r, endpoint{}, &request{form: newForm(url.Values{})}); refused != nil {
+			if refused := s.checkAPIKey(r, endpoint{}, &request{form: newForm(url.Values{})}); refused != nil {
 				writeError(w, refused)
 				return
 			}
@@ -48,12 +48,12 @@ func (s *Server) routeAdmin(mux *http.ServeMux) {
 	mux.HandleFunc("POST /sandbox/authenticate/{id}", s.bankAnswer)
 }
 
-// read decodes a JSON body and refuses unknown fields.
-func read(r *http.Request, into any) error {
+// readJSON decodes a JSON body and refuses unknown fields.
+func readJSON(r *http.Request, into any) error {
 	d := json.NewDecoder(r.Body)
 	d.DisallowUnknownFields()
 	if d.Decode(into) != nil {
-		return refuse("the body is not the expected JSON: see docs/reference/sandbox.md")
+		return invalidError("the body is not the expected JSON: see docs/reference/sandbox.md")
 	}
 	return nil
 }
@@ -62,11 +62,11 @@ func (s *Server) adminClock(r *http.Request) (any, error) {
 	var in struct {
 		AdvanceMs int64 `json:"advance_ms"`
 	}
-	if err := read(r, &in); err != nil {
+	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
 	if in.AdvanceMs < 0 || in.AdvanceMs > (366*24*time.Hour).Milliseconds() {
-		return nil, refuse("the clock can only move forward, by at most a year")
+		return nil, invalidError("the clock can only move forward, by at most a year")
 	}
 	s.Advance(time.Duration(in.AdvanceMs) * time.Millisecond)
 	return map[string]any{"now_ms": s.Now().UnixMilli()}, nil
@@ -76,7 +76,7 @@ func (s *Server) adminFaults(r *http.Request) (any, error) {
 	var in struct {
 		Faults []Fault `json:"faults"`
 	}
-	if err := read(r, &in); err != nil {
+	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
 	if err := s.SetFaults(in.Faults...); err != nil {
@@ -90,11 +90,11 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 		URL    string `json:"url"`
 		Secret string `json:"secret"`
 	}
-	if err := read(r, &in); err != nil {
+	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
 	if to, err := url.Parse(in.URL); err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" || in.Secret == "" {
-		return nil, refuse("an endpoint needs a URL and a secret")
+		return nil, invalidError("an endpoint needs a URL and a secret")
 	}
 	return map[string]any{}, s.AddEndpoint(Endpoint{URL: in.URL, Secret: payment.NewSecret(in.Secret)})
 }
@@ -117,23 +117,23 @@ const (
 	ActExpire       Act = "expire" // expire the authorisation now
 )
 
-// Arguments are the parameters of ActConfirm and ActRefund.
-type Arguments struct {
+// ActArguments are the parameters of ActConfirm and ActRefund.
+type ActArguments struct {
 	Method      string `json:"method,omitempty"`
 	AmountMinor int64  `json:"amount,omitempty"`
 }
 
 // Act changes a payment directly, without rate limits or faults.
-func (s *Server) Act(ref payment.Ref, act Act, with Arguments) error {
+func (s *Server) Act(ref payment.Ref, act Act, with ActArguments) error {
 	var refused *apiError
-	s.locked(func() { refused = s.act(string(ref), act, with) })
+	s.withLock(func() { refused = s.act(string(ref), act, with) })
 	if refused != nil {
 		return &payment.Error{Kind: payment.WrongState, Op: "sandbox " + string(act), Code: refused.Code, Message: refused.Message}
 	}
 	return nil
 }
 
-func (s *Server) act(id string, act Act, with Arguments) (refused *apiError) {
+func (s *Server) act(id string, act Act, with ActArguments) (refused *apiError) {
 	in := s.data.intents[id]
 	if in == nil {
 		return missing("payment_intent", id)
@@ -173,9 +173,9 @@ func (s *Server) act(id string, act Act, with Arguments) (refused *apiError) {
 }
 
 func (s *Server) adminAct(r *http.Request) (any, error) {
-	var with Arguments
+	var with ActArguments
 	if r.ContentLength != 0 {
-		if err := read(r, &with); err != nil {
+		if err := readJSON(r, &with); err != nil {
 			return nil, err
 		}
 	}
@@ -184,7 +184,7 @@ func (s *Server) adminAct(r *http.Request) (any, error) {
 		return nil, err
 	}
 	var view intent
-	s.locked(func() { view = *s.data.intents[id] })
+	s.withLock(func() { view = *s.data.intents[id] })
 	return view, nil
 }
 
@@ -200,12 +200,12 @@ var bankTemplate = template.Must(template.New("bank").Parse(`<!doctype html>
 `))
 
 func (s *Server) bankPage(w http.ResponseWriter, r *http.Request) {
-	req := &request{form: newForm(r.URL.Query()), id: r.PathValue("id"), public: true}
+	req := &request{form: newForm(r.URL.Query()), id: r.PathValue("id"), fromBrowser: true}
 	var view intent
 	var refused *apiError
-	s.locked(func() {
+	s.withLock(func() {
 		var in *intent
-		if in, refused = s.intent(req); refused == nil {
+		if in, refused = s.requestedIntent(req); refused == nil {
 			view = *in
 		}
 	})
@@ -228,13 +228,13 @@ func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 		writeError(w, invalid("", "", "The request could not be read."))
 		return
 	}
-	req := &request{form: newForm(r.Form), id: r.PathValue("id"), public: true}
+	req := &request{form: newForm(r.Form), id: r.PathValue("id"), fromBrowser: true}
 	var back, secret string
 	var refused *apiError
-	s.locked(func() {
+	s.withLock(func() {
 		var in *intent
-		if in, refused = s.intent(req); refused == nil {
-			back, secret = in.inner.ReturnURL, in.ClientSecret
+		if in, refused = s.requestedIntent(req); refused == nil {
+			back, secret = in.private.ReturnURL, in.ClientSecret
 			refused = s.authenticate(in, r.Form.Get("answer") == "yes")
 		}
 	})
@@ -258,18 +258,18 @@ func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 
-// IntentTerms are the settings of a payment intent. The buyer's payment form must use the same values.
-type IntentTerms struct {
+// IntentSettings are the settings of a payment intent. The buyer's payment form must use the same values.
+type IntentSettings struct {
 	Amount                  int64
 	Currency, CaptureMethod string
 	Methods                 []string
 }
 
-// Intent returns the settings with which a payment was created.
-func (s *Server) Intent(ref payment.Ref) (terms IntentTerms, ok bool) {
-	s.locked(func() {
+// IntentSettings returns the settings with which a payment was created.
+func (s *Server) IntentSettings(ref payment.Ref) (terms IntentSettings, ok bool) {
+	s.withLock(func() {
 		if in := s.data.intents[string(ref)]; in != nil {
-			terms, ok = IntentTerms{in.Amount, in.Currency, in.CaptureMethod, in.PaymentMethodTypes}, true
+			terms, ok = IntentSettings{in.Amount, in.Currency, in.CaptureMethod, in.PaymentMethodTypes}, true
 		}
 	})
 	return terms, ok

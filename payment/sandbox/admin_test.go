@@ -54,7 +54,7 @@ func TestAdminAPI(t *testing.T) {
 		}
 		return object
 	}
-	if b.client, err = stripe.New(stripe.Config{Key: secret, Backend: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second}); err != nil {
+	if b.client, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second}); err != nil {
 		t.Fatal(err)
 	}
 	p := b.create(b.intent(20_00))
@@ -68,7 +68,7 @@ func TestAdminAPI(t *testing.T) {
 	}
 	// The first capture hits a broken connection. The second is executed, but its answer comes too late.
 	for range 2 {
-		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.Unknown {
+		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.ResultUnknown {
 			t.Errorf("the faulty capture: %v", err)
 		}
 	}

@@ -22,7 +22,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	method := cmp.Or(r.form.take("capture_method"), "automatic")
 	types := r.form.takeList("payment_method_types")
 	metadata := r.form.takeMap("metadata")
-	if refused := r.form.rest(); refused != nil {
+	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}
 	if refused := checkAmount(amount, currency); refused != nil {
@@ -35,7 +35,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		types = []string{"card"}
 	}
 	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAutomatic}[method]
-	if !slices.Equal(payment.Methods(types).Types(holdfast.Currency(currency), capture), types) {
+	if !slices.Equal(payment.Methods(types).Usable(holdfast.Currency(currency), capture), types) {
 		return nil, invalid("", "payment_method_types", "A payment method type is invalid, or does not support the currency or the capture_method.")
 	}
 	if len(metadata) > 50 {
@@ -46,16 +46,16 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 			return nil, invalid("", "metadata", "Metadata keys can have up to 40 characters, and values up to 500.")
 		}
 	}
-	if len(s.data.order) >= paymentsMax {
-		return nil, errDown
+	if len(s.data.intentsByAge) >= paymentsMax {
+		return nil, errUnavailable
 	}
 	in := &intent{
-		ID: s.data.id("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
+		ID: s.data.newID("pi"), Object: "payment_intent", Amount: amount, CaptureMethod: method, ConfirmationMethod: "automatic", Created: s.now().Unix(),
 		Currency: currency, Metadata: metadata, PaymentMethodTypes: types, Status: needsMethod,
 	}
 	in.ClientSecret = in.ID + "_secret_" + rand.Text()
 	s.save(in)
-	s.emit("payment_intent.created", in)
+	s.emitWebhook("payment_intent.created", in)
 	return in, nil
 }
 
@@ -83,12 +83,12 @@ func parseInt(text, param string) (int64, *apiError) {
 	return n, nil
 }
 
-// intent returns the payment intent whose id is in the URL path. A request from a browser must also include the
+// requestedIntent returns the payment intent whose id is in the URL path. A request from a browser must also include the
 // intent's client secret.
-func (s *Server) intent(r *request) (*intent, *apiError) {
+func (s *Server) requestedIntent(r *request) (*intent, *apiError) {
 	in := s.data.intents[r.id]
 	secret := r.form.take("client_secret")
-	if in == nil || (r.public || secret != "") && !constantTimeEqual(secret, in.ClientSecret) {
+	if in == nil || (r.fromBrowser || secret != "") && !constantTimeEqual(secret, in.ClientSecret) {
 		return nil, missing("payment_intent", r.id)
 	}
 	return in, nil
@@ -106,26 +106,26 @@ func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, 
 			view.LatestCharge = c
 		}
 	}
-	if r.public {
+	if r.fromBrowser {
 		view.Metadata = nil
 	}
 	return &view, nil
 }
 
 func (s *Server) getIntent(r *request) (any, *apiError) {
-	in, refused := s.intent(r)
+	in, refused := s.requestedIntent(r)
 	if refused != nil {
 		return nil, refused
 	}
 	view, refused := s.visibleIntent(r, in, "")
 	if refused == nil {
-		refused = r.form.rest()
+		refused = r.form.rejectUnknown()
 	}
 	return view, refused
 }
 
 func (s *Server) confirmIntent(r *request) (any, *apiError) {
-	in, refused := s.intent(r)
+	in, refused := s.requestedIntent(r)
 	if refused != nil {
 		return nil, refused
 	}
@@ -134,8 +134,8 @@ func (s *Server) confirmIntent(r *request) (any, *apiError) {
 		return nil, missing("PaymentMethod", r.form.values.Get("payment_method"))
 	}
 	returnURL := r.form.take("return_url")
-	if refused := s.confirm(in, m, returnURL, r.base); refused != nil {
-		if r.public && refused.PaymentIntent != nil {
+	if refused := s.confirm(in, m, returnURL, r.baseURL); refused != nil {
+		if r.fromBrowser && refused.PaymentIntent != nil {
 			shown := *refused
 			shown.PaymentIntent, _ = s.visibleIntent(r, in, "")
 			refused = &shown
@@ -146,7 +146,7 @@ func (s *Server) confirmIntent(r *request) (any, *apiError) {
 }
 
 func (s *Server) captureIntent(r *request) (any, *apiError) {
-	return s.move(r, func(in *intent) *apiError {
+	return s.changeIntent(r, func(in *intent) *apiError {
 		amount := in.Amount
 		if text := r.form.take("amount_to_capture"); text != "" {
 			var refused *apiError
@@ -154,7 +154,7 @@ func (s *Server) captureIntent(r *request) (any, *apiError) {
 				return refused
 			}
 		}
-		if refused := r.form.rest(); refused != nil {
+		if refused := r.form.rejectUnknown(); refused != nil {
 			return refused
 		}
 		return s.capture(in, amount)
@@ -162,9 +162,9 @@ func (s *Server) captureIntent(r *request) (any, *apiError) {
 }
 
 func (s *Server) cancelIntent(r *request) (any, *apiError) {
-	return s.move(r, func(in *intent) *apiError {
+	return s.changeIntent(r, func(in *intent) *apiError {
 		reason := r.form.take("cancellation_reason")
-		if refused := r.form.rest(); refused != nil {
+		if refused := r.form.rejectUnknown(); refused != nil {
 			return refused
 		}
 		if reason != "" && !slices.Contains([]string{"duplicate", "fraudulent", "requested_by_customer", "abandoned"}, reason) {
@@ -174,8 +174,8 @@ func (s *Server) cancelIntent(r *request) (any, *apiError) {
 	})
 }
 
-func (s *Server) move(r *request, do func(in *intent) *apiError) (any, *apiError) {
-	in, refused := s.intent(r)
+func (s *Server) changeIntent(r *request, do func(in *intent) *apiError) (any, *apiError) {
+	in, refused := s.requestedIntent(r)
 	if refused != nil {
 		return nil, refused
 	}
@@ -197,8 +197,8 @@ type page struct {
 	URL     string `json:"url"`
 }
 
-// limit reads the requested page size.
-func limit(r *request) (int, *apiError) {
+// pageSize reads the requested page size.
+func pageSize(r *request) (int, *apiError) {
 	text := r.form.take("limit")
 	if text == "" {
 		return 10, nil
@@ -211,7 +211,7 @@ func limit(r *request) (int, *apiError) {
 }
 
 func (s *Server) listIntents(r *request) (any, *apiError) {
-	most, refused := limit(r)
+	most, refused := pageSize(r)
 	if refused != nil {
 		return nil, refused
 	}
@@ -229,7 +229,7 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 			return nil, invalid("parameter_unknown", "created", "The sandbox supports created[gte] and created[lte] only.")
 		}
 	}
-	at := len(s.data.order)
+	at := len(s.data.intentsByAge)
 	if after := r.form.take("starting_after"); after != "" {
 		var ok bool
 		if at, ok = s.data.indexByID[after]; !ok {
@@ -238,18 +238,18 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 	}
 	list := page{Object: "list", Data: []any{}, URL: "/v1/payment_intents"}
 	r.form.takeList("expand")
-	if refused := r.form.rest(); refused != nil {
+	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}
-	for at--; at >= 0 && s.data.order[at].Created >= from; at-- {
-		if s.data.order[at].Created > to {
+	for at--; at >= 0 && s.data.intentsByAge[at].Created >= from; at-- {
+		if s.data.intentsByAge[at].Created > to {
 			continue
 		}
 		if len(list.Data) == most {
 			list.HasMore = true
 			break
 		}
-		view, refused := s.visibleIntent(r, s.data.order[at], "data.")
+		view, refused := s.visibleIntent(r, s.data.intentsByAge[at], "data.")
 		if refused != nil {
 			return nil, refused
 		}
@@ -261,7 +261,7 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 func (s *Server) createRefund(r *request) (any, *apiError) {
 	id, text, reason := r.form.take("payment_intent"), r.form.take("amount"), r.form.take("reason")
 	metadata := r.form.takeMap("metadata")
-	if refused := r.form.rest(); refused != nil {
+	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}
 	amount := int64(0)
@@ -285,12 +285,12 @@ func (s *Server) createRefund(r *request) (any, *apiError) {
 }
 
 func (s *Server) listRefunds(r *request) (any, *apiError) {
-	most, refused := limit(r)
+	most, refused := pageSize(r)
 	if refused != nil {
 		return nil, refused
 	}
 	id, after := r.form.take("payment_intent"), r.form.take("starting_after")
-	if refused := r.form.rest(); refused != nil {
+	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}
 	if s.data.intents[id] == nil {
@@ -313,17 +313,17 @@ func (s *Server) listRefunds(r *request) (any, *apiError) {
 
 func (s *Server) getRefund(r *request) (any, *apiError) {
 	if have := s.data.refunds[r.id]; have != nil {
-		return have, r.form.rest()
+		return have, r.form.rejectUnknown()
 	}
 	return nil, missing("refund", r.id)
 }
 
 func (s *Server) listDisputes(r *request) (any, *apiError) {
-	if _, refused := limit(r); refused != nil {
+	if _, refused := pageSize(r); refused != nil {
 		return nil, refused
 	}
 	id := r.form.take("payment_intent")
-	if refused := r.form.rest(); refused != nil {
+	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}
 	list := page{Object: "list", Data: []any{}, URL: "/v1/disputes"}
@@ -334,8 +334,8 @@ func (s *Server) listDisputes(r *request) (any, *apiError) {
 }
 
 func (s *Server) getAccount(r *request) (any, *apiError) {
-	if r.public {
+	if r.fromBrowser {
 		return nil, &apiError{Type: "invalid_request_error", Message: "This needs the secret key.", status: http.StatusForbidden}
 	}
-	return map[string]any{"id": s.cfg.Account, "object": "account", "charges_enabled": true, "payouts_enabled": true}, r.form.rest()
+	return map[string]any{"id": s.cfg.Account, "object": "account", "charges_enabled": true, "payouts_enabled": true}, r.form.rejectUnknown()
 }

@@ -65,22 +65,22 @@ type Webhooks struct {
 
 // Limits of the stored data.
 const (
-	paymentsMax   = 1_000_000
-	keysMax       = 2_000_000 // idempotency keys, which are kept for a day
-	deliveriesMax = 100_000   // pending webhooks; more are dropped and counted as lost
-	endpointsMax  = 16
-	faultsMax     = 64
-	bodyBytesMax  = 64 << 10
-	sendersMax    = 8 // concurrent deliveries
-	keyKept       = 24 * time.Hour
+	paymentsMax            = 1_000_000
+	idempotencyKeysMax     = 2_000_000 // idempotency keys, which are kept for a day
+	deliveriesMax          = 100_000   // pending webhooks; more are dropped and counted as lost
+	endpointsMax           = 16
+	faultsMax              = 64
+	bodyBytesMax           = 64 << 10
+	sendersMax             = 8 // concurrent deliveries
+	idempotencyKeyLifetime = 24 * time.Hour
 )
 
 const (
-	authorisedFor   = 7 * 24 * time.Hour // how long an authorisation is valid
-	shortFor        = 2 * time.Minute    // replaces authorisedFor for pm_sandbox_shortAuthorisation
-	deliveryTimeout = 10 * time.Second   // for one attempt to send a webhook
-	retryAfter      = time.Second        // a webhook's first retry delay; it doubles up to 1 h
-	retriesFor      = 72 * time.Hour
+	authorisedFor      = 7 * 24 * time.Hour // how long an authorisation is valid
+	shortAuthorisedFor = 2 * time.Minute    // replaces authorisedFor for pm_sandbox_shortAuthorisation
+	deliveryTimeout    = 10 * time.Second   // for one attempt to send a webhook
+	webhookRetryDelay  = time.Second        // a webhook's first retry delay; it doubles up to 1 h
+	webhookRetryPeriod = 72 * time.Hour
 )
 
 func (c *Config) setDefaults() error {
@@ -95,7 +95,7 @@ func (c *Config) setDefaults() error {
 		c.Transport = http.DefaultTransport.(*http.Transport).Clone()
 	}
 	if c.Journal != "" && (c.SecretKey.IsZero() || c.PublishableKey.IsZero()) {
-		return refuse("a journal requires fixed keys: set SecretKey and PublishableKey")
+		return invalidError("a journal requires fixed keys: set SecretKey and PublishableKey")
 	}
 	if c.SecretKey.IsZero() {
 		c.SecretKey = payment.NewSecret("sk_test_sandbox" + rand.Text())
@@ -104,19 +104,19 @@ func (c *Config) setDefaults() error {
 		c.PublishableKey = payment.NewSecret("pk_test_sandbox" + rand.Text())
 	}
 	if !strings.HasPrefix(c.SecretKey.Reveal(), "sk_test_") || !strings.HasPrefix(c.PublishableKey.Reveal(), "pk_test_") {
-		return refuse("the keys must begin with sk_test_ and pk_test_; the sandbox refuses keys for real money")
+		return invalidError("the keys must begin with sk_test_ and pk_test_; the sandbox refuses keys for real money")
 	}
 	if len(c.Endpoints) > endpointsMax {
-		return refuse("too many webhook endpoints")
+		return invalidError("too many webhook endpoints")
 	}
 	for do := range c.FaultsPerMille {
-		if !do.known() {
-			return refuse("unknown fault " + string(do))
+		if !do.valid() {
+			return invalidError("unknown fault " + string(do))
 		}
 	}
 	return nil
 }
 
-func refuse(message string) error {
+func invalidError(message string) error {
 	return &payment.Error{Kind: payment.Invalid, Op: "sandbox", Message: message}
 }

@@ -31,7 +31,7 @@ type intent struct {
 	PaymentMethodTypes []string          `json:"payment_method_types"`
 	Status             string            `json:"status"`
 
-	inner intentState
+	private intentState
 }
 
 // intentState is the part of an intent that is not in Stripe's JSON.
@@ -114,15 +114,15 @@ const (
 
 // data holds the sandbox's payment intents, charges, refunds and disputes.
 type data struct {
-	serial    uint64
-	intents   map[string]*intent
-	order     []*intent      // in creation order
-	indexByID map[string]int // maps an intent's id to its index in the order slice
-	charges   map[string]*charge
-	refunds   map[string]*refund
-	refundsOf map[string][]*refund // keyed by intent id, in order of creation
-	disputeOf map[string]*dispute  // keyed by intent id; an intent has at most one
-	random    *rand.Rand
+	lastID       uint64
+	intents      map[string]*intent
+	intentsByAge []*intent      // in creation order
+	indexByID    map[string]int // maps an intent's id to its index in the order slice
+	charges      map[string]*charge
+	refunds      map[string]*refund
+	refundsOf    map[string][]*refund // keyed by intent id, in order of creation
+	disputeOf    map[string]*dispute  // keyed by intent id; an intent has at most one
+	random       *rand.Rand
 }
 
 func newData(seed uint64) *data {
@@ -133,18 +133,18 @@ func newData(seed uint64) *data {
 	}
 }
 
-// id returns a new id. Ids are unique across restarts.
-func (b *data) id(prefix string) string {
-	b.serial++
-	return fmt.Sprintf("%s_%08dS%012x", prefix, b.serial, b.random.Uint64()&0xffff_ffff_ffff)
+// newID returns a new id. Ids are unique across restarts.
+func (b *data) newID(prefix string) string {
+	b.lastID++
+	return fmt.Sprintf("%s_%08dS%012x", prefix, b.lastID, b.random.Uint64()&0xffff_ffff_ffff)
 }
 
 func (b *data) putIntent(in *intent) {
 	if b.intents[in.ID] == nil {
-		b.indexByID[in.ID] = len(b.order)
-		b.order = append(b.order, in)
+		b.indexByID[in.ID] = len(b.intentsByAge)
+		b.intentsByAge = append(b.intentsByAge, in)
 	} else {
-		b.order[b.indexByID[in.ID]] = in
+		b.intentsByAge[b.indexByID[in.ID]] = in
 	}
 	b.intents[in.ID] = in
 }
@@ -165,8 +165,8 @@ func (b *data) chargeOf(in *intent) *charge {
 	return b.charges[id]
 }
 
-// Entry summarizes one payment in the result of Server.Payments.
-type Entry struct {
+// PaymentSummary summarizes one payment in the result of Server.Payments.
+type PaymentSummary struct {
 	Payment       string `json:"payment"`
 	Key           string `json:"key"` // the value of holdfast_key in the payment's metadata
 	Status        string `json:"status"`
@@ -179,10 +179,10 @@ type Entry struct {
 	CreatedMs     int64  `json:"created_ms"`
 }
 
-func (b *data) entries() []Entry {
-	list := make([]Entry, 0, len(b.order))
-	for _, in := range b.order {
-		e := Entry{
+func (b *data) summaries() []PaymentSummary {
+	list := make([]PaymentSummary, 0, len(b.intentsByAge))
+	for _, in := range b.intentsByAge {
+		e := PaymentSummary{
 			Payment: in.ID, Key: in.Metadata["holdfast_key"], Status: in.Status, Currency: in.Currency, AmountMinor: in.Amount,
 			CapturedMinor: in.AmountReceived, Refunds: len(b.refundsOf[in.ID]), CreatedMs: in.Created * 1000,
 		}

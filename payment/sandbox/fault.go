@@ -24,7 +24,7 @@ const (
 
 var faultKinds = []FaultKind{Down, Unavailable, ErrorBefore, ErrorAfter, DropAfter, Slow, RateLimit, Busy, BankTimeout, Silent}
 
-func (d FaultKind) known() bool { return slices.Contains(faultKinds, d) }
+func (d FaultKind) valid() bool { return slices.Contains(faultKinds, d) }
 
 // FaultKinds returns every fault.
 func FaultKinds() []FaultKind { return slices.Clone(faultKinds) }
@@ -43,20 +43,20 @@ type Fault struct {
 	untilMs int64
 }
 
-// slowFor is the default of Fault.AfterMs.
-const slowFor = 30 * time.Second
+// slowDelayDefault is the default of Fault.AfterMs.
+const slowDelayDefault = 30 * time.Second
 
 // SetFaults replaces the list of faults to inject.
 func (s *Server) SetFaults(faults ...Fault) error {
 	if len(faults) > faultsMax {
-		return refuse("too many faults")
+		return invalidError("too many faults")
 	}
 	for _, f := range faults {
-		if !f.Kind.known() || f.Count < 0 || f.ForMs < 0 || f.AfterMs < 0 {
-			return refuse("the fault does not exist: " + string(f.Kind))
+		if !f.Kind.valid() || f.Count < 0 || f.ForMs < 0 || f.AfterMs < 0 {
+			return invalidError("the fault does not exist: " + string(f.Kind))
 		}
 	}
-	s.locked(func() {
+	s.withLock(func() {
 		s.faults = nil
 		for _, f := range faults {
 			if f.ForMs > 0 {
@@ -70,8 +70,8 @@ func (s *Server) SetFaults(faults ...Fault) error {
 
 // Faults returns the faults from SetFaults that are still active.
 func (s *Server) Faults() (faults []Fault) {
-	s.locked(func() {
-		s.endFaults()
+	s.withLock(func() {
+		s.removeEndedFaults()
 		for _, f := range s.faults {
 			faults = append(faults, *f)
 		}
@@ -79,15 +79,15 @@ func (s *Server) Faults() (faults []Fault) {
 	return faults
 }
 
-func (s *Server) endFaults() {
+func (s *Server) removeEndedFaults() {
 	s.faults = slices.DeleteFunc(s.faults, func(f *Fault) bool {
 		return f.untilMs > 0 && s.now().UnixMilli() >= f.untilMs || f.Count < 0
 	})
 }
 
-// fault picks the fault, if any, to inject into a request for op: one from SetFaults, or else a random one.
-func (s *Server) fault(op string) (FaultKind, time.Duration) {
-	s.endFaults()
+// pickFault picks the fault, if any, to inject into a request for op: one from SetFaults, or else a random one.
+func (s *Server) pickFault(op string) (FaultKind, time.Duration) {
+	s.removeEndedFaults()
 	for _, f := range s.faults {
 		if f.Op != "" && f.Op != op {
 			continue
@@ -100,7 +100,7 @@ func (s *Server) fault(op string) (FaultKind, time.Duration) {
 			f.Count--
 		}
 		s.counts.Faults++
-		return f.Kind, cmp.Or(time.Duration(f.AfterMs)*time.Millisecond, slowFor)
+		return f.Kind, cmp.Or(time.Duration(f.AfterMs)*time.Millisecond, slowDelayDefault)
 	}
 	if len(s.cfg.FaultsPerMille) == 0 {
 		return "", 0
@@ -109,7 +109,7 @@ func (s *Server) fault(op string) (FaultKind, time.Duration) {
 	for _, do := range faultKinds { // fixed order, so that a seed always gives the same faults
 		if share := s.cfg.FaultsPerMille[do]; drawn < share {
 			s.counts.Faults++
-			return do, slowFor
+			return do, slowDelayDefault
 		} else {
 			drawn -= share
 		}

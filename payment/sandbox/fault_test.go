@@ -131,13 +131,13 @@ func TestRequestedFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := open(t, sandbox.Config{})
 		p := b.paid("pm_card_visa")
-		kinds := map[sandbox.FaultKind]payment.Kind{
-			sandbox.Down: payment.Unknown, sandbox.Unavailable: payment.Unknown, sandbox.RateLimit: payment.RateLimited, sandbox.Busy: payment.Busy,
-			sandbox.ErrorBefore: payment.Unknown, sandbox.DropAfter: payment.Unknown,
+		kinds := map[sandbox.FaultKind]payment.ErrorKind{
+			sandbox.Down: payment.ResultUnknown, sandbox.Unavailable: payment.ResultUnknown, sandbox.RateLimit: payment.RateLimited, sandbox.Busy: payment.Busy,
+			sandbox.ErrorBefore: payment.ResultUnknown, sandbox.DropAfter: payment.ResultUnknown,
 		}
 		for do, want := range kinds {
 			b.must(b.SetFaults(sandbox.Fault{Kind: do, Op: "fetch", Count: 2}))
-			for i, want := range []payment.Kind{want, want, 0} {
+			for i, want := range []payment.ErrorKind{want, want, 0} {
 				if _, err := b.client.Fetch(t.Context(), p.Ref); payment.KindOf(err) != want {
 					t.Errorf("%s, request %d: %v, want %v", do, i, err, want)
 				}
@@ -148,7 +148,7 @@ func TestRequestedFaults(t *testing.T) {
 		}
 
 		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: 60_000}))
-		if _, err := b.client.Fetch(t.Context(), p.Ref); payment.KindOf(err) != payment.Unknown {
+		if _, err := b.client.Fetch(t.Context(), p.Ref); payment.KindOf(err) != payment.ResultUnknown {
 			t.Errorf("down: %v", err)
 		}
 		time.Sleep(time.Minute)
@@ -156,7 +156,7 @@ func TestRequestedFaults(t *testing.T) {
 
 		// The client's timeout is 20 s and the answer takes 30 s, but the capture is executed.
 		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Slow, Op: "capture", Count: 1}))
-		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.Unknown || !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := b.client.Capture(t.Context(), b.act(p)); payment.KindOf(err) != payment.ResultUnknown || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a slow capture: %v", err)
 		}
 		b.is(p, payment.StatusCaptured)
@@ -175,7 +175,7 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		again := func(act func() error) {
 			t.Helper()
 			b.must(b.SetFaults(sandbox.Fault{Kind: do, Count: 1}))
-			if err := act(); payment.KindOf(err) != payment.Unknown {
+			if err := act(); payment.KindOf(err) != payment.ResultUnknown {
 				t.Errorf("%s: %v", do, err)
 			}
 			if err := act(); err != nil {
@@ -185,7 +185,7 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		in := b.intent(100_00)
 		var p payment.Payment
 		again(func() (err error) { p, err = b.client.Create(t.Context(), in); return err })
-		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
+		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 		again(func() error { _, err := b.client.Capture(t.Context(), b.act(p)); return err })
 		again(func() error { _, err := b.client.Refund(t.Context(), b.refund(p, 1, 30_00)); return err })
 		void := b.paid("pm_card_visa")
@@ -221,13 +221,13 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	secret, _ := b.Keys()
 	act := b.refund(b.captured("pm_card_visa"), 1, 10_00)
 	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorBefore, Op: "refund", Count: 1}))
-	if _, err := b.client.Refund(t.Context(), act); payment.KindOf(err) != payment.Unknown {
+	if _, err := b.client.Refund(t.Context(), act); payment.KindOf(err) != payment.ResultUnknown {
 		t.Fatalf("the error that is stored: %v", err)
 	}
 	var looked, workers sync.WaitGroup
 	looked.Add(2)
 	for range 2 {
-		cfg := stripe.Config{Key: secret, Backend: "http://sandbox", Transport: gate{b.Transport(), &looked}}
+		cfg := stripe.Config{APIKey: secret, BaseURL: "http://sandbox", Transport: gate{b.Transport(), &looked}}
 		worker, err := stripe.New(cfg)
 		b.must(err)
 		workers.Go(func() {
@@ -247,9 +247,9 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)
-	in.Since = in.Since.Add(44 * time.Minute)
+	in.FirstSentAt = in.FirstSentAt.Add(44 * time.Minute)
 	b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.ErrorAfter, Count: 1}))
-	if _, err := b.client.Create(t.Context(), in); payment.KindOf(err) != payment.Unknown {
+	if _, err := b.client.Create(t.Context(), in); payment.KindOf(err) != payment.ResultUnknown {
 		t.Errorf("the first try: %v", err)
 	}
 	p, err := b.client.Create(t.Context(), in)

@@ -10,7 +10,7 @@ import (
 // submittedByForm reports whether a browser submitted a form without JavaScript. Then the buyer is redirected, because no
 // script would read the API's JSON answer.
 func submittedByForm(r *http.Request, e endpoint, req *request) bool {
-	return e.op == "confirm" && req.public && strings.Contains(r.Header.Get("Accept"), "text/html")
+	return e.op == "confirm" && req.fromBrowser && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
 // redirectBuyer redirects a buyer to the bank page if the buyer has to authenticate, and otherwise back to the shop, which

@@ -42,8 +42,8 @@ func unexpectedState(in *intent, wish string) *apiError {
 
 var (
 	errServer      = &apiError{Type: "api_error", Message: "An error that the test requested.", status: http.StatusInternalServerError, stored: true}
-	errDown        = &apiError{Type: "api_error", Message: "The sandbox is unavailable, as the test requested.", status: http.StatusServiceUnavailable}
-	errTooMany     = &apiError{Type: "invalid_request_error", Code: "rate_limit", Message: "Too many requests.", status: http.StatusTooManyRequests}
+	errUnavailable = &apiError{Type: "api_error", Message: "The sandbox is unavailable, as the test requested.", status: http.StatusServiceUnavailable}
+	errRateLimited = &apiError{Type: "invalid_request_error", Code: "rate_limit", Message: "Too many requests.", status: http.StatusTooManyRequests}
 	errKeyInUse    = &apiError{Type: "idempotency_error", Code: "idempotency_key_in_use", Message: "Another request with this key is in progress.", status: http.StatusConflict}
 	errBankTimeout = &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "issuer_not_available", Message: "The bank could not be reached.", status: http.StatusPaymentRequired, stored: true}
 	errKeyReused   = &apiError{Type: "idempotency_error", Message: "The key was used with other parameters.", status: http.StatusBadRequest}
@@ -51,17 +51,17 @@ var (
 
 // request is one authenticated API request.
 type request struct {
-	form   *form
-	id     string // object id from the URL path
-	public bool   // made with the publishable key, from the buyer's browser
-	base   string // the sandbox's base URL, as used in this request
+	form        *form
+	id          string // object id from the URL path
+	fromBrowser bool   // made with the publishable key, from the buyer's browser
+	baseURL     string // the sandbox's base URL, as used in this request
 }
 
 // endpoint is one method of the API. Its do function runs with the server's lock held, and returns the response object.
 type endpoint struct {
-	op     string
-	public bool // also allowed with the publishable key
-	do     func(s *Server, r *request) (any, *apiError)
+	op             string
+	openToBrowsers bool // also allowed with the publishable key
+	handle         func(s *Server, r *request) (any, *apiError)
 }
 
 var endpoints = map[string]endpoint{
@@ -105,7 +105,7 @@ func allowBrowsers(w http.ResponseWriter) {
 
 // serve handles one API request.
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
-	if e.public {
+	if e.openToBrowsers {
 		allowBrowsers(w)
 	}
 	w.Header().Set("Stripe-Version", apiVersion)
@@ -114,11 +114,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		writeError(w, invalid("", "", "The request could not be read."))
 		return
 	}
-	req := &request{form: newForm(r.Form), id: r.PathValue("id"), base: "http://" + r.Host}
+	req := &request{form: newForm(r.Form), id: r.PathValue("id"), baseURL: "http://" + r.Host}
 	if r.TLS != nil {
-		req.base = "https://" + r.Host
+		req.baseURL = "https://" + r.Host
 	}
-	if refused := s.authenticated(r, e, req); refused != nil {
+	if refused := s.checkAPIKey(r, e, req); refused != nil {
 		writeError(w, refused)
 		return
 	}
@@ -128,7 +128,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		writeError(w, refused)
 		return
 	}
-	switch m.do {
+	switch m.kind {
 	case Silent:
 		<-r.Context().Done() // never answer; wait until the client disconnects
 		panic(http.ErrAbortHandler)
@@ -136,13 +136,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		panic(http.ErrAbortHandler) // closes the connection without an answer
 	}
 	status, body := s.executeOnce(w, r, e, req, m)
-	if m.do == Slow {
-		timing.Sleep(r.Context(), m.slow)
+	if m.kind == Slow {
+		timing.Sleep(r.Context(), m.slowDelay)
 	}
 	if with, ok := methodByID(req.form.method()); ok && with.hangs && e.op == "confirm" && status == http.StatusOK {
 		timing.Sleep(r.Context(), s.cfg.HangFor)
 	}
-	if m.do == DropAfter {
+	if m.kind == DropAfter {
 		panic(http.ErrAbortHandler)
 	}
 	if submittedByForm(r, e, req) && redirectBuyer(w, r, r.Form.Get("return_url"), body) {
@@ -153,24 +153,24 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 
 // admit checks the rate limit, and picks the fault and the latency to simulate for the request.
 func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (m requestFault, refused *apiError) {
-	s.locked(func() {
+	s.withLock(func() {
 		s.counts.Requests++
-		w.Header().Set("Request-Id", s.data.id("req"))
-		m.do, m.slow = s.fault(e.op)
+		w.Header().Set("Request-Id", s.data.newID("req"))
+		m.kind, m.slowDelay = s.pickFault(e.op)
 		m.latency = s.latency()
 		pool := &s.reads
 		if r.Method == http.MethodPost {
 			pool = &s.writes
 		}
 		switch {
-		case m.do == Unavailable:
-			refused = errDown
-		case m.do == Busy:
+		case m.kind == Unavailable:
+			refused = errUnavailable
+		case m.kind == Busy:
 			refused = errKeyInUse
-		case m.do == RateLimit, m.do != Down && !req.public && !pool.allow(time.Now()):
+		case m.kind == RateLimit, m.kind != Down && !req.fromBrowser && !pool.allow(time.Now()):
 			s.counts.Limited++
 			w.Header().Set("Retry-After", "1")
-			refused = errTooMany
+			refused = errRateLimited
 		}
 	})
 	return m, refused
@@ -178,65 +178,65 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *
 
 // requestFault holds the fault and the latency to simulate for one request.
 type requestFault struct {
-	do      FaultKind
-	slow    time.Duration // response delay of the Slow fault
-	latency time.Duration
+	kind      FaultKind
+	slowDelay time.Duration // response delay of the Slow fault
+	latency   time.Duration
 }
 
 // executeOnce executes the request, or replays the answer stored under its idempotency key. The key stays reserved
 // during the simulated latency, so a concurrent retry finds it in use.
 func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, m requestFault) (status int, body []byte) {
 	key := ""
-	if r.Method == http.MethodPost && !req.public {
+	if r.Method == http.MethodPost && !req.fromBrowser {
 		key = r.Header.Get("Idempotency-Key")
 	}
 	if len(key) > 255 {
-		return render(invalid("", "", "The idempotency key is longer than 255 characters."))
+		return renderError(invalid("", "", "The idempotency key is longer than 255 characters."))
 	}
 	var mine *storedAnswer
 	if key != "" {
 		w.Header().Set("Idempotency-Key", key)
-		s.locked(func() { mine, status, body = s.begin(w, key, fingerprint(r.Method, r.URL.Path, r.Form.Encode())) })
+		s.withLock(func() { mine, status, body = s.reserveKey(w, key, fingerprint(r.Method, r.URL.Path, r.Form.Encode())) })
 	}
 	timing.Sleep(r.Context(), m.latency)
 	if status != 0 {
 		return status, body
 	}
-	s.locked(func() {
+	s.withLock(func() {
 		keep := true
-		if m.do == ErrorBefore {
-			status, body = render(errServer)
-		} else if m.do == BankTimeout {
-			status, body = render(errBankTimeout)
-		} else if object, refused := e.do(s, req); refused != nil {
+		if m.kind == ErrorBefore {
+			status, body = renderError(errServer)
+		} else if m.kind == BankTimeout {
+			status, body = renderError(errBankTimeout)
+		} else if object, refused := e.handle(s, req); refused != nil {
 			keep = refused.stored
-			status, body = render(refused)
-		} else if status, body = renderObject(object); m.do == ErrorAfter {
-			status, body = render(errServer)
+			status, body = renderError(refused)
+		} else if status, body = renderObject(object); m.kind == ErrorAfter {
+			status, body = renderError(errServer)
 		}
 		if mine != nil {
-			s.keys.end(mine, status, body, keep)
+			s.idempotencyKeys.finish(mine, status, body, keep)
 			if keep {
 				s.journal.add(journalLine{Key: mine})
 			}
 		}
 		if s.journal.flush() != nil {
-			status, body = render(errServer)
+			status, body = renderError(errServer)
 		}
 	})
 	return status, body
 }
 
-// begin reserves an idempotency key for a request, or returns the answer stored under it.
-func (s *Server) begin(w http.ResponseWriter, key, asked string) (mine *storedAnswer, status int, body []byte) {
-	have, mine := s.keys.begin(key, asked, s.now())
+// reserveKey reserves an idempotency key for a request, or returns the answer stored under it.
+func (s *Server) reserveKey(w http.ResponseWriter, key, asked string) (mine *storedAnswer, status int, body []byte) {
+	have, mine := s.idempotencyKeys.reserve(key, asked, s.now())
 	switch {
 	case have == nil:
 		return mine, 0, nil
 	case have.inProgress:
-		status, body = render(errKeyInUse)
-	case have.Request != asked:
-		status, body = render(errKeyReused)
+		status, body = renderError(errKeyInUse)
+	case have.Fingerprint != asked:
+		status, body = renderError(errKeyReused)
 	default:
 		w.Header().Set("Idempotent-Replayed", "true")
 		s.counts.Replayed++
@@ -245,9 +245,9 @@ func (s *Server) begin(w http.ResponseWriter, key, asked string) (mine *storedAn
 	return nil, status, body
 }
 
-// authenticated returns an error unless the request has a valid API key. The secret key works for every endpoint, and
+// checkAPIKey returns an error unless the request has a valid API key. The secret key works for every endpoint, and
 // the publishable key only for those that browsers use.
-func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiError {
+func (s *Server) checkAPIKey(r *http.Request, e endpoint, req *request) *apiError {
 	key, _, basic := r.BasicAuth()
 	if !basic {
 		key = strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
@@ -258,8 +258,8 @@ func (s *Server) authenticated(r *http.Request, e endpoint, req *request) *apiEr
 	switch {
 	case constantTimeEqual(key, s.cfg.SecretKey.Reveal()):
 		return nil
-	case e.public && constantTimeEqual(key, s.cfg.PublishableKey.Reveal()):
-		req.public = true
+	case e.openToBrowsers && constantTimeEqual(key, s.cfg.PublishableKey.Reveal()):
+		req.fromBrowser = true
 		return nil
 	}
 	shown := "none"
@@ -273,7 +273,7 @@ func constantTimeEqual(a, b string) bool {
 	return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1
 }
 
-func render(e *apiError) (int, []byte) {
+func renderError(e *apiError) (int, []byte) {
 	_, body := renderObject(map[string]any{"error": e})
 	return e.status, body
 }
@@ -287,7 +287,7 @@ func renderObject(object any) (int, []byte) {
 }
 
 func writeError(w http.ResponseWriter, e *apiError) {
-	status, body := render(e)
+	status, body := renderError(e)
 	write(w, status, body)
 }
 
@@ -334,8 +334,8 @@ func (f *form) takeMap(name string) map[string]string {
 	return found
 }
 
-// rest returns an error if the request has a parameter that the handler did not read.
-func (f *form) rest() *apiError {
+// rejectUnknown returns an error if the request has a parameter that the handler did not read.
+func (f *form) rejectUnknown() *apiError {
 	for name := range f.values {
 		if !f.taken[name] {
 			return invalid("parameter_unknown", name, fmt.Sprintf("Received unknown parameter: %.80s", name))

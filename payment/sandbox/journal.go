@@ -17,9 +17,9 @@ import (
 //
 // A nil journal writes nothing.
 type journal struct {
-	file    *os.File
-	pending []byte
-	broken  error
+	file     *os.File
+	pending  []byte
+	writeErr error
 }
 
 // journalLine is one line of the journal. It holds one changed object; the fields for other kinds of objects are nil.
@@ -56,7 +56,7 @@ func openJournal(name string, s *Server) (*journal, error) {
 	}
 	j := &journal{file: file}
 	s.journal = j
-	for _, in := range s.data.order {
+	for _, in := range s.data.intentsByAge {
 		s.save(in)
 	}
 	for _, c := range s.data.charges {
@@ -70,11 +70,11 @@ func openJournal(name string, s *Server) (*journal, error) {
 	for _, d := range s.data.disputeOf {
 		s.save(d)
 	}
-	s.keys.deleteOld(s.now())
-	for _, k := range s.keys.order {
+	s.idempotencyKeys.deleteOld(s.now())
+	for _, k := range s.idempotencyKeys.byAge {
 		j.add(journalLine{Key: k})
 	}
-	j.add(journalLine{Serial: s.data.serial, AheadMs: s.aheadMs()})
+	j.add(journalLine{Serial: s.data.lastID, AheadMs: s.clockOffsetMs()})
 	if err := errors.Join(j.flush(), file.Sync(), os.Rename(name+".new", name)); err != nil {
 		return fail(errors.Join(err, file.Close()))
 	}
@@ -102,12 +102,12 @@ func readJournal(from io.Reader, s *Server) error {
 // restore applies one journal line to the server's data.
 func (s *Server) restore(l journalLine) {
 	b := s.data
-	b.serial = max(b.serial, l.Serial)
-	s.ahead = max(s.ahead, time.Duration(l.AheadMs)*time.Millisecond)
+	b.lastID = max(b.lastID, l.Serial)
+	s.clockOffset = max(s.clockOffset, time.Duration(l.AheadMs)*time.Millisecond)
 	switch {
 	case l.Intent != nil:
 		if l.Inner != nil {
-			l.Intent.inner = *l.Inner
+			l.Intent.private = *l.Inner
 		}
 		b.putIntent(l.Intent)
 	case l.Charge != nil:
@@ -118,18 +118,18 @@ func (s *Server) restore(l journalLine) {
 	case l.Dispute != nil:
 		b.disputeOf[l.Dispute.PaymentIntent] = l.Dispute
 	case l.Key != nil:
-		s.keys.put(l.Key)
+		s.idempotencyKeys.put(l.Key)
 	}
 }
 
 // save stores changed objects in memory and in the journal. The caller must hold the server's lock.
 func (s *Server) save(objects ...any) {
 	for _, o := range objects {
-		l := journalLine{Serial: s.data.serial}
+		l := journalLine{Serial: s.data.lastID}
 		switch o := o.(type) {
 		case *intent:
 			s.data.putIntent(o)
-			l.Intent, l.Inner = o, &o.inner
+			l.Intent, l.Inner = o, &o.private
 		case *charge:
 			s.data.charges[o.ID] = o
 			l.Charge = o
@@ -161,11 +161,11 @@ func (j *journal) flush() error {
 	if j == nil {
 		return nil
 	}
-	if len(j.pending) > 0 && j.broken == nil {
-		_, j.broken = j.file.Write(j.pending)
+	if len(j.pending) > 0 && j.writeErr == nil {
+		_, j.writeErr = j.file.Write(j.pending)
 	}
 	j.pending = j.pending[:0]
-	return j.broken
+	return j.writeErr
 }
 
 func (j *journal) close() error {

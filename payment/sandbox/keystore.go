@@ -10,17 +10,17 @@ import (
 // declines and server errors. If a request is rejected before it is executed, its key can be used again.
 type keyStore struct {
 	answers map[string]*storedAnswer
-	order   []*storedAnswer // sorted by start time
+	byAge   []*storedAnswer // sorted by start time
 }
 
 type storedAnswer struct {
-	Key     string `json:"key"`
-	Request string `json:"request"` // fingerprint of the request; another request with the same key is refused
-	Status  int    `json:"status"`
-	Body    []byte `json:"body"`
-	BeganMs int64  `json:"began_ms"`
+	Key         string `json:"key"`
+	Fingerprint string `json:"request"` // fingerprint of the request; another request with the same key is refused
+	Status      int    `json:"status"`
+	Body        []byte `json:"body"`
+	BeganMs     int64  `json:"began_ms"`
 	inProgress,
-	gone bool
+	released bool
 }
 
 func newKeyStore() *keyStore { return &keyStore{answers: map[string]*storedAnswer{}} }
@@ -34,43 +34,43 @@ func fingerprint(method, path, form string) string {
 // deleteOld deletes keys that are older than a day.
 func (k *keyStore) deleteOld(now time.Time) {
 	old := 0
-	for old < len(k.order) && (k.order[old].gone || now.UnixMilli()-k.order[old].BeganMs > keyKept.Milliseconds() && !k.order[old].inProgress) {
-		r := k.order[old]
+	for old < len(k.byAge) && (k.byAge[old].released || now.UnixMilli()-k.byAge[old].BeganMs > idempotencyKeyLifetime.Milliseconds() && !k.byAge[old].inProgress) {
+		r := k.byAge[old]
 		if k.answers[r.Key] == r {
 			delete(k.answers, r.Key)
 		}
 		old++
 	}
-	k.order = k.order[old:]
+	k.byAge = k.byAge[old:]
 }
 
-// begin returns the stored answer of a key, or reserves the key for the caller.
-func (k *keyStore) begin(key string, request string, now time.Time) (have *storedAnswer, mine *storedAnswer) {
+// reserve returns the stored answer of a key, or reserves the key for the caller.
+func (k *keyStore) reserve(key string, request string, now time.Time) (have *storedAnswer, mine *storedAnswer) {
 	k.deleteOld(now)
 	if have = k.answers[key]; have != nil {
 		return have, nil
 	}
-	if len(k.answers) >= keysMax {
+	if len(k.answers) >= idempotencyKeysMax {
 		return &storedAnswer{inProgress: true}, nil // too many keys: report the key as in use, so that the caller retries later
 	}
-	mine = &storedAnswer{Key: key, Request: request, BeganMs: now.UnixMilli(), inProgress: true}
+	mine = &storedAnswer{Key: key, Fingerprint: request, BeganMs: now.UnixMilli(), inProgress: true}
 	k.put(mine)
 	return nil, mine
 }
 
 func (k *keyStore) put(r *storedAnswer) {
 	k.answers[r.Key] = r
-	k.order = append(k.order, r)
+	k.byAge = append(k.byAge, r)
 }
 
-// end finishes the request for which begin reserved a key. If keep is true, it saves the response for retries;
+// finish finishes the request for which begin reserved a key. If keep is true, it saves the response for retries;
 // otherwise it frees the key.
-func (k *keyStore) end(r *storedAnswer, status int, body []byte, keep bool) {
+func (k *keyStore) finish(r *storedAnswer, status int, body []byte, keep bool) {
 	r.inProgress = false
 	if keep {
 		r.Status, r.Body = status, body
 		return
 	}
-	r.gone = true
+	r.released = true
 	delete(k.answers, r.Key)
 }

@@ -9,14 +9,14 @@ type Method struct {
 	Type        string // card, ideal or sepa_debit; only cards can be authorised without being captured
 	Description string
 
-	code, decline string // if set, the bank declines the payment with these codes
-	action        bool   // the buyer has to authenticate
-	late          bool   // the payment stays in processing for Config.LateAfter
-	captureFails  bool
-	disputed      bool // a dispute opens once DisputeAfter has passed since the capture
-	refund        refundBehaviour
-	hangs         bool // confirm is executed at once and answered after HangFor
-	short         bool // the authorisation expires after shortFor
+	errorCode, declineCode string // if set, the bank declines the payment with these codes
+	needsAuthentication    bool   // the buyer has to authenticate
+	answersLate            bool   // the payment stays in processing for Config.LateAfter
+	captureFails           bool
+	disputed               bool // a dispute opens once DisputeAfter has passed since the capture
+	refund                 refundBehaviour
+	hangs                  bool // confirm is executed at once and answered after HangFor
+	expiresSoon            bool // the authorisation expires after shortFor
 }
 
 // refundBehaviour selects how a test method's refunds turn out.
@@ -33,24 +33,24 @@ const (
 // mode.
 var methods = []Method{
 	{ID: "pm_card_visa", Number: "4242424242424242", Type: "card", Description: "succeeds"},
-	{ID: "pm_card_visa_chargeDeclined", Number: "4000000000000002", Type: "card", Description: "declined", code: "card_declined", decline: "generic_decline"},
-	{ID: "pm_card_visa_chargeDeclinedInsufficientFunds", Number: "4000000000009995", Type: "card", Description: "declined: insufficient funds", code: "card_declined", decline: "insufficient_funds"},
-	{ID: "pm_card_chargeDeclinedExpiredCard", Number: "4000000000000069", Type: "card", Description: "declined: the card has expired", code: "expired_card", decline: "expired_card"},
-	{ID: "pm_card_authenticationRequired", Number: "4000002760003184", Type: "card", Description: "the buyer has to authenticate; then succeeds", action: true},
+	{ID: "pm_card_visa_chargeDeclined", Number: "4000000000000002", Type: "card", Description: "declined", errorCode: "card_declined", declineCode: "generic_decline"},
+	{ID: "pm_card_visa_chargeDeclinedInsufficientFunds", Number: "4000000000009995", Type: "card", Description: "declined: insufficient funds", errorCode: "card_declined", declineCode: "insufficient_funds"},
+	{ID: "pm_card_chargeDeclinedExpiredCard", Number: "4000000000000069", Type: "card", Description: "declined: the card has expired", errorCode: "expired_card", declineCode: "expired_card"},
+	{ID: "pm_card_authenticationRequired", Number: "4000002760003184", Type: "card", Description: "the buyer has to authenticate; then succeeds", needsAuthentication: true},
 	{ID: "pm_card_authenticationRequiredChargeDeclinedInsufficientFunds", Number: "4000008260003178", Type: "card",
-		Description: "the buyer has to authenticate; then declined", action: true, code: "card_declined", decline: "insufficient_funds"},
+		Description: "the buyer has to authenticate; then declined", needsAuthentication: true, errorCode: "card_declined", declineCode: "insufficient_funds"},
 	{ID: "pm_card_createDispute", Number: "4000000000000259", Type: "card", Description: "succeeds; disputed 30 s after the capture", disputed: true},
 	{ID: "pm_card_pendingRefund", Number: "4000000000007726", Type: "card", Description: "succeeds; refunds are pending for 30 s", refund: refundPending},
 	{ID: "pm_card_refundFail", Number: "4000000000005126", Type: "card", Description: "succeeds; refunds succeed, and fail 30 s later", refund: refundDoneFail},
 	{ID: "pm_sandbox_refundPendingFail", Number: "4000990000000012", Type: "card", Description: "succeeds; refunds are pending for 30 s, then fail", refund: refundPendingFail},
-	{ID: "pm_sandbox_late", Number: "4000990000000020", Type: "card", Description: "processing for 20 s, then succeeds", late: true},
-	{ID: "pm_sandbox_lateDecline", Number: "4000990000000038", Type: "card", Description: "processing for 20 s, then declined", late: true, code: "card_declined", decline: "generic_decline"},
+	{ID: "pm_sandbox_late", Number: "4000990000000020", Type: "card", Description: "processing for 20 s, then succeeds", answersLate: true},
+	{ID: "pm_sandbox_lateDecline", Number: "4000990000000038", Type: "card", Description: "processing for 20 s, then declined", answersLate: true, errorCode: "card_declined", declineCode: "generic_decline"},
 	{ID: "pm_sandbox_captureFail", Number: "4000990000000046", Type: "card", Description: "authorised, but every capture is declined", captureFails: true},
 	{ID: "pm_sandbox_hang", Number: "4000990000000053", Type: "card", Description: "succeeds, but the buyer's browser gets the answer 90 s later", hangs: true},
-	{ID: "pm_sandbox_shortAuthorisation", Number: "4000990000000061", Type: "card", Description: "the authorisation expires after 2 minutes", short: true},
-	{ID: "pm_sandbox_ideal", Type: "ideal", Description: "the buyer confirms on the bank's page; then captured at once", action: true},
-	{ID: "pm_sandbox_debit", Type: "sepa_debit", Description: "processing for 20 s, then captured at once", late: true},
-	{ID: "pm_sandbox_debitFail", Type: "sepa_debit", Description: "processing for 20 s, then fails", late: true, code: "payment_method_provider_decline", decline: "insufficient_funds"},
+	{ID: "pm_sandbox_shortAuthorisation", Number: "4000990000000061", Type: "card", Description: "the authorisation expires after 2 minutes", expiresSoon: true},
+	{ID: "pm_sandbox_ideal", Type: "ideal", Description: "the buyer confirms on the bank's page; then captured at once", needsAuthentication: true},
+	{ID: "pm_sandbox_debit", Type: "sepa_debit", Description: "processing for 20 s, then captured at once", answersLate: true},
+	{ID: "pm_sandbox_debitFail", Type: "sepa_debit", Description: "processing for 20 s, then fails", answersLate: true, errorCode: "payment_method_provider_decline", declineCode: "insufficient_funds"},
 }
 
 // Methods returns the test payment methods, in the order in which docs/reference/sandbox.md lists them.

@@ -20,19 +20,19 @@ type Server struct {
 	done    chan struct{} // closed when the run goroutine and all webhook senders have ended
 	wake    chan struct{} // wakes the run goroutine; has capacity 1
 
-	mu         sync.Mutex // guards the fields below
-	ahead      time.Duration
-	data       *data
-	keys       *keyStore
-	reads      rateLimiter
-	writes     rateLimiter
-	faults     []*Fault
-	scheduled  queue[string]    // ids of objects with a scheduled change
-	deliveries queue[*delivery] // webhooks to send
-	endpoints  []Endpoint
-	sending    int
-	counts     Counts
-	journal    *journal
+	mu               sync.Mutex // guards the fields below
+	clockOffset      time.Duration
+	data             *data
+	idempotencyKeys  *keyStore
+	reads            rateLimiter
+	writes           rateLimiter
+	faults           []*Fault
+	scheduled        queue[string]    // ids of objects with a scheduled change
+	deliveries       queue[*delivery] // webhooks to send
+	endpoints        []Endpoint
+	webhooksInFlight int
+	counts           Counts
+	journal          *journal
 }
 
 // Counts is the number of requests and webhooks since the start.
@@ -54,7 +54,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, done: make(chan struct{}), wake: make(chan struct{}, 1),
-		data: newData(cfg.Seed), keys: newKeyStore(), endpoints: append([]Endpoint(nil), cfg.Endpoints...),
+		data: newData(cfg.Seed), idempotencyKeys: newKeyStore(), endpoints: append([]Endpoint(nil), cfg.Endpoints...),
 		reads: rateLimiter{rate: int64(cfg.ReadsPerSecond)}, writes: rateLimiter{rate: int64(cfg.WritesPerSecond)},
 	}
 	if cfg.Journal != "" {
@@ -118,17 +118,17 @@ func (s *Server) Advance(d time.Duration) {
 	if d < 0 {
 		return
 	}
-	s.locked(func() {
+	s.withLock(func() {
 		goal := s.now().Add(d)
-		for len(s.scheduled.items) > 0 && s.scheduled.items[0].ms <= goal.UnixMilli() {
-			if at := time.UnixMilli(s.scheduled.items[0].ms); at.After(s.now()) {
-				s.ahead += at.Sub(s.now())
+		for len(s.scheduled.items) > 0 && s.scheduled.items[0].dueMs <= goal.UnixMilli() {
+			if at := time.UnixMilli(s.scheduled.items[0].dueMs); at.After(s.now()) {
+				s.clockOffset += at.Sub(s.now())
 			}
 			s.applyDue()
 		}
-		s.ahead += max(0, goal.Sub(s.now()))
-		s.keys.deleteOld(s.now())
-		s.journal.add(journalLine{AheadMs: s.aheadMs()})
+		s.clockOffset += max(0, goal.Sub(s.now()))
+		s.idempotencyKeys.deleteOld(s.now())
+		s.journal.add(journalLine{AheadMs: s.clockOffsetMs()})
 	})
 }
 
@@ -139,28 +139,30 @@ func (s *Server) Now() time.Time {
 	return s.now()
 }
 
-// aheadMs returns how far the clock is ahead of the wall clock, rounded up.
-func (s *Server) aheadMs() int64 { return int64((s.ahead + time.Millisecond - 1) / time.Millisecond) }
+// clockOffsetMs returns how far the clock is ahead of the wall clock, rounded up.
+func (s *Server) clockOffsetMs() int64 {
+	return int64((s.clockOffset + time.Millisecond - 1) / time.Millisecond)
+}
 
 // Payments returns every payment, in order of creation.
-func (s *Server) Payments() (entries []Entry) {
-	s.locked(func() { entries = s.data.entries() })
+func (s *Server) Payments() (entries []PaymentSummary) {
+	s.withLock(func() { entries = s.data.summaries() })
 	return entries
 }
 
 // Counts returns the number of requests and webhooks so far.
 func (s *Server) Counts() (c Counts) {
-	s.locked(func() {
+	s.withLock(func() {
 		c = s.counts
-		c.WebhooksWaiting = len(s.deliveries.items) + s.sending
+		c.WebhooksWaiting = len(s.deliveries.items) + s.webhooksInFlight
 	})
 	return c
 }
 
 // AddEndpoint sends future webhooks to another endpoint as well.
 func (s *Server) AddEndpoint(e Endpoint) error {
-	err := refuse("too many webhook endpoints")
-	s.locked(func() {
+	err := invalidError("too many webhook endpoints")
+	s.withLock(func() {
 		if len(s.endpoints) < endpointsMax {
 			s.endpoints, err = append(s.endpoints, e), nil
 		}
@@ -168,9 +170,9 @@ func (s *Server) AddEndpoint(e Endpoint) error {
 	return err
 }
 
-// locked runs f with s.mu held. Before f, it applies the scheduled changes that are due. After f, it flushes the
+// withLock runs f with s.mu held. Before f, it applies the scheduled changes that are due. After f, it flushes the
 // journal.
-func (s *Server) locked(f func()) {
+func (s *Server) withLock(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.applyDue()
@@ -189,17 +191,17 @@ func (s *Server) wakeUp() {
 
 // applyDue applies the scheduled changes whose time has come, such as a bank's delayed answer.
 func (s *Server) applyDue() {
-	for len(s.scheduled.items) > 0 && s.scheduled.items[0].ms <= s.now().UnixMilli() {
+	for len(s.scheduled.items) > 0 && s.scheduled.items[0].dueMs <= s.now().UnixMilli() {
 		t := s.scheduled.pop()
-		s.applyScheduled(t.what, t.ms)
+		s.applyScheduled(t.value, t.dueMs)
 	}
 }
 
 // reschedule rebuilds the queue of scheduled changes after the sandbox's data was loaded from the journal.
 func (s *Server) reschedule() {
-	for _, in := range s.data.order {
-		if in.inner.DueMs != 0 {
-			s.scheduled.push(in.inner.DueMs, in.ID)
+	for _, in := range s.data.intentsByAge {
+		if in.private.DueMs != 0 {
+			s.scheduled.push(in.private.DueMs, in.ID)
 		}
 		for _, r := range s.data.refundsOf[in.ID] {
 			if r.dueMs != 0 {
@@ -220,16 +222,16 @@ func (s *Server) run(ctx context.Context) {
 		s.applyDue()
 		s.journal.flush()
 		now := s.now().UnixMilli()
-		for s.sending < sendersMax && len(s.deliveries.items) > 0 && s.deliveries.items[0].ms <= now {
-			letter := s.deliveries.pop().what
-			s.sending++
+		for s.webhooksInFlight < sendersMax && len(s.deliveries.items) > 0 && s.deliveries.items[0].dueMs <= now {
+			letter := s.deliveries.pop().value
+			s.webhooksInFlight++
 			senders.Go(func() { s.send(ctx, letter) })
 		}
 		if len(s.scheduled.items) > 0 {
-			wait = min(wait, time.Duration(s.scheduled.items[0].ms-now)*time.Millisecond)
+			wait = min(wait, time.Duration(s.scheduled.items[0].dueMs-now)*time.Millisecond)
 		}
-		if len(s.deliveries.items) > 0 && s.sending < sendersMax {
-			wait = min(wait, time.Duration(s.deliveries.items[0].ms-now)*time.Millisecond)
+		if len(s.deliveries.items) > 0 && s.webhooksInFlight < sendersMax {
+			wait = min(wait, time.Duration(s.deliveries.items[0].dueMs-now)*time.Millisecond)
 		}
 		s.mu.Unlock()
 		select {
@@ -248,9 +250,9 @@ type queue[T any] struct {
 }
 
 type queued[T any] struct {
-	ms   int64
-	seq  uint64
-	what T
+	dueMs int64
+	seq   uint64
+	value T
 }
 
 func (q *queue[T]) push(ms int64, what T) {
@@ -264,7 +266,7 @@ type queueHeap[T any] []queued[T]
 
 func (h queueHeap[T]) Len() int { return len(h) }
 func (h queueHeap[T]) Less(i, j int) bool {
-	return h[i].ms < h[j].ms || h[i].ms == h[j].ms && h[i].seq < h[j].seq
+	return h[i].dueMs < h[j].dueMs || h[i].dueMs == h[j].dueMs && h[i].seq < h[j].seq
 }
 func (h queueHeap[T]) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
 func (h *queueHeap[T]) Push(x any)   { *h = append(*h, x.(queued[T])) }

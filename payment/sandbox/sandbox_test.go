@@ -40,7 +40,7 @@ func open(t testing.TB, cfg sandbox.Config) *bank {
 	t.Cleanup(func() { s.Close() })
 	secret, _ := s.Keys()
 	client, err := stripe.New(stripe.Config{
-		Key: secret, Backend: "http://sandbox", Transport: s.Transport(), Now: s.Now, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_1")},
+		APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now, WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_1")},
 		Methods: payment.Methods{"card", "ideal", "sepa_debit"},
 	})
 	if err != nil {
@@ -54,11 +54,11 @@ func (b *bank) key() payment.Key {
 	return payment.Key{Cluster: "test", RestoreEpoch: 1, Event: 1, Hold: holdfast.HoldID{b.holds}, Attempt: 1}
 }
 
-func (b *bank) intent(amount int64) payment.Intent {
-	return payment.Intent{Key: b.key(), Amount: holdfast.Money{AmountMinor: amount, Currency: "eur"}, Capture: holdfast.CaptureManual, Since: b.Now()}
+func (b *bank) intent(amount int64) payment.CreateRequest {
+	return payment.CreateRequest{Key: b.key(), Amount: holdfast.Money{AmountMinor: amount, Currency: "eur"}, CaptureMethod: holdfast.CaptureManual, FirstSentAt: b.Now()}
 }
 
-func (b *bank) create(in payment.Intent) payment.Payment {
+func (b *bank) create(in payment.CreateRequest) payment.Payment {
 	b.t.Helper()
 	p, err := b.client.Create(b.t.Context(), in)
 	b.must(err)
@@ -86,7 +86,7 @@ func (b *bank) refund(p payment.Payment, effect holdfast.EffectID, amount int64)
 func (b *bank) paid(method string) payment.Payment {
 	b.t.Helper()
 	p := b.create(b.intent(100_00))
-	b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}))
+	b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}))
 	return p
 }
 
@@ -146,8 +146,8 @@ func TestPaymentMethods(t *testing.T) {
 	never := b.paid("pm_sandbox_lateDecline")
 	b.Advance(20 * time.Second)
 	b.is(late, payment.StatusAuthorised)
-	if p := b.is(never, payment.StatusOpen); p.Failure.Code != "card_declined" {
-		t.Errorf("failed with %+v", p.Failure)
+	if p := b.is(never, payment.StatusOpen); p.LastFailure.Code != "card_declined" {
+		t.Errorf("failed with %+v", p.LastFailure)
 	}
 	if _, err := b.client.Void(t.Context(), b.act(late)); err != nil {
 		t.Errorf("the payment cannot be cancelled after the bank has answered: %v", err)
@@ -155,14 +155,14 @@ func TestPaymentMethods(t *testing.T) {
 
 	for act, want := range map[sandbox.Act]payment.Status{sandbox.ActAuthenticate: payment.StatusAuthorised, sandbox.ActAbandon: payment.StatusOpen} {
 		p := b.paid("pm_card_authenticationRequired")
-		b.is(p, payment.StatusAction)
-		b.must(b.Act(p.Ref, act, sandbox.Arguments{}))
+		b.is(p, payment.StatusRequiresAction)
+		b.must(b.Act(p.Ref, act, sandbox.ActArguments{}))
 		b.is(p, want)
 	}
 	second := b.paid("pm_card_authenticationRequiredChargeDeclinedInsufficientFunds")
-	b.must(b.Act(second.Ref, sandbox.ActAuthenticate, sandbox.Arguments{}))
-	if p := b.is(second, payment.StatusOpen); p.Failure.Decline != "insufficient_funds" {
-		t.Errorf("failed with %+v", p.Failure)
+	b.must(b.Act(second.Ref, sandbox.ActAuthenticate, sandbox.ActArguments{}))
+	if p := b.is(second, payment.StatusOpen); p.LastFailure.DeclineCode != "insufficient_funds" {
+		t.Errorf("failed with %+v", p.LastFailure)
 	}
 
 	broke := b.paid("pm_sandbox_captureFail")
@@ -177,18 +177,18 @@ func TestPaymentMethods(t *testing.T) {
 
 func TestImmediateCaptureMethods(t *testing.T) {
 	b := open(t, sandbox.Config{})
-	for method, want := range map[string]payment.Status{"pm_sandbox_ideal": payment.StatusAction, "pm_sandbox_debit": payment.StatusProcessing, "pm_sandbox_debitFail": payment.StatusProcessing} {
+	for method, want := range map[string]payment.Status{"pm_sandbox_ideal": payment.StatusRequiresAction, "pm_sandbox_debit": payment.StatusProcessing, "pm_sandbox_debitFail": payment.StatusProcessing} {
 		in := b.intent(100_00)
 		manual := b.create(in)
-		if err := b.Act(manual.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}); err == nil {
+		if err := b.Act(manual.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}); err == nil {
 			t.Errorf("%s was authorised with manual capture, which it does not support", method)
 		}
-		in.Key, in.Capture = b.key(), holdfast.CaptureAutomatic
+		in.Key, in.CaptureMethod = b.key(), holdfast.CaptureAutomatic
 		p := b.create(in)
-		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.Arguments{Method: method}))
+		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}))
 		b.is(p, want)
-		if want == payment.StatusAction {
-			b.must(b.Act(p.Ref, sandbox.ActAuthenticate, sandbox.Arguments{}))
+		if want == payment.StatusRequiresAction {
+			b.must(b.Act(p.Ref, sandbox.ActAuthenticate, sandbox.ActArguments{}))
 		}
 		b.Advance(time.Minute)
 		if method == "pm_sandbox_debitFail" {
@@ -263,7 +263,7 @@ func TestDisputes(t *testing.T) {
 	if payment.KindOf(err) != payment.WrongState {
 		t.Errorf("a disputed payment was refunded: %v", err)
 	}
-	b.must(b.Act(p.Ref, sandbox.ActWinDispute, sandbox.Arguments{}))
+	b.must(b.Act(p.Ref, sandbox.ActWinDispute, sandbox.ActArguments{}))
 	if got := b.look(p).Dispute.State; got != holdfast.DisputeWon {
 		t.Errorf("after the dispute was won the payment is %v", got)
 	}
@@ -271,8 +271,8 @@ func TestDisputes(t *testing.T) {
 		t.Errorf("the refund after the dispute was won: %v", err)
 	}
 	lost := b.captured("pm_card_visa")
-	b.must(b.Act(lost.Ref, sandbox.ActDispute, sandbox.Arguments{}))
-	b.must(b.Act(lost.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
+	b.must(b.Act(lost.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
+	b.must(b.Act(lost.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
 	if got := b.look(lost).Dispute.State; got != holdfast.DisputeLost {
 		t.Errorf("after the dispute was lost the payment is %v", got)
 	}
@@ -281,16 +281,16 @@ func TestDisputes(t *testing.T) {
 func TestAdminChangesPayments(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	p := b.paid("pm_card_visa")
-	b.must(b.Act(p.Ref, sandbox.ActCancel, sandbox.Arguments{}))
+	b.must(b.Act(p.Ref, sandbox.ActCancel, sandbox.ActArguments{}))
 	b.is(p, payment.StatusCancelled)
 	p = b.captured("pm_card_visa")
-	b.must(b.Act(p.Ref, sandbox.ActRefund, sandbox.Arguments{AmountMinor: 30_00}))
+	b.must(b.Act(p.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 30_00}))
 	all, err := b.client.Refunds(t.Context(), p.Ref)
 	b.must(err)
 	if len(all) != 1 || all[0].Effect != 0 || !all[0].Key.IsZero() || b.look(p).RefundedMinor != 30_00 {
 		t.Errorf("the manual refund is %+v", all)
 	}
-	if err := b.Act(p.Ref, sandbox.ActCancel, sandbox.Arguments{}); err == nil {
+	if err := b.Act(p.Ref, sandbox.ActCancel, sandbox.ActArguments{}); err == nil {
 		t.Error("a captured payment was cancelled")
 	}
 }
@@ -306,7 +306,7 @@ func TestListsArePaginated(t *testing.T) {
 	var seen []payment.Ref
 	pages := 0
 	for after := payment.Cursor(""); pages == 0 || after != ""; pages++ {
-		page, err := b.client.List(t.Context(), payment.Span{From: from, To: b.Now()}, after)
+		page, err := b.client.List(t.Context(), payment.TimeRange{From: from, To: b.Now()}, after)
 		b.must(err)
 		for _, p := range page.Payments {
 			seen = append(seen, p.Ref)
@@ -317,7 +317,7 @@ func TestListsArePaginated(t *testing.T) {
 	if len(seen) < 250 || pages != 3 || seen[0] != made[249] || seen[249] != made[0] {
 		t.Errorf("%d payments in %d pages, from %s to %s", len(seen), pages, seen[0], seen[len(seen)-1])
 	}
-	page, err := b.client.List(t.Context(), payment.Span{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)}, "")
+	page, err := b.client.List(t.Context(), payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)}, "")
 	b.must(err)
 	if len(page.Payments) < 9 || len(page.Payments) > 11 {
 		t.Errorf("%d payments in ten seconds", len(page.Payments))

@@ -20,20 +20,20 @@ func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError
 	if m.Type != "card" && in.CaptureMethod == "manual" {
 		return invalid("payment_intent_incompatible_payment_method", "payment_method", m.Type+" cannot be authorised without being captured")
 	}
-	in.PaymentMethod, in.LastPaymentError, in.inner.Method, in.inner.ReturnURL = new(m.ID), nil, m.ID, returnURL
+	in.PaymentMethod, in.LastPaymentError, in.private.Method, in.private.ReturnURL = new(m.ID), nil, m.ID, returnURL
 	switch {
-	case m.action:
+	case m.needsAuthentication:
 		in.Status = needsAction
 		in.NextAction = &nextAction{Type: "redirect_to_url", RedirectToURL: &redirectToURL{
 			ReturnURL: returnURL, URL: base + "/sandbox/authenticate/" + in.ID + "?client_secret=" + in.ClientSecret,
 		}}
 		s.save(in)
-		s.emit("payment_intent.requires_action", in)
-	case m.late:
-		in.Status, in.inner.DueMs = processing, s.now().Add(s.cfg.LateAfter).UnixMilli()
+		s.emitWebhook("payment_intent.requires_action", in)
+	case m.answersLate:
+		in.Status, in.private.DueMs = processing, s.now().Add(s.cfg.LateAfter).UnixMilli()
 		s.save(in)
-		s.emit("payment_intent.processing", in)
-		s.scheduled.push(in.inner.DueMs, in.ID)
+		s.emitWebhook("payment_intent.processing", in)
+		s.scheduled.push(in.private.DueMs, in.ID)
 	default:
 		return s.applyBankAnswer(in, m)
 	}
@@ -46,9 +46,9 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 		return unexpectedState(in, "authenticated")
 	}
 	in.NextAction = nil
-	m, _ := methodByID(in.inner.Method)
+	m, _ := methodByID(in.private.Method)
 	if !ok {
-		m.code, m.decline = "payment_intent_authentication_failure", ""
+		m.errorCode, m.declineCode = "payment_intent_authentication_failure", ""
 	}
 	s.applyBankAnswer(in, m)
 	return nil
@@ -57,18 +57,18 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 // applyBankAnswer applies the bank's answer, which depends on the payment method m: the payment is authorised, captured or
 // declined.
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
-	in.inner.DueMs = 0
+	in.private.DueMs = 0
 	c := &charge{
-		ID: s.data.id("ch"), Object: "charge", Amount: in.Amount, Created: s.now().Unix(), Currency: in.Currency, Metadata: in.Metadata,
+		ID: s.data.newID("ch"), Object: "charge", Amount: in.Amount, Created: s.now().Unix(), Currency: in.Currency, Metadata: in.Metadata,
 		PaymentIntent: in.ID, PaymentMethod: m.ID, PaymentMethodDetails: map[string]any{"type": m.Type}, Status: "succeeded", Paid: true,
 	}
 	in.LatestCharge = c.ID
-	if m.code != "" {
-		refused := &apiError{Type: "card_error", Code: m.code, DeclineCode: m.decline, Message: "The payment was declined.", status: 402, stored: true}
-		c.Status, c.Paid, c.FailureCode = "failed", false, new(m.code)
+	if m.errorCode != "" {
+		refused := &apiError{Type: "card_error", Code: m.errorCode, DeclineCode: m.declineCode, Message: "The payment was declined.", status: 402, stored: true}
+		c.Status, c.Paid, c.FailureCode = "failed", false, new(m.errorCode)
 		in.Status, in.PaymentMethod, in.NextAction, in.LastPaymentError = needsMethod, nil, nil, refused
 		s.save(c, in)
-		s.emit("payment_intent.payment_failed", in)
+		s.emitWebhook("payment_intent.payment_failed", in)
 		answer := *refused
 		answer.PaymentIntent = in
 		return &answer
@@ -79,26 +79,26 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 		return nil
 	}
 	lasts := authorisedFor
-	if m.short {
-		lasts = shortFor
+	if m.expiresSoon {
+		lasts = shortAuthorisedFor
 	}
-	in.Status, in.AmountCapturable, in.inner.DueMs = needsCapture, in.Amount, s.now().Add(lasts).UnixMilli()
-	c.PaymentMethodDetails["card"] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "capture_before": in.inner.DueMs / 1000}
+	in.Status, in.AmountCapturable, in.private.DueMs = needsCapture, in.Amount, s.now().Add(lasts).UnixMilli()
+	c.PaymentMethodDetails["card"] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "capture_before": in.private.DueMs / 1000}
 	s.save(c, in)
-	s.emit("payment_intent.amount_capturable_updated", in)
-	s.scheduled.push(in.inner.DueMs, in.ID)
+	s.emitWebhook("payment_intent.amount_capturable_updated", in)
+	s.scheduled.push(in.private.DueMs, in.ID)
 	return nil
 }
 
 func (s *Server) captureCharge(in *intent, c *charge, m Method) {
 	c.Captured, c.AmountCaptured = true, in.Amount
-	in.Status, in.AmountReceived, in.AmountCapturable, in.inner.DueMs = succeeded, in.Amount, 0, 0
+	in.Status, in.AmountReceived, in.AmountCapturable, in.private.DueMs = succeeded, in.Amount, 0, 0
 	if m.disputed {
-		in.inner.DueMs = s.now().Add(s.cfg.DisputeAfter).UnixMilli()
-		s.scheduled.push(in.inner.DueMs, in.ID)
+		in.private.DueMs = s.now().Add(s.cfg.DisputeAfter).UnixMilli()
+		s.scheduled.push(in.private.DueMs, in.ID)
 	}
 	s.save(c, in)
-	s.emit("payment_intent.succeeded", in)
+	s.emitWebhook("payment_intent.succeeded", in)
 }
 
 func (s *Server) capture(in *intent, amount int64) *apiError {
@@ -108,7 +108,7 @@ func (s *Server) capture(in *intent, amount int64) *apiError {
 	if amount != in.Amount {
 		return invalid("amount_too_large", "amount_to_capture", "the sandbox can capture the full amount only")
 	}
-	m, _ := methodByID(in.inner.Method)
+	m, _ := methodByID(in.private.Method)
 	if m.captureFails {
 		return &apiError{Type: "card_error", Code: "card_declined", DeclineCode: "generic_decline", Message: "The bank declined the capture.", PaymentIntent: in, status: 402, stored: true}
 	}
@@ -122,12 +122,12 @@ func (s *Server) cancel(in *intent, reason string) *apiError {
 		return unexpectedState(in, "canceled")
 	}
 	in.Status, in.CanceledAt = canceled, new(s.now().Unix())
-	in.AmountCapturable, in.NextAction, in.inner.DueMs = 0, nil, 0
+	in.AmountCapturable, in.NextAction, in.private.DueMs = 0, nil, 0
 	if reason != "" {
 		in.CancellationReason = &reason
 	}
 	s.save(in)
-	s.emit("payment_intent.canceled", in)
+	s.emitWebhook("payment_intent.canceled", in)
 	return nil
 }
 
@@ -149,9 +149,9 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	case amount > left:
 		return nil, &apiError{Type: "invalid_request_error", Param: "amount", Message: fmt.Sprintf("The refund is greater than the unrefunded amount of %d.", left), status: 400, stored: true}
 	}
-	m, _ := methodByID(in.inner.Method)
+	m, _ := methodByID(in.private.Method)
 	r := &refund{
-		ID: s.data.id("re"), Object: "refund", Amount: amount, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
+		ID: s.data.newID("re"), Object: "refund", Amount: amount, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
 		Metadata: metadata, PaymentIntent: in.ID, Status: "succeeded",
 	}
 	if reason != "" {
@@ -167,7 +167,7 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	c.AmountRefunded += amount
 	c.Refunded = c.AmountRefunded == c.AmountCaptured
 	s.save(r, c)
-	s.emit("charge.refunded", c)
+	s.emitWebhook("charge.refunded", c)
 	return r, nil
 }
 
@@ -181,7 +181,7 @@ func (s *Server) failRefund(r *refund) {
 	c.Refunded = false
 	r.Status, r.FailureReason, r.dueMs = "failed", "lost_or_stolen_card", 0
 	s.save(r, c)
-	s.emit("charge.refund.updated", r)
+	s.emitWebhook("charge.refund.updated", r)
 }
 
 func (s *Server) openDispute(in *intent) *apiError {
@@ -191,11 +191,11 @@ func (s *Server) openDispute(in *intent) *apiError {
 	}
 	c.Disputed = true
 	d := &dispute{
-		ID: s.data.id("dp"), Object: "dispute", Amount: c.AmountCaptured - c.AmountRefunded, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
+		ID: s.data.newID("dp"), Object: "dispute", Amount: c.AmountCaptured - c.AmountRefunded, Charge: c.ID, Created: s.now().Unix(), Currency: in.Currency,
 		Metadata: map[string]string{}, PaymentIntent: in.ID, Reason: "fraudulent", Status: "needs_response",
 	}
 	s.save(d, c)
-	s.emit("charge.dispute.created", d)
+	s.emitWebhook("charge.dispute.created", d)
 	return nil
 }
 
@@ -209,7 +209,7 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 		d.Status = "won"
 	}
 	s.save(d)
-	s.emit("charge.dispute.closed", d)
+	s.emitWebhook("charge.dispute.closed", d)
 	return nil
 }
 
@@ -217,30 +217,30 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 // the given id.
 func (s *Server) applyScheduled(id string, ms int64) {
 	if r := s.data.refunds[id]; r != nil && r.dueMs == ms {
-		m, _ := methodByID(s.data.intents[r.PaymentIntent].inner.Method)
+		m, _ := methodByID(s.data.intents[r.PaymentIntent].private.Method)
 		if m.refund != refundPending {
 			s.failRefund(r)
 			return
 		}
 		r.Status, r.dueMs = "succeeded", 0
 		s.save(r)
-		s.emit("charge.refund.updated", r)
+		s.emitWebhook("charge.refund.updated", r)
 	}
 	in := s.data.intents[id]
-	if in == nil || in.inner.DueMs != ms {
+	if in == nil || in.private.DueMs != ms {
 		return
 	}
-	m, _ := methodByID(in.inner.Method)
+	m, _ := methodByID(in.private.Method)
 	switch in.Status {
 	case processing:
 		s.applyBankAnswer(in, m)
 	case needsCapture:
 		s.cancel(in, "automatic")
 	case succeeded:
-		in.inner.DueMs = 0
+		in.private.DueMs = 0
 		s.save(in)
 		s.openDispute(in)
 	}
 }
 
-func (s *Server) now() time.Time { return time.Now().Add(s.ahead) }
+func (s *Server) now() time.Time { return time.Now().Add(s.clockOffset) }

@@ -18,20 +18,20 @@ const apiVersion = "2023-10-16"
 
 // delivery is one webhook that is waiting to be sent to one endpoint.
 type delivery struct {
-	body    []byte
-	to      Endpoint
-	tries   int
-	firstMs int64
+	body       []byte
+	to         Endpoint
+	tries      int
+	firstDueMs int64
 }
 
-// emit queues a webhook of the given kind for every endpoint, with the current state of object as its payload. The
+// emitWebhook queues a webhook of the given kind for every endpoint, with the current state of object as its payload. The
 // caller must hold the server's lock.
-func (s *Server) emit(kind string, object any) {
+func (s *Server) emitWebhook(kind string, object any) {
 	if len(s.endpoints) == 0 {
 		return
 	}
 	raw, err := json.Marshal(map[string]any{
-		"id": s.data.id("evt"), "object": "event", "api_version": apiVersion, "created": s.now().Unix(), "type": kind, "livemode": false,
+		"id": s.data.newID("evt"), "object": "event", "api_version": apiVersion, "created": s.now().Unix(), "type": kind, "livemode": false,
 		"pending_webhooks": len(s.endpoints), "request": map[string]any{"id": nil, "idempotency_key": nil}, "data": map[string]any{"object": object},
 	})
 	if err != nil {
@@ -52,7 +52,7 @@ func (s *Server) emit(kind string, object any) {
 			if w.Spread > 0 {
 				at = at.Add(time.Duration(s.data.random.Int64N(int64(w.Spread))))
 			}
-			s.post(at.UnixMilli(), &delivery{body: raw, to: to, firstMs: at.UnixMilli()})
+			s.queueDelivery(at.UnixMilli(), &delivery{body: raw, to: to, firstDueMs: at.UnixMilli()})
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (s *Server) chance(perMille uint32) bool {
 	return perMille > 0 && s.data.random.Uint32N(1000) < perMille
 }
 
-func (s *Server) post(ms int64, d *delivery) {
+func (s *Server) queueDelivery(ms int64, d *delivery) {
 	if len(s.deliveries.items) >= deliveriesMax {
 		s.counts.WebhooksLost++
 		return
@@ -74,20 +74,20 @@ func (s *Server) send(ctx context.Context, d *delivery) {
 	ok := s.deliver(ctx, d)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sending--
+	s.webhooksInFlight--
 	s.wakeUp()
 	if ok {
 		s.counts.WebhooksSent++
 		return
 	}
 	d.tries++
-	at := s.now().Add(min(time.Hour, retryAfter<<min(d.tries-1, 20)))
-	if at.UnixMilli()-d.firstMs > retriesFor.Milliseconds() {
+	at := s.now().Add(min(time.Hour, webhookRetryDelay<<min(d.tries-1, 20)))
+	if at.UnixMilli()-d.firstDueMs > webhookRetryPeriod.Milliseconds() {
 		s.counts.WebhooksLost++
 		return
 	}
 	s.counts.WebhooksRepeated++
-	s.post(at.UnixMilli(), d)
+	s.queueDelivery(at.UnixMilli(), d)
 }
 
 func (s *Server) deliver(ctx context.Context, d *delivery) bool {

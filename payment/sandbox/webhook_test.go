@@ -89,12 +89,12 @@ func TestWebhooksReportChanges(t *testing.T) {
 		_, err := b.client.Refund(t.Context(), b.refund(p, 1, 10_00))
 		b.must(err)
 		time.Sleep(30 * time.Second)
-		b.must(b.Act(p.Ref, sandbox.ActDispute, sandbox.Arguments{}))
-		b.must(b.Act(p.Ref, sandbox.ActLoseDispute, sandbox.Arguments{}))
+		b.must(b.Act(p.Ref, sandbox.ActDispute, sandbox.ActArguments{}))
+		b.must(b.Act(p.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
 		void := b.create(b.intent(10_00))
 		_, err = b.client.Void(t.Context(), b.act(void))
 		b.must(err)
-		if err := b.Act(b.create(b.intent(10_00)).Ref, sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa_chargeDeclined"}); err == nil {
+		if err := b.Act(b.create(b.intent(10_00)).Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa_chargeDeclined"}); err == nil {
 			t.Error("a declined card was charged")
 		}
 		time.Sleep(time.Second)

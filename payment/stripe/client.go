@@ -34,15 +34,15 @@ const (
 
 // Config configures the access to a Stripe account. Only Key is required.
 type Config struct {
-	// Key is a secret or restricted API key. Its prefix says whether payments move real money.
-	Key payment.Secret
+	// APIKey is a secret or restricted API key. Its prefix says whether payments move real money.
+	APIKey payment.Secret
 	// WebhookSecrets verify the signatures of webhooks. During a rotation, list both the old and the new secret.
 	WebhookSecrets []payment.Secret
-	// Keys, if set, overrides Key and WebhookSecrets, so that they can be rotated while the client is in use. The new
+	// CurrentKeys, if set, overrides Key and WebhookSecrets, so that they can be rotated while the client is in use. The new
 	// values must be for the same account and mode.
-	Keys func() (payment.Secret, []payment.Secret)
-	// Backend is the API's base URL; empty means Stripe's own. Any other URL is allowed only with a test key.
-	Backend string
+	CurrentKeys func() (payment.Secret, []payment.Secret)
+	// BaseURL is the API's base URL; empty means Stripe's own. Any other URL is allowed only with a test key.
+	BaseURL string
 	// Timeout is the time limit of one request. Default 20 s.
 	Timeout time.Duration
 	// Methods lists the payment methods to offer if Intent.Methods is empty. Default: cards.
@@ -67,17 +67,17 @@ var _ payment.Provider = (*Client)(nil)
 
 // New returns a client. It sends no request: call Account to check the key.
 func New(cfg Config) (*Client, error) {
-	mode, err := modeOf(cfg.Key)
+	mode, err := modeOf(cfg.APIKey)
 	if err != nil {
 		return nil, err
 	}
-	cfg.Backend = cmp.Or(cfg.Backend, api.APIURL)
-	address, err := url.Parse(cfg.Backend)
+	cfg.BaseURL = cmp.Or(cfg.BaseURL, api.APIURL)
+	address, err := url.Parse(cfg.BaseURL)
 	if err != nil || address.Scheme != "https" && address.Scheme != "http" || address.Host == "" || address.User != nil {
-		return nil, refuse("configure", "the backend must be a URL such as http://127.0.0.1:12111")
+		return nil, invalidError("configure", "the backend must be a URL such as http://127.0.0.1:12111")
 	}
-	if mode == holdfast.ModeLive && strings.TrimRight(cfg.Backend, "/") != api.APIURL {
-		return nil, refuse("configure", "a key for real money would be sent to "+api.APIURL+" only")
+	if mode == holdfast.ModeLive && strings.TrimRight(cfg.BaseURL, "/") != api.APIURL {
+		return nil, invalidError("configure", "a key for real money would be sent to "+api.APIURL+" only")
 	}
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = 20 * time.Second
@@ -85,8 +85,8 @@ func New(cfg Config) (*Client, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Keys == nil {
-		cfg.Keys = func() (payment.Secret, []payment.Secret) { return cfg.Key, cfg.WebhookSecrets }
+	if cfg.CurrentKeys == nil {
+		cfg.CurrentKeys = func() (payment.Secret, []payment.Secret) { return cfg.APIKey, cfg.WebhookSecrets }
 	}
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
@@ -100,15 +100,15 @@ func New(cfg Config) (*Client, error) {
 		EnableTelemetry: api.Bool(false),
 		HTTPClient: &http.Client{
 			Timeout:       cfg.Timeout,
-			Transport:     transport{cfg.Transport, cfg.Keys},
+			Transport:     transport{cfg.Transport, cfg.CurrentKeys},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 		// Turn off the library's logging, which would include buyers' input.
 		LeveledLogger:     &api.LeveledLogger{Level: api.LevelNull},
 		MaxNetworkRetries: api.Int64(0),
-		URL:               api.String(cfg.Backend),
+		URL:               api.String(cfg.BaseURL),
 	})
-	key := cfg.Key.Reveal()
+	key := cfg.APIKey.Reveal()
 	return &Client{
 		cfg: cfg, mode: mode,
 		accounts: account.Client{B: backend, Key: key}, intents: paymentintent.Client{B: backend, Key: key},
@@ -142,9 +142,9 @@ func modeOf(key payment.Secret) (holdfast.PaymentMode, error) {
 		}
 	}
 	if strings.HasPrefix(key.Reveal(), "pk_") {
-		return 0, refuse("configure", "this is a publishable key; payments need a secret or restricted key")
+		return 0, invalidError("configure", "this is a publishable key; payments need a secret or restricted key")
 	}
-	return 0, refuse("configure", "a secret key must begin with sk_test_, sk_live_, rk_test_ or rk_live_")
+	return 0, invalidError("configure", "a secret key must begin with sk_test_, sk_live_, rk_test_ or rk_live_")
 }
 
 // SameMode reports whether two keys are valid and both for real money, or both for tests.
@@ -188,13 +188,13 @@ func (c *Client) Account(ctx context.Context) (string, error) {
 	return got.ID, nil
 }
 
-func refuse(op, message string) error {
+func invalidError(op, message string) error {
 	return &payment.Error{Kind: payment.Invalid, Op: op, Message: message}
 }
 
-// replayed reports whether r is Stripe's saved response to an earlier request with the same idempotency key. Such a
+// isReplay reports whether r is Stripe's saved response to an earlier request with the same idempotency key. Such a
 // response may be out of date.
-func replayed(r *api.APIResponse) bool {
+func isReplay(r *api.APIResponse) bool {
 	return r != nil && r.Header.Get("Idempotent-Replayed") == "true"
 }
 
@@ -203,7 +203,7 @@ func replayed(r *api.APIResponse) bool {
 func checkRef(op string, ref payment.Ref) error {
 	rest, ok := strings.CutPrefix(string(ref), "pi_")
 	if !ok || rest == "" || len(ref) > holdfast.PaymentRefBytesMax || strings.Trim(rest, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_") != "" {
-		return refuse(op, fmt.Sprintf("%.80q is not a payment id such as pi_3Mt", string(ref)))
+		return invalidError(op, fmt.Sprintf("%.80q is not a payment id such as pi_3Mt", string(ref)))
 	}
 	return nil
 }

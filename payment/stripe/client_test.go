@@ -17,7 +17,7 @@ func TestKeyDeterminesMode(t *testing.T) {
 	for key, want := range map[string]holdfast.PaymentMode{
 		"sk_test_1": holdfast.ModeTest, "rk_test_1": holdfast.ModeTest, "sk_live_1": holdfast.ModeLive, "rk_live_1": holdfast.ModeLive,
 	} {
-		c, err := New(Config{Key: payment.NewSecret(key)})
+		c, err := New(Config{APIKey: payment.NewSecret(key)})
 		if err != nil || c.Mode() != want {
 			t.Errorf("%s: %v", key, err)
 			continue
@@ -30,7 +30,7 @@ func TestKeyDeterminesMode(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"", "pk_test_1", "whsec_1", "sk_1", "test_sk_"} {
-		if _, err := New(Config{Key: payment.NewSecret(key)}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{APIKey: payment.NewSecret(key)}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%q: %v", key, err)
 		}
 	}
@@ -38,12 +38,12 @@ func TestKeyDeterminesMode(t *testing.T) {
 
 func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	for _, backend := range []string{"http://127.0.0.1:1", "https://api.stripe.com.example", "http://api.stripe.com"} {
-		if _, err := New(Config{Key: payment.NewSecret("sk_live_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
 	for _, backend := range []string{"127.0.0.1:1", "ftp://h", "https://user:word@h"} {
-		if _, err := New(Config{Key: payment.NewSecret("sk_test_1"), Backend: backend}); payment.KindOf(err) != payment.Invalid {
+		if _, err := New(Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend}); payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 	limited.header = http.Header{"Retry-After": {"7"}}
 	for name, c := range map[string]struct {
 		answers
-		want payment.Kind
+		want payment.ErrorKind
 	}{
 		"declined":                   {declined("card_declined", "generic_decline"), payment.Declined},
 		"no money":                   {declined("card_declined", "insufficient_funds"), payment.Declined},
@@ -94,12 +94,12 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 		"the bank had an error":      {declined("processing_error", "processing_error"), payment.Busy},
 		"a wallet does not answer":   {invalid(400, "payment_method_provider_timeout"), payment.Busy},
 		"no balance for a refund":    {invalid(400, "balance_insufficient"), payment.Busy},
-		"error":                      {coded(500, "api_error", "", ""), payment.Unknown},
-		"unavailable":                {coded(503, "api_error", "", ""), payment.Unknown},
-		"a dependency failed":        {coded(424, "api_error", "", ""), payment.Unknown},
-		"a proxy's page":             {answers{status: 502, body: "<html>bad gateway pi_1_secret_x"}, payment.Unknown},
-		"half an answer":             {answers{status: 200, body: `{"id":"pi_1_secret_x`}, payment.Unknown},
-		"no network":                 {answers{err: errors.New("refused")}, payment.Unknown},
+		"error":                      {coded(500, "api_error", "", ""), payment.ResultUnknown},
+		"unavailable":                {coded(503, "api_error", "", ""), payment.ResultUnknown},
+		"a dependency failed":        {coded(424, "api_error", "", ""), payment.ResultUnknown},
+		"a proxy's page":             {answers{status: 502, body: "<html>bad gateway pi_1_secret_x"}, payment.ResultUnknown},
+		"half an answer":             {answers{status: 200, body: `{"id":"pi_1_secret_x`}, payment.ResultUnknown},
+		"no network":                 {answers{err: errors.New("refused")}, payment.ResultUnknown},
 		"too many":                   {limited, payment.RateLimited},
 		"locked":                     {invalid(429, "lock_timeout"), payment.Busy},
 		"key in use":                 {coded(409, "idempotency_error", "idempotency_key_in_use", ""), payment.Busy},
@@ -110,7 +110,7 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 		"of the other mode":          {invalid(400, "livemode_mismatch"), payment.WrongAccount},
 		"the account is not ready":   {invalid(400, "testmode_charges_only"), payment.WrongAccount},
 		"live at a test key":         {answers{status: 200, body: `{"id":"pi_1","livemode":true,"status":"succeeded"}`}, payment.WrongAccount},
-		"gone":                       {invalid(404, "resource_missing"), payment.Missing},
+		"gone":                       {invalid(404, "resource_missing"), payment.NotFound},
 		"the authorisation is over":  {invalid(400, "charge_expired_for_capture"), payment.WrongState},
 		"a refund during a dispute":  {invalid(400, "refund_disputed_payment"), payment.WrongState},
 		"malformed":                  {invalid(400, "parameter_unknown"), payment.Invalid},

@@ -20,7 +20,7 @@ func fromStripe(amount int64, c api.Currency) holdfast.Money {
 var statuses = map[api.PaymentIntentStatus]payment.Status{
 	api.PaymentIntentStatusRequiresPaymentMethod: payment.StatusOpen,
 	api.PaymentIntentStatusRequiresConfirmation:  payment.StatusOpen,
-	api.PaymentIntentStatusRequiresAction:        payment.StatusAction,
+	api.PaymentIntentStatusRequiresAction:        payment.StatusRequiresAction,
 	api.PaymentIntentStatusProcessing:            payment.StatusProcessing,
 	api.PaymentIntentStatusRequiresCapture:       payment.StatusAuthorised,
 	api.PaymentIntentStatusSucceeded:             payment.StatusCaptured,
@@ -35,19 +35,19 @@ func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, e
 	}
 	status, known := statuses[in.Status]
 	if !known {
-		return payment.Payment{}, refuse(op, "this version does not know the payment's state: "+strconv.Quote(string(in.Status)))
+		return payment.Payment{}, invalidError(op, "this version does not know the payment's state: "+strconv.Quote(string(in.Status)))
 	}
 	key, _ := payment.ParseKey(in.Metadata[MetadataKey])
 	p := payment.Payment{
-		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, Capture: holdfast.CaptureAutomatic,
+		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, CaptureMethod: holdfast.CaptureAutomatic,
 		Amount: fromStripe(in.Amount, in.Currency), CapturedMinor: fromStripe(in.AmountReceived, in.Currency).AmountMinor,
 		Created: time.Unix(in.Created, 0).UTC(), ClientSecret: payment.NewSecret(in.ClientSecret),
 	}
 	if in.CaptureMethod == api.PaymentIntentCaptureMethodManual {
-		p.Capture = holdfast.CaptureManual
+		p.CaptureMethod = holdfast.CaptureManual
 	}
 	if e := in.LastPaymentError; e != nil {
-		p.Failure = payment.Failure{Code: string(e.Code), Decline: string(e.DeclineCode)}
+		p.LastFailure = payment.Failure{Code: string(e.Code), DeclineCode: string(e.DeclineCode)}
 	}
 	// Object is empty if Stripe sent only the charge's id instead of the full charge.
 	if charge := in.LatestCharge; charge != nil && charge.Object != "" {
@@ -69,7 +69,7 @@ var disputeStates = map[api.DisputeStatus]holdfast.DisputeState{
 func refundOf(in *api.Refund) payment.Refund {
 	r := payment.Refund{
 		Ref: in.ID, Amount: fromStripe(in.Amount, in.Currency), Status: payment.RefundPending,
-		Failure: string(in.FailureReason), Created: time.Unix(in.Created, 0).UTC(),
+		FailureReason: string(in.FailureReason), Created: time.Unix(in.Created, 0).UTC(),
 	}
 	if in.PaymentIntent != nil {
 		r.Payment = payment.Ref(in.PaymentIntent.ID)
@@ -87,11 +87,11 @@ func refundOf(in *api.Refund) payment.Refund {
 	return r
 }
 
-// compareHeld orders payments by how far they have advanced: captured first, cancelled last, and the oldest first among
+// compareByProgress orders payments by how far they have advanced: captured first, cancelled last, and the oldest first among
 // equals.
-func compareHeld(a, b payment.Payment) int {
+func compareByProgress(a, b payment.Payment) int {
 	weight := map[payment.Status]int{
-		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusAction: 2, payment.StatusOpen: 1,
+		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusRequiresAction: 2, payment.StatusOpen: 1,
 	}
 	return cmp.Or(cmp.Compare(weight[b.Status], weight[a.Status]), a.Created.Compare(b.Created), cmp.Compare(a.Ref, b.Ref))
 }

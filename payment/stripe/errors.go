@@ -32,13 +32,13 @@ func (c *Client) convertError(ctx context.Context, op string, err error) error {
 func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	var from *api.Error
 	if !errors.As(err, &from) {
-		return apiError{Error: &payment.Error{Kind: payment.Unknown, Op: op, Message: "no readable answer; the request may have been executed", Err: cause(ctx, err)}}
+		return apiError{Error: &payment.Error{Kind: payment.ResultUnknown, Op: op, Message: "no readable answer; the request may have been executed", Err: cause(ctx, err)}}
 	}
 	e := &payment.Error{
-		Kind: kindOf(from), Op: op, Code: string(from.Code), Decline: string(from.DeclineCode), Request: from.RequestID,
+		Kind: kindOf(from), Op: op, Code: string(from.Code), DeclineCode: string(from.DeclineCode), RequestID: from.RequestID,
 		Message: from.Msg[:min(len(from.Msg), messageBytesMax)],
 	}
-	f := apiError{Error: e, replayed: replayed(from.LastResponse)}
+	f := apiError{Error: e, replayed: isReplay(from.LastResponse)}
 	switch e.Kind {
 	case payment.RateLimited:
 		e.RetryAfter = time.Second
@@ -70,13 +70,13 @@ func cause(ctx context.Context, err error) error {
 }
 
 // kindOf maps Stripe's errors to payment.Kind. docs/providers.md documents the same mapping.
-func kindOf(e *api.Error) payment.Kind {
+func kindOf(e *api.Error) payment.ErrorKind {
 	if kind := kindOfCode[e.Code]; kind != 0 {
 		return kind
 	}
 	switch {
 	case e.HTTPStatusCode >= 500, e.HTTPStatusCode == http.StatusRequestTimeout, e.HTTPStatusCode == http.StatusFailedDependency:
-		return payment.Unknown
+		return payment.ResultUnknown
 	case e.HTTPStatusCode == http.StatusConflict:
 		return payment.Busy
 	case e.HTTPStatusCode == http.StatusTooManyRequests:
@@ -90,16 +90,16 @@ func kindOf(e *api.Error) payment.Kind {
 	case e.Type == api.ErrorTypeCard:
 		return payment.Declined
 	case e.HTTPStatusCode == http.StatusNotFound:
-		return payment.Missing
+		return payment.NotFound
 	}
 	return payment.Invalid
 }
 
 // kindOfCode maps Stripe's error codes to kinds. For codes that are not listed, kindOf uses the error's HTTP status and
 // type.
-var kindOfCode = map[api.ErrorCode]payment.Kind{
+var kindOfCode = map[api.ErrorCode]payment.ErrorKind{
 	api.ErrorCodeLockTimeout: payment.Busy, api.ErrorCodeIdempotencyKeyInUse: payment.Busy,
-	api.ErrorCodeRateLimit: payment.RateLimited, api.ErrorCodeResourceMissing: payment.Missing,
+	api.ErrorCodeRateLimit: payment.RateLimited, api.ErrorCodeResourceMissing: payment.NotFound,
 
 	// Temporary problems with the bank or the organizer's balance. A retry can succeed.
 	api.ErrorCodeProcessingError: payment.Busy, api.ErrorCodePaymentMethodProviderTimeout: payment.Busy,

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	pageMax    = 100    // Stripe's maximum page size
-	pagesMax   = 10_000 // limits one Find to a million payments
-	refundsMax = 1_000  // refunds read per payment; Stripe allows far fewer
+	pageSizeMax = 100    // Stripe's maximum page size
+	pagesMax    = 10_000 // limits one Find to a million payments
+	refundsMax  = 1_000  // refunds read per payment; Stripe allows far fewer
 )
 
 // Fetch reads the payment's current state.
@@ -37,12 +37,12 @@ func (c *Client) fetch(ctx context.Context, op string, ref payment.Ref) (payment
 	if err != nil || intent.LatestCharge == nil || !intent.LatestCharge.Disputed {
 		return p, err
 	}
-	p.Dispute, err = c.dispute(ctx, op, ref)
+	p.Dispute, err = c.fetchDispute(ctx, op, ref)
 	return p, err
 }
 
-// dispute returns the newest dispute of a payment.
-func (c *Client) dispute(ctx context.Context, op string, ref payment.Ref) (payment.Dispute, error) {
+// fetchDispute returns the newest dispute of a payment.
+func (c *Client) fetchDispute(ctx context.Context, op string, ref payment.Ref) (payment.Dispute, error) {
 	params := &api.DisputeListParams{PaymentIntent: api.String(string(ref))}
 	params.Context, params.Limit, params.Single = ctx, api.Int64(1), true
 	list := c.disputes.List(params)
@@ -61,18 +61,18 @@ func (c *Client) dispute(ctx context.Context, op string, ref payment.Ref) (payme
 }
 
 // List returns one page of the payments that were created in the span.
-func (c *Client) List(ctx context.Context, span payment.Span, after payment.Cursor) (payment.Page, error) {
+func (c *Client) List(ctx context.Context, span payment.TimeRange, after payment.Cursor) (payment.Page, error) {
 	return c.list(ctx, "list", span, after)
 }
 
-func (c *Client) list(ctx context.Context, op string, span payment.Span, after payment.Cursor) (payment.Page, error) {
+func (c *Client) list(ctx context.Context, op string, span payment.TimeRange, after payment.Cursor) (payment.Page, error) {
 	if span.From.IsZero() || span.To.Before(span.From) {
-		return payment.Page{}, refuse(op, "the span needs a start, and an end that is not before it")
+		return payment.Page{}, invalidError(op, "the span needs a start, and an end that is not before it")
 	}
 	params := &api.PaymentIntentListParams{CreatedRange: &api.RangeQueryParams{
 		GreaterThanOrEqual: span.From.Unix(), LesserThanOrEqual: span.To.Unix(),
 	}}
-	params.Context, params.Limit, params.Single = ctx, api.Int64(pageMax), true
+	params.Context, params.Limit, params.Single = ctx, api.Int64(pageSizeMax), true
 	params.AddExpand("data.latest_charge")
 	if after != "" {
 		if err := checkRef(op, payment.Ref(after)); err != nil {
@@ -105,11 +105,11 @@ func (c *Client) list(ctx context.Context, op string, span payment.Span, after p
 
 // Find returns the payments with this key. It scans every payment in the span, because Stripe's list API cannot filter
 // by metadata, and its search API lags behind recent changes.
-func (c *Client) Find(ctx context.Context, key payment.Key, span payment.Span) ([]payment.Payment, error) {
+func (c *Client) Find(ctx context.Context, key payment.Key, span payment.TimeRange) ([]payment.Payment, error) {
 	return c.find(ctx, "find", key, span)
 }
 
-func (c *Client) find(ctx context.Context, op string, key payment.Key, span payment.Span) ([]payment.Payment, error) {
+func (c *Client) find(ctx context.Context, op string, key payment.Key, span payment.TimeRange) ([]payment.Payment, error) {
 	if err := key.Check(); err != nil {
 		return nil, err
 	}
@@ -126,11 +126,11 @@ func (c *Client) find(ctx context.Context, op string, key payment.Key, span paym
 			}
 		}
 		if after = page.Next; after == "" {
-			slices.SortFunc(found, compareHeld)
+			slices.SortFunc(found, compareByProgress)
 			return found, nil
 		}
 	}
-	return nil, refuse(op, "the span contains more than a million payments: use a shorter one")
+	return nil, invalidError(op, "the span contains more than a million payments: use a shorter one")
 }
 
 // Refunds returns the refunds of a payment, newest first.
@@ -143,12 +143,12 @@ func (c *Client) listRefunds(ctx context.Context, op string, ref payment.Ref) ([
 		return nil, err
 	}
 	params := &api.RefundListParams{PaymentIntent: api.String(string(ref))}
-	params.Context, params.Limit = ctx, api.Int64(pageMax)
+	params.Context, params.Limit = ctx, api.Int64(pageSizeMax)
 	var found []payment.Refund
 	list := c.refunds.List(params)
 	for list.Next() {
 		if len(found) == refundsMax {
-			return nil, refuse(op, "the payment has more refunds than can be read")
+			return nil, invalidError(op, "the payment has more refunds than can be read")
 		}
 		found = append(found, refundOf(list.Refund()))
 	}
@@ -158,8 +158,8 @@ func (c *Client) listRefunds(ctx context.Context, op string, ref payment.Ref) ([
 	return found, nil
 }
 
-// refund reads one refund.
-func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, error) {
+// fetchRefund reads one refund.
+func (c *Client) fetchRefund(ctx context.Context, op, ref string) (payment.Refund, error) {
 	params := &api.RefundParams{}
 	params.Context = ctx
 	got, err := c.refunds.Get(ref, params)
@@ -169,15 +169,15 @@ func (c *Client) refund(ctx context.Context, op, ref string) (payment.Refund, er
 	return refundOf(got), nil
 }
 
-// skew is the largest expected difference between Stripe's clock and ours.
-const skew = 10 * time.Minute
+// clockSkewMax is the largest expected difference between Stripe's clock and ours.
+const clockSkewMax = 10 * time.Minute
 
-// spanSince returns the period in which to search for a payment that was first requested at time since. If since is in
+// searchRange returns the period in which to search for a payment that was first requested at time since. If since is in
 // the future, it came from a wrong clock, and the last payment.IdempotencyKeyValidFor is searched instead.
-func (c *Client) spanSince(since time.Time) payment.Span {
+func (c *Client) searchRange(since time.Time) payment.TimeRange {
 	now := c.cfg.Now()
-	if since.After(now.Add(skew)) {
+	if since.After(now.Add(clockSkewMax)) {
 		since = now.Add(-payment.IdempotencyKeyValidFor)
 	}
-	return payment.Span{From: since.Add(-skew), To: now.Add(skew)}
+	return payment.TimeRange{From: since.Add(-clockSkewMax), To: now.Add(clockSkewMax)}
 }

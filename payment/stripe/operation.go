@@ -11,20 +11,20 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// keysMax limits how many idempotency keys one operation can try. An operation may need several, because once a request
+// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several, because once a request
 // has failed, Stripe replays that error for its key for a day. See runOnce.
-const keysMax = 8
+const idempotencyKeysMax = 8
 
 // operation holds the callbacks that runOnce needs to make one change at Stripe, such as a capture, and retry it
 // safely.
 type operation[T any] struct {
-	op  string
-	key string
-	// call sends the operation once. The second result says whether Stripe replayed a stored answer.
-	call func(ctx context.Context, key string) (T, bool, error)
-	// check asks Stripe for the operation's state. done is true if it must not be sent: it has already been executed,
+	name           string
+	idempotencyKey string
+	// send sends the operation once. The second result says whether Stripe replayed a stored answer.
+	send func(ctx context.Context, key string) (T, bool, error)
+	// checkDone asks Stripe for the operation's state. done is true if it must not be sent: it has already been executed,
 	// or it is no longer possible and err says why.
-	check func(ctx context.Context) (result T, done bool, err error)
+	checkDone func(ctx context.Context) (result T, done bool, err error)
 	// reload fetches the current state of the payment or refund that call returned.
 	reload func(ctx context.Context, made T) (T, error)
 }
@@ -42,38 +42,38 @@ type operation[T any] struct {
 func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[T]) (T, error) {
 	var none T
 	if lookFirst {
-		if v, done, err := l.check(ctx); err != nil || done {
+		if v, done, err := l.checkDone(ctx); err != nil || done {
 			return v, err
 		}
 	}
-	for round := range keysMax {
-		key := l.key
+	for round := range idempotencyKeysMax {
+		key := l.idempotencyKey
 		if round > 0 {
-			key = fmt.Sprintf("%s#%d", l.key, round)
+			key = fmt.Sprintf("%s#%d", l.idempotencyKey, round)
 		}
-		v, remembered, err := l.call(ctx, key)
+		v, remembered, err := l.send(ctx, key)
 		if err == nil {
 			if remembered {
 				return l.reload(ctx, v)
 			}
 			return v, nil
 		}
-		f := c.classify(ctx, l.op, err)
+		f := c.classify(ctx, l.name, err)
 		if !f.replayed && f.Kind != payment.WrongState && f.Kind != payment.IdempotencyConflict {
 			return none, f.Error
 		}
-		if v, done, err := l.check(ctx); err != nil || done {
+		if v, done, err := l.checkDone(ctx); err != nil || done {
 			return v, err
 		}
 		if !f.replayed {
 			return none, f.Error
 		}
 	}
-	return none, &payment.Error{Kind: payment.Unknown, Op: l.op, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
+	return none, &payment.Error{Kind: payment.ResultUnknown, Op: l.name, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
 }
 
 // Create creates the payment for in.Key, or returns it if it already exists.
-func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment, error) {
+func (c *Client) Create(ctx context.Context, in payment.CreateRequest) (payment.Payment, error) {
 	const op = "create"
 	if err := in.Key.Check(); err != nil {
 		return payment.Payment{}, err
@@ -81,10 +81,10 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 	if err := payment.CheckAmount(in.Amount); err != nil {
 		return payment.Payment{}, err
 	}
-	if in.Since.IsZero() {
-		return payment.Payment{}, refuse(op, "the time of BeginPayment is required, to find an earlier payment")
+	if in.FirstSentAt.IsZero() {
+		return payment.Payment{}, invalidError(op, "the time of BeginPayment is required, to find an earlier payment")
 	}
-	in.Capture = max(in.Capture, holdfast.CaptureManual)
+	in.CaptureMethod = max(in.CaptureMethod, holdfast.CaptureManual)
 	method, methods := api.PaymentIntentCaptureMethodManual, c.cfg.Methods
 	if len(in.Methods) > 0 {
 		if _, err := payment.ParseMethods(in.Methods); err != nil {
@@ -92,26 +92,26 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 		}
 		methods = in.Methods
 	}
-	switch in.Capture {
+	switch in.CaptureMethod {
 	case holdfast.CaptureManual:
 	case holdfast.CaptureAutomatic:
 		method = api.PaymentIntentCaptureMethodAutomatic
 	default:
-		return payment.Payment{}, refuse(op, "the capture method is neither manual nor at once")
+		return payment.Payment{}, invalidError(op, "the capture method is neither manual nor at once")
 	}
-	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(in.Since, c.cfg.Now()), operation[payment.Payment]{
-		op: op, key: in.Key.String(),
-		call: func(ctx context.Context, key string) (payment.Payment, bool, error) {
+	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(in.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
+		name: op, idempotencyKey: in.Key.String(),
+		send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
 			params := &api.PaymentIntentParams{
 				Amount: toStripe(in.Amount), Currency: api.String(string(in.Amount.Currency)), CaptureMethod: api.String(string(method)),
-				PaymentMethodTypes: api.StringSlice(methods.Types(in.Amount.Currency, in.Capture)),
+				PaymentMethodTypes: api.StringSlice(methods.Usable(in.Amount.Currency, in.CaptureMethod)),
 			}
 			params.AddMetadata(MetadataKey, in.Key.String())
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
-			return c.converted(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
+			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
 		},
-		check: func(ctx context.Context) (payment.Payment, bool, error) {
-			found, err := c.find(ctx, op, in.Key, c.spanSince(in.Since))
+		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
+			found, err := c.find(ctx, op, in.Key, c.searchRange(in.FirstSentAt))
 			if err != nil || len(found) == 0 {
 				return payment.Payment{}, false, err
 			}
@@ -121,30 +121,30 @@ func (c *Client) Create(ctx context.Context, in payment.Intent) (payment.Payment
 			return c.fetch(ctx, op, made.Ref)
 		},
 	})
-	if err == nil && (made.Amount != in.Amount || made.Capture != in.Capture || made.Key != in.Key) {
+	if err == nil && (made.Amount != in.Amount || made.CaptureMethod != in.CaptureMethod || made.Key != in.Key) {
 		return payment.Payment{}, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the payment with this key was created for " + made.Amount.String() + ", or with another capture method"}
 	}
 	return made, err
 }
 
-// converted runs call and converts the resulting intent to a Payment. It also reports whether Stripe replayed a stored
+// callAndConvert runs call and converts the resulting intent to a Payment. It also reports whether Stripe replayed a stored
 // answer.
-func (c *Client) converted(op string, call func() (*api.PaymentIntent, error)) (payment.Payment, bool, error) {
+func (c *Client) callAndConvert(op string, call func() (*api.PaymentIntent, error)) (payment.Payment, bool, error) {
 	intent, err := call()
 	if err != nil {
 		return payment.Payment{}, false, err
 	}
 	p, err := c.paymentOf(op, intent)
-	return p, replayed(intent.LastResponse), err
+	return p, isReplay(intent.LastResponse), err
 }
 
 // Capture takes the full amount of an authorised payment.
 func (c *Client) Capture(ctx context.Context, act payment.Operation) (payment.Payment, error) {
 	const op = "capture"
 	if act.Amount.AmountMinor <= 0 {
-		return payment.Payment{}, refuse(op, "the amount is required")
+		return payment.Payment{}, invalidError(op, "the amount is required")
 	}
-	taken, err := c.finish(ctx, op, act, payment.StatusCaptured, payment.StatusAuthorised, func(key string) (*api.PaymentIntent, error) {
+	taken, err := c.captureOrVoid(ctx, op, act, payment.StatusCaptured, payment.StatusAuthorised, func(key string) (*api.PaymentIntent, error) {
 		params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(act.Amount)}
 		params.AddExpand("latest_charge")
 		params.Context, params.IdempotencyKey = ctx, api.String(key)
@@ -159,7 +159,7 @@ func (c *Client) Capture(ctx context.Context, act payment.Operation) (payment.Pa
 
 // Void cancels a payment that was not captured.
 func (c *Client) Void(ctx context.Context, act payment.Operation) (payment.Payment, error) {
-	return c.finish(ctx, "void", act, payment.StatusCancelled, 0, func(key string) (*api.PaymentIntent, error) {
+	return c.captureOrVoid(ctx, "void", act, payment.StatusCancelled, 0, func(key string) (*api.PaymentIntent, error) {
 		params := &api.PaymentIntentCancelParams{CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned))}
 		params.AddExpand("latest_charge")
 		params.Context, params.IdempotencyKey = ctx, api.String(key)
@@ -167,9 +167,9 @@ func (c *Client) Void(ctx context.Context, act payment.Operation) (payment.Payme
 	})
 }
 
-// finish implements Capture and Void: it uses call to take a payment from status "from" to the final status "to". If
+// captureOrVoid implements Capture and Void: it uses call to take a payment from status "from" to the final status "to". If
 // from is 0, the payment may start in any status except captured, cancelled or processing.
-func (c *Client) finish(ctx context.Context, op string, act payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
+func (c *Client) captureOrVoid(ctx context.Context, op string, act payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
 	if err := checkRef(op, act.Payment); err != nil {
 		return payment.Payment{}, err
 	}
@@ -177,11 +177,11 @@ func (c *Client) finish(ctx context.Context, op string, act payment.Operation, t
 		return payment.Payment{}, err
 	}
 	moved, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
-		op: op, key: act.Key.String() + ":" + op,
-		call: func(_ context.Context, key string) (payment.Payment, bool, error) {
-			return c.converted(op, func() (*api.PaymentIntent, error) { return call(key) })
+		name: op, idempotencyKey: act.Key.String() + ":" + op,
+		send: func(_ context.Context, key string) (payment.Payment, bool, error) {
+			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return call(key) })
 		},
-		check: func(ctx context.Context) (payment.Payment, bool, error) {
+		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
 			p, err := c.fetch(ctx, op, act.Payment)
 			final := p.Status == payment.StatusCaptured || p.Status == payment.StatusCancelled
 			switch {
@@ -214,12 +214,12 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 		return payment.Refund{}, err
 	}
 	if act.Amount.AmountMinor <= 0 || act.Effect == 0 {
-		return payment.Refund{}, refuse(op, "the amount and the effect are required")
+		return payment.Refund{}, invalidError(op, "the amount and the effect are required")
 	}
 	effect := act.Effect.String()
 	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Refund]{
-		op: op, key: act.Key.String() + ":" + op + ":" + effect,
-		call: func(ctx context.Context, key string) (payment.Refund, bool, error) {
+		name: op, idempotencyKey: act.Key.String() + ":" + op + ":" + effect,
+		send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
 			params := &api.RefundParams{
 				PaymentIntent: api.String(string(act.Payment)), Amount: toStripe(act.Amount), Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
 			}
@@ -230,9 +230,9 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 			if err != nil {
 				return payment.Refund{}, false, err
 			}
-			return refundOf(got), replayed(got.LastResponse), nil
+			return refundOf(got), isReplay(got.LastResponse), nil
 		},
-		check: func(ctx context.Context) (payment.Refund, bool, error) {
+		checkDone: func(ctx context.Context) (payment.Refund, bool, error) {
 			all, err := c.listRefunds(ctx, op, act.Payment)
 			for _, r := range all {
 				if r.Key == act.Key && r.Effect == act.Effect {
@@ -242,7 +242,7 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 			return payment.Refund{}, false, err
 		},
 		reload: func(ctx context.Context, made payment.Refund) (payment.Refund, error) {
-			return c.refund(ctx, op, made.Ref)
+			return c.fetchRefund(ctx, op, made.Ref)
 		},
 	})
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {

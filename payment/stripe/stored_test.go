@@ -29,7 +29,7 @@ func TestMetadataKeysStoredAtStripe(t *testing.T) {
 		call                           func(*Client) (payment.Key, error)
 	}{
 		{name, intent("requires_payment_method"), "", func(c *Client) (payment.Key, error) {
-			p, err := c.Create(t.Context(), payment.Intent{Key: key, Amount: price, Since: now})
+			p, err := c.Create(t.Context(), payment.CreateRequest{Key: key, Amount: price, FirstSentAt: now})
 			return p.Key, err
 		}},
 		{name + ":capture", intent("succeeded"), "", func(c *Client) (payment.Key, error) {

@@ -40,10 +40,10 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	forged := func(message string) (payment.WebhookEvent, error) {
 		return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: op, Message: message}
 	}
-	_, secrets := c.cfg.Keys()
+	_, secrets := c.cfg.CurrentKeys()
 	switch {
 	case len(secrets) == 0:
-		return payment.WebhookEvent{}, refuse(op, "no webhook secret is configured")
+		return payment.WebhookEvent{}, invalidError(op, "no webhook secret is configured")
 	case len(body) > webhookBytesMax:
 		return forged("the body is larger than any webhook from Stripe")
 	case c.signedInFuture(signature):
@@ -105,33 +105,33 @@ func (c *Client) signedInFuture(signature string) bool {
 	return false
 }
 
-// reference is a JSON field that contains an id, or the object with that id.
-type reference string
+// expandableID is a JSON field that contains an id, or the object with that id.
+type expandableID string
 
-func (r *reference) UnmarshalJSON(raw []byte) error {
+func (r *expandableID) UnmarshalJSON(raw []byte) error {
 	var id string
 	if json.Unmarshal(raw, &id) == nil {
-		*r = reference(id)
+		*r = expandableID(id)
 		return nil
 	}
 	var object struct {
 		ID string `json:"id"`
 	}
 	err := json.Unmarshal(raw, &object)
-	*r = reference(object.ID)
+	*r = expandableID(object.ID)
 	return err
 }
 
 // subject returns the payment that the event is about.
 func (e *webhookEvent) subject() (about payment.WebhookEventKind, ref payment.Ref, key payment.Key) {
 	var object struct {
-		ID       reference         `json:"id"`
-		Intent   reference         `json:"payment_intent"`
+		ID       expandableID      `json:"id"`
+		Intent   expandableID      `json:"payment_intent"`
 		Metadata map[string]string `json:"metadata"`
 	}
 	kind := strings.TrimPrefix(e.Type, "v1.")
 	if e.Related.Type == "payment_intent" {
-		object.ID = reference(e.Related.ID)
+		object.ID = expandableID(e.Related.ID)
 	} else if json.Unmarshal(e.Data.Object, &object) != nil {
 		return payment.WebhookOther, "", payment.Key{}
 	}

@@ -19,7 +19,7 @@ const webhookSecret = "whsec_of_the_test"
 
 func newClient(t testing.TB, change func(*Config)) *Client {
 	t.Helper()
-	cfg := Config{Key: payment.NewSecret("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}}
+	cfg := Config{APIKey: payment.NewSecret("sk_test_of_the_test"), WebhookSecrets: []payment.Secret{payment.NewSecret(webhookSecret)}}
 	if change != nil {
 		change(&cfg)
 	}
@@ -94,11 +94,11 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		"payment_intent.payment_failed": payment.StatusOpen, "payment_intent.canceled": payment.StatusCancelled,
 	} {
 		p, err := c.paymentOf("test", objectOf[api.PaymentIntent](t, name))
-		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) || p.Key.Event != 7 || p.Capture != holdfast.CaptureManual {
+		if err != nil || p.Status != want || p.Amount != (holdfast.Money{AmountMinor: 12500, Currency: "eur"}) || p.Key.Event != 7 || p.CaptureMethod != holdfast.CaptureManual {
 			t.Errorf("%s: %+v, %v", name, p, err)
 		}
-		if (p.Failure == payment.Failure{Code: "card_declined", Decline: "insufficient_funds"}) != (want == payment.StatusOpen) {
-			t.Errorf("%s failed with %+v", name, p.Failure)
+		if (p.LastFailure == payment.Failure{Code: "card_declined", DeclineCode: "insufficient_funds"}) != (want == payment.StatusOpen) {
+			t.Errorf("%s failed with %+v", name, p.LastFailure)
 		}
 	}
 	charge := objectOf[api.Charge](t, "charge.refunded")
@@ -107,7 +107,7 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")
-	if r := refundOf(failed); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.Failure == "" || r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
+	if r := refundOf(failed); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" || r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
 		t.Errorf("the failed refund is %+v", r)
 	}
 }
@@ -120,7 +120,7 @@ func TestInvalidWebhooksAreRejected(t *testing.T) {
 		body   []byte
 		header string
 		change func(*Config)
-		want   payment.Kind
+		want   payment.ErrorKind
 	}{
 		"no signature":          {body, "", nil, payment.Forged},
 		"another secret":        {body, signed(body, "whsec_other", now), nil, payment.Forged},

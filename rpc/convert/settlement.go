@@ -157,7 +157,7 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	if n := len(q.GetAccount()); n > holdfast.NameBytesMax {
 		return outbox.PermitRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "account", Message: fmt.Sprintf("the account has %d bytes; the maximum is %d", n, holdfast.NameBytesMax)}
 	}
-	ask := outbox.PermitRequest{Account: q.GetAccount(), Limited: q.GetLimited(), Limits: payment.Limits{ReadsPerSecond: q.GetReadsPerSecond(),
+	ask := outbox.PermitRequest{Account: q.GetAccount(), Limited: q.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: q.GetReadsPerSecond(),
 		WritesPerSecond: q.GetWritesPerSecond(), Burst: time.Duration(q.GetBurstMs()) * time.Millisecond}}
 	copy(ask.Want[:], q.GetWant())
 	copy(ask.Unused[:], q.GetBack())

@@ -175,15 +175,15 @@ func (v *auditReport) checkMoney(e evidence) {
 			v.Refunded++
 		}
 	}
-	v.CapturedMinor, v.PaymentDifferences = e.reconciliation.Captured-e.reconciliation.Refunded, len(e.reconciliation.Differences)
+	v.CapturedMinor, v.PaymentDifferences = e.reconciliation.CapturedMinor-e.reconciliation.RefundedMinor, len(e.reconciliation.Differences)
 	currency, example := e.event.Spec.Currency, ""
 	if v.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
 	v.check("money taken equals the value of seats sold", v.CapturedMinor == v.SoldMinor, "the provider took %s, the orders total %s",
 		console.Minor(v.CapturedMinor, currency), console.Minor(v.SoldMinor, currency))
-	v.check("payments match the provider's records", v.PaymentDifferences == 0 && e.reconciliation.InProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
-		v.PaymentDifferences, e.reconciliation.InShard, e.reconciliation.InProgress, v.Voided, example)
+	v.check("payments match the provider's records", v.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
+		v.PaymentDifferences, e.reconciliation.PaymentsInShard, e.reconciliation.PaymentsInProgress, v.Voided, example)
 }
 
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers

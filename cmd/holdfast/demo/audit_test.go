@@ -49,7 +49,7 @@ func saleEvidence(t *testing.T) evidence {
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
 		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Ordered: true, CapturedMinor: h.Amount.AmountMinor})
-		e.reconciliation.Captured, e.reconciliation.InShard = e.reconciliation.Captured+h.Amount.AmountMinor, e.reconciliation.InShard+1
+		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
 	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 4, 1
@@ -104,10 +104,10 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a buyer has an unknown queue number", func(e *evidence) { e.queueNumbers = 14 }, "no queue number was issued twice"},
 		{"a queue entry was lost", func(e *evidence) { e.lostEntries++ }, "no queue entry was lost"},
 		{"the record of the draw is invalid", func(e *evidence) { e.drawError = errors.New("an example") }, "the draw can be verified"},
-		{"money was taken without an order", func(e *evidence) { e.reconciliation.Captured++ }, "money taken equals the value of seats sold"},
-		{"an order was never paid", func(e *evidence) { e.reconciliation.Captured -= e.orders[0].Amount.AmountMinor }, "money taken equals the value of seats sold"},
+		{"money was taken without an order", func(e *evidence) { e.reconciliation.CapturedMinor++ }, "money taken equals the value of seats sold"},
+		{"an order was never paid", func(e *evidence) { e.reconciliation.CapturedMinor -= e.orders[0].Amount.AmountMinor }, "money taken equals the value of seats sold"},
 		{"the provider has another payment", func(e *evidence) { e.reconciliation.Differences = make([]settlement.Difference, 1) }, "payments match the provider's records"},
-		{"a payment stays in progress", func(e *evidence) { e.reconciliation.InProgress = 1 }, "payments match the provider's records"},
+		{"a payment stays in progress", func(e *evidence) { e.reconciliation.PaymentsInProgress = 1 }, "payments match the provider's records"},
 		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {
 		e := whole

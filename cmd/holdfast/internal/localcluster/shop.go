@@ -37,7 +37,7 @@ type Shop struct {
 	served  chan error // receives the error with which the sandbox ended
 	client  *stripe.Client
 	// limits are the rate limits for calls to the sandbox: 80% of what it allows, the same margin as for Stripe.
-	limits payment.Limits
+	limits payment.RateLimits
 }
 
 const (
@@ -72,7 +72,7 @@ func StartShop(ctx context.Context, dir string, cluster *Cluster, event string, 
 		return nil, err
 	}
 	ports, adminPorts := ports[:shopFrontends], ports[shopFrontends:]
-	s = &Shop{stop: func() {}, limits: payment.Limits{ReadsPerSecond: bank.ReadsPerSecond * 4 / 5, WritesPerSecond: bank.WritesPerSecond * 4 / 5}}
+	s = &Shop{stop: func() {}, limits: payment.RateLimits{ReadsPerSecond: bank.ReadsPerSecond * 4 / 5, WritesPerSecond: bank.WritesPerSecond * 4 / 5}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -150,7 +150,7 @@ func (s *Shop) startSandbox(cfg sandbox.Config, keys shopKeys) (err error) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop, s.served = stop, make(chan error, 1)
 	go func() { s.served <- s.Sandbox.Serve(ctx, l) }()
-	s.client, err = stripe.New(stripe.Config{Key: cfg.SecretKey, Backend: s.SandboxURL})
+	s.client, err = stripe.New(stripe.Config{APIKey: cfg.SecretKey, BaseURL: s.SandboxURL})
 	return err
 }
 
@@ -221,7 +221,7 @@ func Download(ctx context.Context, url string) ([]byte, error) {
 // Reconcile compares the sandbox's payments of an event with the cluster's.
 func (s *Shop) Reconcile(ctx context.Context, c *client.Client, event client.EventRef) (settlement.Report, error) {
 	w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: s.client, Name: "audit",
-		Limits: s.limits})
+		RateLimits: s.limits})
 	if err != nil {
 		return settlement.Report{}, err
 	}

@@ -155,7 +155,7 @@ func readAnswers(cmd *cobra.Command, path string, e *client.Event, units []holdf
 		for _, q := range e.Spec.Questions {
 			questions += "\n  " + describeQuestion(q)
 		}
-		name, _, _ := strings.Cut(strings.TrimPrefix(invalid.Field, checkout.AnswerField), ".")
+		name, _, _ := strings.Cut(strings.TrimPrefix(invalid.Field, checkout.AnswerFieldPrefix), ".")
 		err = console.Usage(cmd, "%s: an answer is missing or invalid; nothing was sold. Give --answers FILE for:%s",
 			name, questions)
 	}

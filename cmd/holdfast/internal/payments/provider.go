@@ -66,7 +66,7 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 	if f.Methods, err = payment.ParseMethods(f.methodNames); err != nil {
 		return console.Usage(cmd, "--payment-methods: %v", err)
 	}
-	if slow := f.Methods.Slow(); slow != "" && !f.allowSlow {
+	if slow := f.Methods.FirstSlow(); slow != "" && !f.allowSlow {
 		return console.Usage(cmd, "--payment-methods: %s confirms a payment only after days, and its seats are kept that long: "+
 			"remove it, or add --allow-slow-payments", slow)
 	}
@@ -74,8 +74,8 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 }
 
 // Limits returns the rate limits for calls to the payment provider. They apply to all frontends together.
-func (f *ProviderFlags) Limits() payment.Limits {
-	return payment.Limits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
+func (f *ProviderFlags) Limits() payment.RateLimits {
+	return payment.RateLimits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
 }
 
 // CheckNoSecretKey validates the flags of a frontend that forwards payments to other frontends. It returns an error if
@@ -125,7 +125,7 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	switch f.Name {
 	case providerStripe:
 	case ProviderSandbox:
-		cfg.Backend = cmp.Or(f.SandboxURL, SandboxURLDefault)
+		cfg.BaseURL = cmp.Or(f.SandboxURL, SandboxURLDefault)
 	case "":
 		return nil, console.Usage(cmd, "--payments is required: stripe or sandbox")
 	default:
@@ -135,8 +135,8 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	if err != nil {
 		return nil, console.Usage(cmd, "%v", err)
 	}
-	cfg.Key = keys.Get().key
-	cfg.Keys = func() (payment.Secret, []payment.Secret) { now := keys.Get(); return now.key, now.webhooks }
+	cfg.APIKey = keys.Get().key
+	cfg.CurrentKeys = func() (payment.Secret, []payment.Secret) { now := keys.Get(); return now.key, now.webhooks }
 	p, err := stripe.New(cfg)
 	if err != nil {
 		return nil, console.Usage(cmd, "--payments %s: %v", f.Name, err)

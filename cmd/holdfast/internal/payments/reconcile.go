@@ -39,7 +39,7 @@ counted separately. Exit code 3: there are differences.`,
 				return err
 			}
 			host, _ := os.Hostname()
-			w, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, Limits: provider.Limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
+			w, err := settlement.New(cmd.Context(), settlement.Config{Client: c, Provider: p, RateLimits: provider.Limits(), Name: "reconcile/" + host + "/" + strconv.Itoa(os.Getpid())})
 			if err != nil {
 				return err
 			}
@@ -54,7 +54,7 @@ counted separately. Exit code 3: there are differences.`,
 		},
 	}
 	provider.Add(c)
-	c.Flags().DurationVar(&span.Since, "since", 7*24*time.Hour, "read the provider's payments of at least this time; older payments that the cluster knows are always checked")
+	c.Flags().DurationVar(&span.LookBack, "since", 7*24*time.Hour, "read the provider's payments of at least this time; older payments that the cluster knows are always checked")
 	c.Flags().BoolVar(&span.Repair, "repair", false, "repair the differences that fetching the payment again can repair")
 	c.Flags().BoolVar(&span.AcceptRefunds, "accept-refunds", false, "record refunds that were made at the provider directly; the tickets stay valid")
 	return c
@@ -92,17 +92,17 @@ type differenceOutput struct {
 }
 
 func newReconcileOutput(r settlement.Report) reconcileOutput {
-	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.Index, RestoreEpoch: uint32(r.RestoreEpoch),
-		InShard: r.InShard, AtProvider: r.AtProvider, InProgress: r.InProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.InShard),
-		CapturedMinor: r.Captured, RefundedMinor: r.Refunded, ManuallyRefundedMinor: r.RefundedManually, Differences: []differenceOutput{}}
+	out := reconcileOutput{Event: r.Event.ID.String(), Name: r.Event.Name, From: r.From.UTC().Format(console.TimeLayout), Index: r.LogIndex, RestoreEpoch: uint32(r.RestoreEpoch),
+		InShard: r.PaymentsInShard, AtProvider: r.PaymentsAtProvider, InProgress: r.PaymentsInProgress, Ledger: newLedgerOutput(r.Event, r.Ledger, r.PaymentsInShard),
+		CapturedMinor: r.CapturedMinor, RefundedMinor: r.RefundedMinor, ManuallyRefundedMinor: r.ManuallyRefundedMinor, Differences: []differenceOutput{}}
 	for _, d := range r.Differences {
 		o := differenceOutput{Kind: string(d.Kind), Payment: string(d.Payment), Order: d.Hold.Order().String(), Attempt: d.Attempt, ShardMinor: d.ShardMinor,
-			ProviderMinor: d.ProviderMinor, Currency: d.Currency, Repair: d.Repair, Repaired: d.Repaired}
-		if d.Shard != 0 {
-			o.ShardState = d.Shard.String()
+			ProviderMinor: d.ProviderMinor, Currency: d.Currency, Repair: d.RepairAdvice, Repaired: d.Repaired}
+		if d.ShardState != 0 {
+			o.ShardState = d.ShardState.String()
 		}
-		if d.Provider != 0 {
-			o.ProviderState = d.Provider.String()
+		if d.ProviderStatus != 0 {
+			o.ProviderState = d.ProviderStatus.String()
 		}
 		if d.Effect != 0 {
 			o.Effect = d.Effect.String()

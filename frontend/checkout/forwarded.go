@@ -21,21 +21,21 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// SettlementClient sends payment requests to settlement frontends. Requests are signed with a key that is derived from
+// ForwardedPayments sends payment requests to settlement frontends. Requests are signed with a key that is derived from
 // the cluster secret. It is safe for concurrent use.
-type SettlementClient struct {
-	addresses []string
-	keys      func() mac.Keys
-	provider  Provider
-	http      *http.Client
-	Now       func() time.Time // the clock for signature timestamps
+type ForwardedPayments struct {
+	addresses   []string
+	signingKeys func() mac.Keys
+	info        ProviderInfo
+	http        *http.Client
+	Now         func() time.Time // the clock for signature timestamps
 }
 
 const (
-	settlementTimeout = 20 * time.Second
-	settlementConns   = 256
-	// SignatureLife is how old a signed request may be, and how far the clocks of frontends may differ.
-	SignatureLife = time.Minute
+	forwardTimeout      = 20 * time.Second
+	connsPerFrontendMax = 256
+	// SignatureAgeMax is how old a signed request may be, and how far the clocks of frontends may differ.
+	SignatureAgeMax = time.Minute
 	// MessageBytesMax bounds a request between frontends.
 	MessageBytesMax = WebhookBytesMax * 2
 	// WebhookBytesMax bounds a webhook of the provider.
@@ -49,11 +49,11 @@ const (
 	actionWebhook   = "hint"
 )
 
-// NewSettlementClient returns a client that forwards payment requests to the given frontends, whose addresses are URLs
+// NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
 // such as https://settle-1.internal:8443. provider holds the payment settings that are sent to browsers.
-func NewSettlementClient(keys func() mac.Keys, addresses []string, provider Provider) (*SettlementClient, error) {
-	c := &SettlementClient{keys: keys, provider: provider, Now: time.Now,
-		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: settlementConns, MaxConnsPerHost: settlementConns, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
+func NewForwardedPayments(keys func() mac.Keys, addresses []string, provider ProviderInfo) (*ForwardedPayments, error) {
+	c := &ForwardedPayments{signingKeys: keys, info: provider, Now: time.Now,
+		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsPerFrontendMax, MaxConnsPerHost: connsPerFrontendMax, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
 			HTTP2: &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}}}}
 	if len(addresses) == 0 {
 		return nil, apierror.Invalid("settlement", "give the address of a frontend that has the payment provider's key")
@@ -84,42 +84,42 @@ type webhookMessage struct {
 	Signature string `json:"signature"`
 }
 
-// SettlementResponse is a settlement frontend's response to another frontend.
-type SettlementResponse struct {
+// ForwardedResponse is a settlement frontend's response to another frontend.
+type ForwardedResponse struct {
 	ClientSecret string       `json:"client_secret,omitempty"`
 	State        PaymentState `json:"state,omitempty"`
-	Declined     string       `json:"declined,omitempty"`
+	DeclineCode  string       `json:"declined,omitempty"`
 }
 
 func messageOf(a Attempt) attemptMessage {
-	return attemptMessage{uint32(a.Event.ID), a.Hold.String(), uint32(a.Number), a.Amount, a.Since.UnixMilli(), a.Methods, uint8(a.Mode)}
+	return attemptMessage{uint32(a.Event.ID), a.Hold.String(), uint32(a.Number), a.Amount, a.EarliestStart.UnixMilli(), a.Methods, uint8(a.Mode)}
 }
 
-// Provider returns what browsers need to know about the provider.
-func (c *SettlementClient) Provider() Provider { return c.provider }
+// ProviderInfo returns what browsers need to know about the provider.
+func (c *ForwardedPayments) ProviderInfo() ProviderInfo { return c.info }
 
-// Begin creates the provider's payment for an attempt, or returns the existing one.
-func (c *SettlementClient) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
-	var r SettlementResponse
+// Create creates the provider's payment for an attempt, or returns the existing one.
+func (c *ForwardedPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
+	var r ForwardedResponse
 	err = c.call(ctx, actionBegin, messageOf(a), &r)
 	return r.ClientSecret, err
 }
 
-// Check asks for the status of an attempt.
-func (c *SettlementClient) Check(ctx context.Context, a Attempt) (PaymentStatus, error) {
-	var r SettlementResponse
+// CheckStatus asks for the status of an attempt.
+func (c *ForwardedPayments) CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error) {
+	var r ForwardedResponse
 	err := c.call(ctx, actionCheck, messageOf(a), &r)
-	return PaymentStatus{State: r.State, Declined: r.Declined}, err
+	return PaymentStatus{State: r.State, DeclineCode: r.DeclineCode}, err
 }
 
-// Webhook forwards a webhook of the provider.
-func (c *SettlementClient) Webhook(ctx context.Context, body []byte, signature string) error {
-	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &SettlementResponse{})
+// HandleWebhook forwards a webhook of the provider.
+func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
+	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
 }
 
 // call tries the settlement frontends in order until one answers.
-func (c *SettlementClient) call(ctx context.Context, action string, in any, out *SettlementResponse) error {
-	ctx, cancel := context.WithTimeout(ctx, settlementTimeout)
+func (c *ForwardedPayments) call(ctx context.Context, action string, in any, out *ForwardedResponse) error {
+	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -139,14 +139,14 @@ func (c *SettlementClient) call(ctx context.Context, action string, in any, out 
 }
 
 // callOne sends the request to one frontend. It returns false if the caller should try the next frontend.
-func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, out *SettlementResponse) (answered bool, err error) {
+func (c *ForwardedPayments) callOne(ctx context.Context, to string, body []byte, out *ForwardedResponse) (answered bool, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
 		return false, err
 	}
 	at := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(signatureHeader, at+"."+base64.RawURLEncoding.EncodeToString(c.keys().Append(nil, signedParts(req.URL.Path, at, body)...)))
+	req.Header.Set(signatureHeader, at+"."+base64.RawURLEncoding.EncodeToString(c.signingKeys().Append(nil, signedParts(req.URL.Path, at, body)...)))
 	if parent := tracing.Parent(ctx); parent != "" {
 		req.Header.Set("Traceparent", parent)
 	}
@@ -172,8 +172,8 @@ func (c *SettlementClient) callOne(ctx context.Context, to string, body []byte, 
 		return false, &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the settlement frontend's answer cannot be read"}
 	}
 	e := &refused.Error
-	if e.Code == ErrAttemptOver.Code {
-		return true, ErrAttemptOver
+	if e.Code == ErrAttemptFailed.Code {
+		return true, ErrAttemptFailed
 	}
 	answered = e.Code != apierror.Draining && e.Code != ErrUnavailable.Code && e.Code != ErrNotSigned.Code
 	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
@@ -186,9 +186,9 @@ func signedParts(path, at string, body []byte) [][]byte {
 	return [][]byte{[]byte(path), {0}, []byte(at), {0}, body}
 }
 
-// signed reports whether a request was signed with one of the keys less than SignatureLife ago. A request that is
+// hasValidSignature reports whether a request was signed with one of the keys less than SignatureLife ago. A request that is
 // replayed within that time does no harm, since all actions are idempotent.
-func signed(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
+func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
 	at, sum, _ := strings.Cut(r.Header.Get(signatureHeader), ".")
 	seconds, err := strconv.ParseInt(at, 10, 64)
 	code, bad := base64.RawURLEncoding.DecodeString(sum)
@@ -196,24 +196,24 @@ func signed(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
 		return false
 	}
 	age := now.Sub(time.Unix(seconds, 0))
-	return age.Abs() <= SignatureLife && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
+	return age.Abs() <= SignatureAgeMax && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
 }
 
-// HandleSettlementRequest is the server side of SettlementClient: it verifies a forwarded payment request and executes
+// HandleForwardedRequest is the server side of SettlementClient: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
-func HandleSettlementRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out SettlementResponse, err error) {
+func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out ForwardedResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {
 		return out, apierror.Invalid("body", "it cannot be read")
 	}
-	if !signed(r, keys, body, now) {
+	if !hasValidSignature(r, keys, body, now) {
 		return out, ErrNotSigned
 	}
 	own := payments
-	if bounded, ok := payments.(*Bounded); ok {
+	if bounded, ok := payments.(*LimitedPayments); ok {
 		own = bounded.Payments
 	}
-	if _, forwards := own.(*SettlementClient); forwards || own == nil {
+	if _, forwards := own.(*ForwardedPayments); forwards || own == nil {
 		return out, ErrUnavailable
 	}
 	action := r.PathValue("action")
@@ -222,7 +222,7 @@ func HandleSettlementRequest(r *http.Request, payments Payments, keys mac.Keys, 
 		if err := json.Unmarshal(body, &in); err != nil {
 			return out, apierror.Invalid("body", "this is not a webhook message")
 		}
-		return out, payments.Webhook(r.Context(), in.Body, in.Signature)
+		return out, payments.HandleWebhook(r.Context(), in.Body, in.Signature)
 	}
 	var in attemptMessage
 	if err := json.Unmarshal(body, &in); err != nil {
@@ -236,14 +236,14 @@ func HandleSettlementRequest(r *http.Request, payments Payments, keys mac.Keys, 
 	if err != nil {
 		return out, err
 	}
-	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(in.Attempt), Amount: in.Amount, Since: time.UnixMilli(in.SinceMs), Methods: in.Methods, Mode: holdfast.PaymentMode(in.Mode)}
+	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(in.Attempt), Amount: in.Amount, EarliestStart: time.UnixMilli(in.SinceMs), Methods: in.Methods, Mode: holdfast.PaymentMode(in.Mode)}
 	switch action {
 	case actionBegin:
-		out.ClientSecret, err = payments.Begin(r.Context(), attempt)
+		out.ClientSecret, err = payments.Create(r.Context(), attempt)
 	case actionCheck:
 		var status PaymentStatus
-		status, err = payments.Check(r.Context(), attempt)
-		out.State, out.Declined = status.State, status.Declined
+		status, err = payments.CheckStatus(r.Context(), attempt)
+		out.State, out.DeclineCode = status.State, status.DeclineCode
 	default:
 		err = apierror.NotFound("request")
 	}

@@ -15,10 +15,10 @@ import (
 func TestRefCacheIsBounded(t *testing.T) {
 	var r refCache
 	for n := range uint32(3 * refsMax) {
-		r.put(attemptKey{attempt: holdfast.Attempt(n)}, "pi")
+		r.put(refCacheKey{attempt: holdfast.Attempt(n)}, "pi")
 	}
-	_, first := r.get(attemptKey{attempt: 0})
-	_, last := r.get(attemptKey{attempt: 3*refsMax - 1})
+	_, first := r.get(refCacheKey{attempt: 0})
+	_, last := r.get(refCacheKey{attempt: 3*refsMax - 1})
 	if n := len(r.current) + len(r.old); n > 2*refsMax || first || !last {
 		t.Errorf("%d references; the first is there: %t, the last: %t", n, first, last)
 	}
@@ -36,7 +36,7 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 			rows[strings.Trim(cells[0], "| `")] = cells
 		}
 	}
-	for _, kind := range payment.Kinds() {
+	for _, kind := range payment.ErrorKinds() {
 		var got *apierror.Error
 		if !errors.As(buyerError(&payment.Error{Kind: kind, Op: "create", Message: "sk_live_secret"}), &got) || strings.Contains(got.Message, "sk_live") {
 			t.Errorf("%s: %+v", kind, got)
@@ -54,7 +54,7 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 
 func TestSettlementAddressesAreChecked(t *testing.T) {
 	for _, address := range []string{"", "settle", "http://settle-1.internal", "ftp://127.0.0.1"} {
-		if _, err := NewSettlementClient(nil, []string{address}, Provider{}); err == nil {
+		if _, err := NewForwardedPayments(nil, []string{address}, ProviderInfo{}); err == nil {
 			t.Errorf("%q is accepted", address)
 		}
 	}
@@ -62,7 +62,7 @@ func TestSettlementAddressesAreChecked(t *testing.T) {
 
 func TestTestModeFollowsFromThePublishableKey(t *testing.T) {
 	for key, test := range map[string]bool{"pk_test_1": true, "pk_live_1": false, "": false} {
-		if TestMode(key) != test {
+		if IsTestKey(key) != test {
 			t.Errorf("%q", key)
 		}
 	}

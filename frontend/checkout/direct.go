@@ -19,36 +19,36 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Settlement implements Payments by calling the payment provider directly, with its secret key. It shares the
+// DirectPayments implements Payments by calling the payment provider directly, with its secret key. It shares the
 // provider's rate limits with the settlement.Worker that captures and refunds payments in the background.
-type Settlement struct {
+type DirectPayments struct {
 	client   *client.Client
 	provider payment.Provider
 	worker   *settlement.Worker
-	public   Provider
+	info     ProviderInfo
 	log      *slog.Logger
 	refs     refCache
 }
 
-// NewSettlement returns a Settlement. The last argument holds the provider settings that are sent to browsers.
-func NewSettlement(c *client.Client, p payment.Provider, w *settlement.Worker, public Provider) *Settlement {
+// NewDirectPayments returns a Settlement. The last argument holds the provider settings that are sent to browsers.
+func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, public ProviderInfo) *DirectPayments {
 	public.TestMode = p.Mode() != holdfast.ModeLive
-	public.OrdersPerSecond = w.Limits().OrdersPerSecond()
-	return &Settlement{client: c, provider: p, worker: w, public: public, log: w.Logger()}
+	public.OrdersPerSecond = w.RateLimits().OrdersPerSecond()
+	return &DirectPayments{client: c, provider: p, worker: w, info: public, log: w.Logger()}
 }
 
 // Collectors returns the Prometheus metrics of the background worker.
-func (s *Settlement) Collectors() []prometheus.Collector { return s.worker.Collectors() }
+func (s *DirectPayments) Collectors() []prometheus.Collector { return s.worker.Collectors() }
 
-// Provider returns what browsers need to know about the provider.
-func (s *Settlement) Provider() Provider { return s.public }
+// ProviderInfo returns what browsers need to know about the provider.
+func (s *DirectPayments) ProviderInfo() ProviderInfo { return s.info }
 
-// Begin creates the provider's payment for an attempt, or finds the existing one.
+// Create creates the provider's payment for an attempt, or finds the existing one.
 //
 // For an attempt that this process has just started, Begin saves a write by not storing the payment's id in the shard
 // yet. The id cannot get lost: repeating the idempotent create call returns the same payment.
-func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string, err error) {
-	p, _, err := s.create(ctx, a)
+func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
+	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
 		return "", buyerError(err)
 	}
@@ -57,23 +57,23 @@ func (s *Settlement) Begin(ctx context.Context, a Attempt) (clientSecret string,
 		if err := s.client.ReportPaymentFailure(ctx, ref); err != nil {
 			return "", err
 		}
-		return "", ErrAttemptOver
+		return "", ErrAttemptFailed
 	}
 	// If a.terms is nil, the attempt may have come from another frontend and must be verified. AttachPayment stores the
 	// payment's id in the shard, and fails if the shard knows no such attempt.
-	if a.terms == nil {
+	if a.quote == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
 		}
 	}
-	s.refs.put(attemptKey{a.Hold, a.Number}, p.Ref)
+	s.refs.put(refCacheKey{a.Hold, a.Number}, p.Ref)
 	return p.ClientSecret.Reveal(), nil
 }
 
-// create creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a repeated
+// createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a repeated
 // call returns the same payment.
-func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
-	q, err := s.terms(ctx, a)
+func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
+	q, err := s.quoteOf(ctx, a)
 	if err != nil {
 		return payment.Payment{}, client.ClusterIdentity{}, err
 	}
@@ -90,44 +90,44 @@ func (s *Settlement) create(ctx context.Context, a Attempt) (payment.Payment, cl
 		return payment.Payment{}, q.ClusterIdentity, ErrUnavailable
 	}
 	var p payment.Payment
-	err = s.worker.Call(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
-		p, err = s.provider.Create(ctx, payment.Intent{
+	err = s.worker.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
+		p, err = s.provider.Create(ctx, payment.CreateRequest{
 			Key:    payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
-			Amount: a.Amount, Capture: q.CaptureMethod, Methods: a.Methods, Since: a.Since})
+			Amount: a.Amount, CaptureMethod: q.CaptureMethod, Methods: a.Methods, FirstSentAt: a.EarliestStart})
 		return err
 	})
 	return p, q.ClusterIdentity, err
 }
 
-func (s *Settlement) terms(ctx context.Context, a Attempt) (client.Quote, error) {
-	if a.terms != nil {
-		return *a.terms, nil
+func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, error) {
+	if a.quote != nil {
+		return *a.quote, nil
 	}
 	return s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
 }
 
-// find returns the provider's id for an attempt's payment. If the id is not cached, it calls create, which is
+// findRef returns the provider's id for an attempt's payment. If the id is not cached, it calls create, which is
 // idempotent and returns the existing payment.
-func (s *Settlement) find(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
-	key := attemptKey{a.Hold, a.Number}
+func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
+	key := refCacheKey{a.Hold, a.Number}
 	if ref, ok := s.refs.get(key); ok {
 		event, err := s.client.Locate(ctx, a.Event)
 		if err != nil {
 			return "", client.ClusterIdentity{}, err
 		}
-		id, err := s.worker.Identity(ctx, event.Shard)
+		id, err := s.worker.ClusterIdentity(ctx, event.Shard)
 		return ref, id, err
 	}
-	p, id, err := s.create(ctx, a)
+	p, id, err := s.createAtProvider(ctx, a)
 	if err == nil {
 		s.refs.put(key, p.Ref)
 	}
 	return p.Ref, id, err
 }
 
-// Check reads the payment from the provider and records its status in the shard.
-func (s *Settlement) Check(ctx context.Context, a Attempt) (PaymentStatus, error) {
-	ref, id, err := s.find(ctx, a)
+// CheckStatus reads the payment from the provider and records its status in the shard.
+func (s *DirectPayments) CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error) {
+	ref, id, err := s.findRef(ctx, a)
 	if err != nil {
 		return PaymentStatus{}, buyerError(err)
 	}
@@ -139,43 +139,43 @@ func (s *Settlement) Check(ctx context.Context, a Attempt) (PaymentStatus, error
 		return PaymentStatus{State: PaymentSold}, nil
 	case v.Pending:
 		status := PaymentStatus{State: PaymentPending}
-		if p := v.Payment; p.Status == payment.StatusOpen && p.Failure.Code != "" {
-			status.Declined = cmp.Or(p.Failure.Decline, p.Failure.Code)
+		if p := v.Payment; p.Status == payment.StatusOpen && p.LastFailure.Code != "" {
+			status.DeclineCode = cmp.Or(p.LastFailure.DeclineCode, p.LastFailure.Code)
 		}
 		return status, nil
 	}
 	return PaymentStatus{State: PaymentFailed}, nil
 }
 
-// Webhook handles a webhook of the provider.
-func (s *Settlement) Webhook(ctx context.Context, body []byte, signature string) error {
-	return buyerError(s.worker.Webhook(ctx, body, signature))
+// HandleWebhook handles a webhook of the provider.
+func (s *DirectPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
+	return buyerError(s.worker.HandleWebhook(ctx, body, signature))
 }
 
 // refCache caches the provider's payment id for each attempt, which saves a call to the provider on every status poll.
 // When it is full, it evicts the older half of its entries.
 type refCache struct {
 	mu           sync.Mutex
-	current, old map[attemptKey]payment.Ref
+	current, old map[refCacheKey]payment.Ref
 }
 
-type attemptKey struct {
+type refCacheKey struct {
 	hold    holdfast.HoldID
 	attempt holdfast.Attempt
 }
 
 const refsMax = 1 << 15 // size limit of each of refCache's two maps
 
-func (r *refCache) put(key attemptKey, ref payment.Ref) {
+func (r *refCache) put(key refCacheKey, ref payment.Ref) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.current == nil || len(r.current) >= refsMax {
-		r.current, r.old = map[attemptKey]payment.Ref{}, r.current
+		r.current, r.old = map[refCacheKey]payment.Ref{}, r.current
 	}
 	r.current[key] = ref
 }
 
-func (r *refCache) get(key attemptKey) (payment.Ref, bool) {
+func (r *refCache) get(key refCacheKey) (payment.Ref, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	ref, ok := r.current[key]
@@ -203,7 +203,7 @@ func buyerError(err error) error {
 	case payment.WrongAccount:
 		// Report a temporary failure, because another settlement frontend may have valid keys.
 		e = ErrUnavailable
-	case payment.Invalid, payment.IdempotencyConflict, payment.Missing, payment.WrongState:
+	case payment.Invalid, payment.IdempotencyConflict, payment.NotFound, payment.WrongState:
 		e = apierror.New(http.StatusBadGateway, e.Code, "the payment provider does not accept this order, and another try will not change that; "+
 			"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer")
 	case payment.Forged:
