@@ -324,21 +324,21 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 // openMailSender returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
 // if that sender really delivers mail.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
-	way := mail.ByNone
+	way := mail.ModeNone
 	if f.mailConfig != "" {
-		way = mail.BySMTP
+		way = mail.ModeSMTP
 	}
 	way = cmp.Or(f.mailMode, way)
-	if (way == mail.BySMTP) != (f.mailConfig != "") {
-		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.BySMTP)
+	if (way == mail.ModeSMTP) != (f.mailConfig != "") {
+		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.ModeSMTP)
 	}
 	outbox, err := mail.Open(way, f.mailConfig, f.Logger)
 	switch {
-	case errors.Is(err, holdfast.Invalid) && way != mail.BySMTP:
-		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q", mail.BySMTP, mail.ByLog, mail.ByNone, way)
+	case errors.Is(err, holdfast.Invalid) && way != mail.ModeSMTP:
+		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q", mail.ModeSMTP, mail.ModeLog, mail.ModeNone, way)
 	case err != nil:
 		return nil, err
-	case way == mail.BySMTP:
+	case way == mail.ModeSMTP:
 		f.Mail = mail.TextSender{Sender: outbox}
 	case f.provider.Name != paymentsNone:
 		f.Logger.Warn("no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends", "mail", way)

@@ -33,7 +33,7 @@ var searchTimeMax = 25 * time.Second
 var refundManagers = owners.and(holdfast.RoleSupport)
 
 func (req *request) desk() orderdesk.Desk {
-	return orderdesk.Desk{Event: req.Event, Client: req.Client, Reader: req.d.Client, Vault: req.d.Persons}
+	return orderdesk.Desk{Event: req.Event, StaffClient: req.Client, DataClient: req.d.Client, Vault: req.d.Persons}
 }
 
 // orderView is the template data for one order.

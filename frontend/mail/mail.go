@@ -60,7 +60,7 @@ func (l Message) check() error {
 		return permanentError("subject", "the subject is empty, too long, or has control characters")
 	case !utf8.ValidString(l.Text) || !utf8.ValidString(l.HTML) || len(l.Text)+len(l.HTML) > bodyBytesMax || l.Text == "":
 		return permanentError("body", "the text is empty, too long, or not UTF-8")
-	case strings.ContainsFunc(l.ID, notInID):
+	case strings.ContainsFunc(l.ID, invalidInMessageID):
 		return permanentError("id", "the Message-ID has invalid characters")
 	}
 	return nil
@@ -77,7 +77,7 @@ func oneLine(s string) string {
 	}, strings.ToValidUTF8(s, " "))
 }
 
-func notInID(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '.' }
+func invalidInMessageID(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '.' }
 
 // permanentError returns an error that is not retried.
 func permanentError(code, message string) error {
@@ -89,11 +89,11 @@ func temporaryError(code, message string) error {
 	return &payment.Error{Kind: payment.ResultUnknown, Op: "mail", Code: code, Message: message}
 }
 
-// Log is a Sender for demos and tests that logs messages, without the recipient, instead of sending them.
-type Log struct{ Logger *slog.Logger }
+// LogSender is a Sender for demos and tests that logs messages, without the recipient, instead of sending them.
+type LogSender struct{ Logger *slog.Logger }
 
 // Deliver logs the message.
-func (o Log) Deliver(_ context.Context, l Message) error {
+func (o LogSender) Deliver(_ context.Context, l Message) error {
 	if err := l.check(); err != nil {
 		return err
 	}
@@ -103,25 +103,25 @@ func (o Log) Deliver(_ context.Context, l Message) error {
 
 // The values of the flag --mail.
 const (
-	BySMTP = "smtp" // send through the server of the configuration file
-	ByLog  = "log"  // log each message, without the recipient, instead of sending it
-	ByNone = "none" // send nothing
+	ModeSMTP = "smtp" // send through the server of the configuration file
+	ModeLog  = "log"  // log each message, without the recipient, instead of sending it
+	ModeNone = "none" // send nothing
 )
 
 // Open returns the Sender for a value of the --mail flag. With "log" and "none", receipts count as sent, so that they
 // do not accumulate in the shard's outbox.
 func Open(way, configFile string, log *slog.Logger) (Sender, error) {
 	switch way {
-	case BySMTP:
+	case ModeSMTP:
 		cfg, err := ReadConfig(configFile)
 		if err != nil {
 			return nil, err
 		}
 		return NewSMTP(cfg)
-	case ByLog:
-		return Log{Logger: log}, nil
-	case ByNone:
-		return Log{Logger: slog.New(slog.DiscardHandler)}, nil
+	case ModeLog:
+		return LogSender{Logger: log}, nil
+	case ModeNone:
+		return LogSender{Logger: slog.New(slog.DiscardHandler)}, nil
 	}
 	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "must be smtp, log or none"}
 }

@@ -139,7 +139,7 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 	} {
 		l := sampleMessage()
 		change(&l)
-		for _, box := range []mail.Sender{o, mail.Log{Logger: slog.New(slog.DiscardHandler)}} {
+		for _, box := range []mail.Sender{o, mail.LogSender{Logger: slog.New(slog.DiscardHandler)}} {
 			if err := box.Deliver(t.Context(), l); !errors.Is(err, payment.Invalid) {
 				t.Errorf("%s: %T gave %v", name, box, err)
 			}
@@ -274,7 +274,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 		t.Errorf("a password in the file gave %v", err)
 	}
 	write("host: mail.example.org\nfrom: Tickets <tickets@example.org>\n")
-	for way, ok := range map[string]bool{mail.BySMTP: true, mail.ByLog: true, mail.ByNone: true, "": false, "pigeon": false} {
+	for way, ok := range map[string]bool{mail.ModeSMTP: true, mail.ModeLog: true, mail.ModeNone: true, "": false, "pigeon": false} {
 		if box, err := mail.Open(way, file, slog.New(slog.DiscardHandler)); (err == nil) != ok || ok && box == nil {
 			t.Errorf("%q opens as %T, %v", way, box, err)
 		}
@@ -288,7 +288,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 func TestLogSenderHidesRecipient(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	must(t, (mail.Log{Logger: log}).Deliver(t.Context(), sampleMessage()))
+	must(t, (mail.LogSender{Logger: log}).Deliver(t.Context(), sampleMessage()))
 	log.Info("it", "message", sampleMessage())
 	if s := out.String(); !strings.Contains(s, "receipt.0123") || strings.Contains(s, "anna") || strings.Contains(s, "Ångström") || strings.Contains(s, "Hello") {
 		t.Errorf("the log contains %s", s)

@@ -128,12 +128,12 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	if d.Picture.Width > 0 && site != "" {
 		v.Picture = site + eventinfo.PicturePath(s.Spec)
 	}
-	if l, err = t.write(v); err != nil {
+	if l, err = t.render(v); err != nil {
 		return l, true, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
 		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
-		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.Version, s.SoldAt, tr)
+		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.EventVersion, s.SoldAt, tr)
 	}
 	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
 	return l, true, nil
@@ -165,7 +165,7 @@ func (v *messageView) addDetails(s *messageData, reason holdfast.NotificationRea
 	}
 }
 
-func (t templates) write(v messageView) (l Message, err error) {
+func (t templates) render(v messageView) (l Message, err error) {
 	var plain, rich bytes.Buffer
 	if err := t.text.Execute(&plain, v); err != nil {
 		return Message{}, err

@@ -17,7 +17,7 @@ import (
 // ReceiptsConfig configures Receipts. All fields but OfferLink, Locale and Logger are required.
 type ReceiptsConfig struct {
 	Orders       *ordersummary.OrderReader
-	PersonalData person.Ciphertexts
+	PersonalData person.CiphertextReader
 	Vault        *person.Vault
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
@@ -104,7 +104,7 @@ func (r *Receipts) readMessageData(ctx context.Context, o ordersummary.Notificat
 	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &messageData{Summary: s, link: r.cfg.OrderLink(s.Event, o.Order, s.Serial)}, nil
+	return &messageData{Summary: s, link: r.cfg.OrderLink(s.Event, o.Order, s.TicketSerial)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

@@ -203,9 +203,9 @@ func (s *SMTP) Deliver(ctx context.Context, l Message) error {
 	return classifyError(err)
 }
 
-// isFinal reports whether sending the message again cannot help. Not every 5xx response is final: a full mailbox, a
+// isPermanent reports whether sending the message again cannot help. Not every 5xx response is final: a full mailbox, a
 // quota or a block list can change within hours (RFC 3463: 5.2.2, 5.7.x and others).
-func isFinal(code int, enhanced string) bool {
+func isPermanent(code int, enhanced string) bool {
 	if code < 500 {
 		return false
 	}
@@ -236,7 +236,7 @@ func classifyError(err error) error {
 		}
 		switch failure.Reason {
 		case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
-			if isFinal(failure.ErrorCode(), failure.EnhancedStatusCode()) {
+			if isPermanent(failure.ErrorCode(), failure.EnhancedStatusCode()) {
 				return permanentError(code, "the mail server rejected the message for good: check the address")
 			}
 		case gomail.ErrGetRcpts, gomail.ErrGetSender:

@@ -30,8 +30,8 @@ type Endpoint struct {
 	// base64-encoded bytes. Notifications are signed with every secret. To rotate a secret, add the new one here,
 	// update the receiver, and then remove the old one.
 	SecretFiles []string `yaml:"secret_files"`
-	// Personal includes the buyer's name and email address in notifications, unless they have been erased.
-	Personal bool `yaml:"personal"`
+	// IncludePersonalData includes the buyer's name and email address in notifications, unless they have been erased.
+	IncludePersonalData bool `yaml:"personal"`
 	// AllowPrivate permits a URL that uses plain HTTP or points to a private or loopback address.
 	AllowPrivate bool `yaml:"allow_private"`
 }
@@ -62,26 +62,26 @@ type endpoint struct {
 var topics = []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed,
 	holdfast.NotificationMoved, holdfast.NotificationEventCancelled, holdfast.NotificationPostponed}
 
-// open checks a configuration and reads its secrets.
-func (c Config) open() (all []endpoint, err error) {
+// loadEndpoints checks a configuration and reads its secrets.
+func (c Config) loadEndpoints() (all []endpoint, err error) {
 	if len(c.Endpoints) > endpointsMax {
-		return nil, refuse(0, "endpoints", "%d endpoints, at most %d are allowed", len(c.Endpoints), endpointsMax)
+		return nil, invalidEndpoint(0, "endpoints", "%d endpoints, at most %d are allowed", len(c.Endpoints), endpointsMax)
 	}
 	for i, given := range c.Endpoints {
 		e := endpoint{Endpoint: given}
 		u, err := url.Parse(given.URL)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || len(given.URL) > urlBytesMax:
-			return nil, refuse(i, "url", "must be an address like https://shop.example.org/hooks")
+			return nil, invalidEndpoint(i, "url", "must be an address like https://shop.example.org/hooks")
 		case u.Scheme != "https" && (u.Scheme != "http" || !given.AllowPrivate):
-			return nil, refuse(i, "url", "must start with https, or allow_private must be set")
+			return nil, invalidEndpoint(i, "url", "must start with https, or allow_private must be set")
 		case len(given.SecretFiles) == 0 || len(given.SecretFiles) > secretsMax:
-			return nil, refuse(i, "secret_files", "must have 1 to %d entries", secretsMax)
+			return nil, invalidEndpoint(i, "secret_files", "must have 1 to %d entries", secretsMax)
 		}
 		for _, name := range given.Topics {
 			at := slices.IndexFunc(topics, func(t holdfast.NotificationReason) bool { return t.String() == name })
 			if at < 0 {
-				return nil, refuse(i, "topics", "unknown topic %q", name)
+				return nil, invalidEndpoint(i, "topics", "unknown topic %q", name)
 			}
 			e.topics = append(e.topics, topics[at])
 		}
@@ -97,7 +97,7 @@ func (c Config) open() (all []endpoint, err error) {
 	return all, nil
 }
 
-func refuse(i int, field, format string, args ...any) error {
+func invalidEndpoint(i int, field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "notify config", Field: fmt.Sprintf("endpoints[%d].%s", i, field), Message: fmt.Sprintf(format, args...)}
 }
 

@@ -33,18 +33,18 @@ import (
 type Options struct {
 	Config       Config
 	Orders       *ordersummary.OrderReader
-	PersonalData person.Ciphertexts // required if an endpoint gets personal data
-	Vault        *person.Vault      // required if an endpoint gets personal data
-	Logger       *slog.Logger       // nil means no logs
+	PersonalData person.CiphertextReader // required if an endpoint gets personal data
+	Vault        *person.Vault           // required if an endpoint gets personal data
+	Logger       *slog.Logger            // nil means no logs
 }
 
 // Webhooks posts notifications about orders to organizers' servers. It is safe for concurrent use. Call Close after
 // use.
 type Webhooks struct {
-	cfg       Options
-	endpoints []endpoint
-	public    *http.Client // connects to public addresses only
-	any       *http.Client // connects to any address
+	cfg                Options
+	endpoints          []endpoint
+	publicOnlyClient   *http.Client // connects to public addresses only
+	unrestrictedClient *http.Client // connects to any address
 }
 
 const (
@@ -57,7 +57,7 @@ const (
 
 // New validates the configuration, reads the endpoints' signing secrets, and returns a Webhooks.
 func New(o Options) (*Webhooks, error) {
-	endpoints, err := o.Config.open()
+	endpoints, err := o.Config.loadEndpoints()
 	if err != nil {
 		return nil, err
 	}
@@ -65,13 +65,13 @@ func New(o Options) (*Webhooks, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "book", Message: "required"}
 	}
 	for _, e := range endpoints {
-		if e.Personal && (o.PersonalData == nil || o.Vault == nil) {
+		if e.IncludePersonalData && (o.PersonalData == nil || o.Vault == nil) {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "personal", Message: "an endpoint gets personal data, and this process cannot decrypt any"}
 		}
 	}
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	timeout := cmp.Or(o.Config.Timeout, timeoutDefault)
-	return &Webhooks{cfg: o, endpoints: endpoints, public: newClient(timeout, publicOnly), any: newClient(timeout, nil)}, nil
+	return &Webhooks{cfg: o, endpoints: endpoints, publicOnlyClient: newClient(timeout, publicOnly), unrestrictedClient: newClient(timeout, nil)}, nil
 }
 
 // newClient returns an HTTP client that follows no redirects and uses no proxy or cookies. It calls guard with the
@@ -89,8 +89,8 @@ func newClient(timeout time.Duration, guard dialGuard) *http.Client {
 
 // Close closes idle connections.
 func (w *Webhooks) Close() {
-	w.public.CloseIdleConnections()
-	w.any.CloseIdleConnections()
+	w.publicOnlyClient.CloseIdleConnections()
+	w.unrestrictedClient.CloseIdleConnections()
 }
 
 // Handle sends the webhook requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
@@ -113,7 +113,7 @@ func (w *Webhooks) Send(ctx context.Context, o ordersummary.Notification) error 
 		return nil
 	}
 	p := newPayload(o, s)
-	if e.Personal {
+	if e.IncludePersonalData {
 		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, o.Event, o.Order.Hold())
 		if err != nil {
 			return err
@@ -141,9 +141,9 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	q.Header.Set(headerID, id)
 	q.Header.Set(headerTimestamp, strconv.FormatInt(at.Unix(), 10))
 	q.Header.Set(headerSignature, sign(e.secrets, id, at, body))
-	client := w.public
+	client := w.publicOnlyClient
 	if e.AllowPrivate {
-		client = w.any
+		client = w.unrestrictedClient
 	}
 	response, err := client.Do(q)
 	if err != nil {

@@ -170,8 +170,8 @@ func TestVerifyRefusesForgedAndOldNotifications(t *testing.T) {
 		"another body":   second(Verify(secretOf(1), n.header, append(n.body, ' '), now)),
 		"another id":     second(Verify(secretOf(1), changed, n.body, now)),
 		"no signature":   second(Verify(secretOf(1), bare, n.body, now)),
-		"old":            second(Verify(secretOf(1), n.header, n.body, now.Add(Tolerance+2*time.Second))),
-		"from tomorrow":  second(Verify(secretOf(1), n.header, n.body, now.Add(-Tolerance-2*time.Second))),
+		"old":            second(Verify(secretOf(1), n.header, n.body, now.Add(TimestampTolerance+2*time.Second))),
+		"from tomorrow":  second(Verify(secretOf(1), n.header, n.body, now.Add(-TimestampTolerance-2*time.Second))),
 	} {
 		if err == nil {
 			t.Errorf("%s was accepted", name)
@@ -196,7 +196,7 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	s, o := newShop(t), newOrganizer(t)
 	var log bytes.Buffer
 	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
-		Endpoint{URL: o.URL, AllowPrivate: true, Personal: true, SecretFiles: []string{secretFile(t, 1)}})
+		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
 	must(t, w.Send(t.Context(), s.cause))
 	if n := o.last(t); !bytes.Contains(n.body, []byte(`"buyer":{"mail":"anna@example.org","name":"Anna"}`)) {
 		t.Errorf("the notification is %s", n.body)
@@ -208,7 +208,7 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte("buyer")) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
-	if _, err := New(Options{Config: Config{Endpoints: []Endpoint{{URL: o.URL, AllowPrivate: true, Personal: true, SecretFiles: []string{secretFile(t, 1)}}}}, Orders: s.book}); err == nil {
+	if _, err := New(Options{Config: Config{Endpoints: []Endpoint{{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}}}}, Orders: s.book}); err == nil {
 		t.Error("an endpoint with personal data was accepted without a key to decrypt them")
 	}
 }
@@ -308,7 +308,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 	} {
 		e := good
 		change(&e)
-		_, err := Config{Endpoints: []Endpoint{good, e}}.open()
+		_, err := Config{Endpoints: []Endpoint{good, e}}.loadEndpoints()
 		var failure *holdfast.Error
 		if !errors.As(err, &failure) || failure.Field != "endpoints[1]."+field {
 			t.Errorf("%s: %v", field, err)
@@ -317,12 +317,12 @@ func TestConfigErrorsNameField(t *testing.T) {
 	for _, file := range []string{"", "missing", weak} {
 		e := good
 		e.SecretFiles = []string{file}
-		if _, err := (Config{Endpoints: []Endpoint{e}}).open(); err == nil || strings.Contains(err.Error(), "aHVzaA") {
+		if _, err := (Config{Endpoints: []Endpoint{e}}).loadEndpoints(); err == nil || strings.Contains(err.Error(), "aHVzaA") {
 			t.Errorf("secret file %q: %v", file, err)
 		}
 	}
 	for _, url := range []string{"ftp://a", "https://user:pass@a", "https://", "://", "https://a/" + strings.Repeat("x", 3000)} {
-		if _, err := (Config{Endpoints: []Endpoint{{URL: url, SecretFiles: []string{secret}}}}).open(); err == nil {
+		if _, err := (Config{Endpoints: []Endpoint{{URL: url, SecretFiles: []string{secret}}}}).loadEndpoints(); err == nil {
 			t.Errorf("%.40s was accepted", url)
 		}
 	}
@@ -331,7 +331,7 @@ func TestConfigErrorsNameField(t *testing.T) {
 		"endpoints:\n- address: https://a.example\n": false} {
 		must(t, os.WriteFile(file, []byte(text), 0o600))
 		c, err := ReadConfig(file)
-		if (err == nil) != ok || ok && (c.Timeout != 3*time.Second || !c.Endpoints[0].Personal) {
+		if (err == nil) != ok || ok && (c.Timeout != 3*time.Second || !c.Endpoints[0].IncludePersonalData) {
 			t.Errorf("%q reads %+v, %v", text, c, err)
 		}
 	}

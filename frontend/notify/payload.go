@@ -11,13 +11,13 @@ const payloadVersion = 1
 
 // payload is the body of a notification. Amounts are in minor units of the order's currency.
 type payload struct {
-	Version int    `json:"version"`
-	ID      string `json:"id"`
-	Type    string `json:"type"` // order.paid, order.refunded, order.unpaid, order.cancelled, order.disputed
-	Data    data   `json:"data"`
+	Version int         `json:"version"`
+	ID      string      `json:"id"`
+	Type    string      `json:"type"` // order.paid, order.refunded, order.unpaid, order.cancelled, order.disputed
+	Data    dataPayload `json:"data"`
 }
 
-type data struct {
+type dataPayload struct {
 	Event eventPayload  `json:"event"`
 	Order orderPayload  `json:"order"`
 	Buyer *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.Personal is true
@@ -93,5 +93,5 @@ func newPayload(o ordersummary.Notification, s ordersummary.Summary) payload {
 		order.Seats = append(order.Seats, seatPayload{uint32(seat.Unit), seat.Label, seat.Live})
 	}
 	return payload{Version: payloadVersion, ID: messageID(o), Type: "order." + o.Reason.String(),
-		Data: data{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.Index}}
+		Data: dataPayload{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.LogIndex}}
 }

@@ -35,8 +35,8 @@ func signature(secret []byte, id, timestamp string, body []byte) []byte {
 	return mac.Sum(nil)
 }
 
-// Tolerance is the largest accepted difference between a notification's timestamp and the receiver's clock.
-const Tolerance = 5 * time.Minute
+// TimestampTolerance is the largest accepted difference between a notification's timestamp and the receiver's clock.
+const TimestampTolerance = 5 * time.Minute
 
 // Verify is for webhook receivers. It checks the timestamp, and the signature against the secret (whsec_…). It returns
 // the message id, for detecting duplicates.
@@ -47,7 +47,7 @@ func Verify(secret string, header http.Header, body []byte, now time.Time) (id s
 	}
 	id, timestamp := header.Get(headerID), header.Get(headerTimestamp)
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
-	if err != nil || now.Sub(time.Unix(seconds, 0)).Abs() > Tolerance {
+	if err != nil || now.Sub(time.Unix(seconds, 0)).Abs() > TimestampTolerance {
 		return "", errors.New("the timestamp is missing, or too far from the current time")
 	}
 	want := signature(key, id, timestamp, body)

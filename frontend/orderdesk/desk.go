@@ -19,13 +19,13 @@ import (
 // name or mail address.
 type Desk struct {
 	Event *client.Event
-	// Client sends the commands. Its identity is used for permission checks and in the audit log.
-	Client *client.Client
-	// Reader is the client that reads orders, and reads and writes buyers' personal data. Access to personal data (when
+	// StaffClient sends the commands. Its identity is used for permission checks and in the audit log.
+	StaffClient *client.Client
+	// DataClient is the client that reads orders, and reads and writes buyers' personal data. Access to personal data (when
 	// Vault is set) requires a certificate with the settlement or operator role. Reader does not act as the staff
 	// member, so the caller must check that person's permissions.
-	Reader *client.Client
-	Vault  *person.Vault // nil means names and addresses are not available
+	DataClient *client.Client
+	Vault      *person.Vault // nil means names and addresses are not available
 }
 
 func invalid(field, format string, args ...any) error {
@@ -37,8 +37,8 @@ var errNoVault = invalid("master-keys-file", "names, addresses and answers need 
 // Order reads an order with its buyer's personal data. An order of another event yields an error of kind
 // holdfast.NotFound.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
-	if o.Order, err = d.Reader.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
-		o.Person, _, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, id.Hold())
+	if o.Order, err = d.DataClient.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
+		o.Person, _, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, id.Hold())
 	}
 	return o, err
 }
@@ -61,15 +61,15 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	contact := d.Vault.ContactID(d.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.Contact != holdfast.ContactID{}
 	if hadAddress && contact != d.Vault.ContactID(d.Event.ID, o.Person.Mail) {
-		buyer.SerialMin = o.Serial + 1
+		buyer.TicketSerialMin = o.Serial + 1
 	}
 	firstContact := d.Event.Spec.PaymentRules.Enabled() && o.Contact == holdfast.ContactID{}
-	if o.Serial >= buyer.SerialMin && !firstContact {
+	if o.Serial >= buyer.TicketSerialMin && !firstContact {
 		contact = holdfast.ContactID{}
 	}
 	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {
-		if err := d.store(ctx, id, buyer); err != nil {
+		if err := d.storeBuyer(ctx, id, buyer); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 		}
 		return nil
 	}
-	return d.Client.MailOrder(ctx, d.Event.EventRef, id, contact)
+	return d.StaffClient.MailOrder(ctx, d.Event.EventRef, id, contact)
 }
 
 // Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.
@@ -92,7 +92,7 @@ func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.S
 	if err != nil {
 		return err
 	}
-	states, err := d.Reader.Seats(ctx, d.Event.EventRef)
+	states, err := d.DataClient.Seats(ctx, d.Event.EventRef)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.S
 			return invalid("to", "%s is %s; nothing was moved", d.Event.Layout.Label(unit), state)
 		}
 	}
-	if err := d.Client.ReseatOrder(ctx, q); err != nil {
+	if err := d.StaffClient.ReseatOrder(ctx, q); err != nil {
 		return err
 	}
 	if err := d.moveAnswers(ctx, &o, q); err != nil {
@@ -127,15 +127,15 @@ func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.ReseatR
 		return nil
 	}
 	o.Person.Answers, _ = person.NewAnswers(answers) // cannot fail: the total size is unchanged
-	return d.store(ctx, o.ID, o.Person)
+	return d.storeBuyer(ctx, o.ID, o.Person)
 }
 
-func (d Desk) store(ctx context.Context, id holdfast.OrderID, buyer person.Person) error {
+func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.Person) error {
 	blob, err := d.Vault.Encrypt(ctx, d.Event.ID, id.Hold(), buyer)
 	if err != nil {
 		return err
 	}
-	return d.Reader.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
+	return d.DataClient.PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
 // Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.

@@ -35,7 +35,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 	cluster, ctx := clienttest.New(t, clienttest.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
-	d = orderdesk.Desk{Event: &e, Client: c, Reader: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
+	d = orderdesk.Desk{Event: &e, StaffClient: c, DataClient: c, Vault: person.NewVault(person.RandomMasterKeys(), c)}
 	must(0, c.PutCodes(ctx, event, command.CodeTerms{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
@@ -83,7 +83,7 @@ func TestFind(t *testing.T) {
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
 
-	must(d.Client.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	must(d.StaffClient.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
 	// A desk for a different event must not find these orders, since it may belong to another organization.
 	d.Event = &other
@@ -102,7 +102,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 		}
 	}
 	// First change the address the way a buyer does on the order page.
-	must(d.Vault.ChangeMail(ctx, d.Client, d.Event.EventRef, orders[0], "jg@example.com"))
+	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
 
 	// Repeating the same correction must not use up the order's limited encryption keys.
 	for range 10 {
@@ -121,7 +121,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	d, _, withCheckout := newDesk(t)
-	ctx, c, spec := t.Context(), d.Client, withCheckout.Spec
+	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
 	spec.Name, spec.PaymentRules = "counter", command.PaymentRules{}
 	counter := must(c.ApplyEvent(ctx, spec)).EventRef
 	must(0, c.OpenSale(ctx, counter))
@@ -146,7 +146,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		send("", "a@example.org", 0)
 		send("Ann", "A@example.org", 0)
 		broken := d
-		broken.Client = closed
+		broken.StaffClient = closed
 		if broken.ChangeBuyer(ctx, id, "", "b@example.org") == nil {
 			t.Fatal("the mail was sent without a cluster")
 		}

@@ -51,7 +51,7 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 			yield(report.Order{}, err)
 			return
 		}
-		for o, err := range report.Orders(ctx, d.Reader, d.Vault, d.Event.EventRef) {
+		for o, err := range report.Orders(ctx, d.DataClient, d.Vault, d.Event.EventRef) {
 			if (err != nil || text == "" || q.matches(&o)) && !yield(o, err) {
 				return
 			}
@@ -70,10 +70,10 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 	if contact == (holdfast.ContactID{}) {
 		return false
 	}
-	for order, err := range d.Reader.OrdersOf(ctx, d.Event.EventRef, contact) {
+	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
 		o, known := report.Order{Order: order}, false
 		if err == nil {
-			o.Person, known, err = d.Vault.Lookup(ctx, d.Reader, d.Event.EventRef, o.ID.Hold())
+			o.Person, known, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !known { // skip orders whose personal data was erased
 			continue
@@ -87,13 +87,13 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 
 var (
 	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
-	orderID     = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
-	orderDigits = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
-	seatLabel   = strings.NewReplacer(", row ", "/", ", seat ", "/")
+	orderIDPattern        = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
+	partialOrderIDPattern = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
+	seatLabelToPath       = strings.NewReplacer(", row ", "/", ", seat ", "/")
 )
 
 func namedOrder(text string) (id holdfast.OrderID, ok bool) {
-	if match := orderID.FindStringSubmatch(text); match != nil {
+	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
 		_, err := hex.Decode(id[:], []byte(match[1]))
 		return id, err == nil
 	}
@@ -103,14 +103,14 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 
 // query holds each possible interpretation of a search text. Fields that do not apply are zero.
 type query struct {
-	text    string
-	words   []string // without case and accents; see fold
-	digits  string
-	seats   []holdfast.SeatIndex
-	buyer   holdfast.BuyerID
-	contact holdfast.ContactID
-	promo   holdfast.PromoCode
-	orders  map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
+	text           string
+	words          []string // without case and accents; see fold
+	partialOrderID string
+	seats          []holdfast.SeatIndex
+	buyer          holdfast.BuyerID
+	contact        holdfast.ContactID
+	promo          holdfast.PromoCode
+	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
 
 func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
@@ -120,11 +120,11 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	case len(text) > queryBytesMax:
 		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
 	}
-	q = query{text: text, words: strings.Fields(fold(text)), orders: map[holdfast.OrderID]bool{}}
-	if lower := strings.ToLower(text); orderDigits.MatchString(lower) {
-		q.digits = lower
+	q = query{text: text, words: strings.Fields(foldForSearch(text)), orders: map[holdfast.OrderID]bool{}}
+	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
+		q.partialOrderID = lower
 	}
-	q.seats, _ = d.Event.Layout.FindSeats(seatLabel.Replace(text))
+	q.seats, _ = d.Event.Layout.FindSeats(seatLabelToPath.Replace(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.contact, _ = holdfast.ParseContactID(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
@@ -134,24 +134,24 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	if err != nil {
 		code = command.AccessCodeOf(text)
 	}
-	for o, err := range d.Reader.OrdersWithCode(ctx, d.Event.EventRef, code) {
+	for o, err := range d.DataClient.OrdersWithCode(ctx, d.Event.EventRef, code) {
 		if err != nil {
 			return q, err
 		}
 		q.orders[o.ID] = true
 	}
 	// A permission error is not fatal: for roles that may not read payments, the search goes on without this lookup.
-	if err := d.findPaymentWork(ctx, &q); !errors.Is(err, holdfast.Denied) {
+	if err := d.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
 		return q, err
 	}
 	return q, nil
 }
 
-// findPaymentWork adds an order to q.orders if the search text identifies one of its payment attempts (such as
+// findByPaymentOrEffect adds an order to q.orders if the search text identifies one of its payment attempts (such as
 // pi_3Mt1abc), or one of its outbox tasks, for example a pending refund (such as eff_1).
-func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
+func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
-		for e, err := range d.Reader.Effects(ctx, d.Event.Shard) {
+		for e, err := range d.DataClient.Effects(ctx, d.Event.Shard) {
 			if err != nil || e.ID == id {
 				q.orders[e.Hold.Order()] = err == nil
 				return err
@@ -161,7 +161,7 @@ func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
 	if !strings.HasPrefix(q.text, "pi_") {
 		return nil
 	}
-	all, err := d.Reader.Payments(ctx, d.Event.EventRef)
+	all, err := d.DataClient.Payments(ctx, d.Event.EventRef)
 	for _, p := range all.Payments {
 		if p.Ref == q.text {
 			q.orders[p.Hold.Order()] = true
@@ -172,26 +172,26 @@ func (d Desk) findPaymentWork(ctx context.Context, q *query) error {
 
 func (q *query) matches(o *report.Order) bool {
 	switch {
-	case q.orders[o.ID], o.Payment == q.text, same(q.buyer, o.Buyer), same(q.contact, o.Contact), same(q.promo, o.Promo),
-		q.digits != "" && strings.Contains(o.ID.String(), q.digits),
+	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.contact, o.Contact), equalNonZero(q.promo, o.Promo),
+		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.ManualRefunds, func(r client.ManualRefund) bool { return r.Reference == q.text }):
 		return true
 	}
-	buyer := fold(o.Person.Name + " " + o.Person.Mail)
+	buyer := foldForSearch(o.Person.Name + " " + o.Person.Mail)
 	return len(q.words) > 0 && !slices.ContainsFunc(q.words,
 		func(word string) bool { return !strings.Contains(buyer, word) })
 }
 
-// same reports whether two ids are equal and not zero.
-func same[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
+// equalNonZero reports whether two ids are equal and not zero.
+func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
 // plainLetters maps the letters that Unicode normalization cannot simplify to ASCII. It also turns commas into spaces,
 // so that "Doe, Jo" matches "Jo Doe".
 var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
 
-// fold lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".
-func fold(text string) string {
+// foldForSearch lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".
+func foldForSearch(text string) string {
 	return plainLetters.Replace(strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Mn, r) {
 			return -1

@@ -27,9 +27,9 @@ type Summary struct {
 	Title     string // display title
 	// Spec and Version describe the event. Spec is read only.
 	Spec           *command.EventSpec
-	Version        uint32
+	EventVersion   uint32
 	Order          holdfast.OrderID
-	Serial         uint16 // incremented each time the tickets are reissued
+	TicketSerial   uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
 	PaidExternally bool // paid outside the payment provider, for example by invoice
@@ -39,7 +39,7 @@ type Summary struct {
 	Total          holdfast.Money
 	// The amounts charged, being refunded, and already refunded.
 	Captured, RefundPending, Refunded holdfast.Money
-	Index                             uint64 // shard log index at which the order was read
+	LogIndex                          uint64 // shard log index at which the order was read
 }
 
 // Seat is one seat of an order.
@@ -95,13 +95,13 @@ type OrderReader struct {
 
 // cachedEvent is an event with the time at which it was read.
 type cachedEvent struct {
-	event client.Event
-	at    time.Time
+	event  client.Event
+	readAt time.Time
 }
 
 const (
-	eventsMax  = 64          // cache size; the oldest entry is evicted first
-	eventFresh = time.Minute // how long a cached event is used
+	eventsMax     = 64          // cache size; the oldest entry is evicted first
+	eventCacheTTL = time.Minute // how long a cached event is used
 )
 
 // NewOrderReader returns a reader with an empty cache.
@@ -123,7 +123,7 @@ func (b *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdf
 		return Summary{}, err
 	}
 	s := New(order, event.Spec, event.Layout)
-	s.Version = event.Version
+	s.EventVersion = event.Version
 	return s, nil
 }
 
@@ -154,7 +154,7 @@ func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool)
 	b.mu.Lock()
 	known, ok := b.events[ref]
 	b.mu.Unlock()
-	if ok && !anew && now.Sub(known.at) < eventFresh {
+	if ok && !anew && now.Sub(known.readAt) < eventCacheTTL {
 		return known.event, nil
 	}
 	event, err := b.client.Event(ctx, ref)
@@ -164,7 +164,7 @@ func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, ok := b.events[ref]; !ok && len(b.events) >= eventsMax {
-		byAge := func(x, y client.EventRef) int { return b.events[x].at.Compare(b.events[y].at) }
+		byAge := func(x, y client.EventRef) int { return b.events[x].readAt.Compare(b.events[y].readAt) }
 		delete(b.events, slices.MinFunc(slices.Collect(maps.Keys(b.events)), byAge))
 	}
 	b.events[ref] = cachedEvent{event, now}
@@ -177,8 +177,8 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
-		Order: o.ID, Serial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
-		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), Index: o.LogPosition.Index}
+		Order: o.ID, TicketSerial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
+		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), LogIndex: o.LogPosition.Index}
 	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
 	for i, unit := range o.Seats {
 		seat := Seat{Unit: unit, Extra: layout.IsExtra(unit), Live: !slices.Contains(o.Refunded, unit)}

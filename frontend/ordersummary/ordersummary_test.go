@@ -51,7 +51,7 @@ func TestSummary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() || s.Order != order || s.Index == 0 || s.SoldAt.IsZero() ||
+	if s.Title != "Spring Concert" || s.EventName != "concert" || s.State != holdfast.OrderPaid || !s.TicketsValid() || s.Order != order || s.LogIndex == 0 || s.SoldAt.IsZero() ||
 		s.Total.AmountMinor != 10_000 || len(s.LineItems) != 2 || s.LineItems[1].Kind != holdfast.LineItemFee || s.LineItems[1].Amount.AmountMinor != 100 {
 		t.Errorf("the summary is %+v", s)
 	}

@@ -33,7 +33,7 @@ const (
 )
 
 // Format implements fmt.Formatter. It prints a placeholder instead of the answers.
-func (Answers) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, hidden) }
+func (Answers) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, redacted) }
 
 // CleanAnswer normalizes the whitespace of an answer. It returns false unless the result is one printable line of at
 // most 200 bytes.

@@ -18,7 +18,7 @@ import (
 func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.EventRef, mail string) (found []holdfast.HoldID, err error) {
 	want := v.ContactID(event.ID, mail)
 	if want == (holdfast.ContactID{}) {
-		return nil, refuse("mail", "not an email address")
+		return nil, invalidField("mail", "not an email address")
 	}
 	others := map[holdfast.HoldID]bool{} // orders with a ContactID, which need not be decrypted
 	for o, err := range c.Orders(ctx, event) {
@@ -47,7 +47,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 		if err != nil {
 			return nil, err
 		}
-		if ok && normalMail(p.Mail) == normalMail(mail) {
+		if ok && normalizeMail(p.Mail) == normalizeMail(mail) {
 			found = append(found, hold)
 		}
 	}
@@ -125,8 +125,8 @@ func withoutPayments(ctx context.Context, c *client.Client, event client.EventRe
 }
 
 const (
-	sweepEvery = 10 * time.Minute
-	sweepMax   = 1000 // holds checked per event in one sweep
+	sweepEvery       = 10 * time.Minute
+	holdsPerSweepMax = 1000 // holds checked per event in one sweep
 )
 
 // Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
@@ -156,7 +156,7 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 	}
 	var failures []error
 	for _, event := range events {
-		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, sweepMax)
+		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		if err == nil && len(abandoned) > 0 {
 			_, err = s.Client.ErasePersons(ctx, abandoned)
 			erased += len(abandoned)

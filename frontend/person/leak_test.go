@@ -235,7 +235,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
 	outbox, err := mail.NewSMTP(mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"})
 	must(t, err)
-	for _, box := range []mail.Sender{outbox, mail.Log{Logger: log}} {
+	for _, box := range []mail.Sender{outbox, mail.LogSender{Logger: log}} {
 		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: w.client, Vault: vault, Sender: box, Logger: log,
 			OrderLink: func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" }})
 		must(t, err)

@@ -24,9 +24,9 @@ type MasterKeys struct {
 
 // derivedKeys holds one master key for each secret in the key file. The newest encrypts new data, and all can decrypt.
 type derivedKeys struct {
-	from    *secretfile.Set
-	keys    []masterKey
-	contact []byte // key for hashing mail addresses into ContactIDs; derived from the oldest secret
+	from       *secretfile.Set
+	keys       []masterKey
+	contactKey []byte // key for hashing mail addresses into ContactIDs; derived from the oldest secret
 }
 
 type masterKey struct {
@@ -68,7 +68,7 @@ func (m *MasterKeys) current() *derivedKeys {
 // derive computes the keys from the secrets. Do not change its three "holdfast ... v1" labels: personal data would
 // become unreadable, and orders could not be found by email address.
 func derive(set *secretfile.Set) *derivedKeys {
-	d := &derivedKeys{from: set, contact: deriveKey(set.Secrets[0], "holdfast contact v1")}
+	d := &derivedKeys{from: set, contactKey: deriveKey(set.Secrets[0], "holdfast contact v1")}
 	for _, secret := range set.Secrets {
 		sum := sha256.Sum256(append([]byte("holdfast master key id v1"), secret[:]...))
 		aead, err := newGCM(deriveKey(secret, "holdfast person wrap v1"))
@@ -89,8 +89,8 @@ func deriveKey(secret secretfile.Secret, info string) []byte {
 	return key
 }
 
-// encrypting returns the master key that encrypts new data.
-func (d *derivedKeys) encrypting() *masterKey { return &d.keys[d.from.ActiveIndex(time.Now())] }
+// encryptionKey returns the master key that encrypts new data.
+func (d *derivedKeys) encryptionKey() *masterKey { return &d.keys[d.from.ActiveIndex(time.Now())] }
 
 func newGCM(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)

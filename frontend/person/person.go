@@ -31,19 +31,19 @@ type Person struct {
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
-	// SerialMin is the serial that the order gets from the latest correction of Mail. While the order's serial is
+	// TicketSerialMin is the serial that the order gets from the latest correction of Mail. While the order's serial is
 	// lower, the links that went to the previous address are not revoked yet.
-	SerialMin uint16
+	TicketSerialMin uint16
 }
 
-// hidden is printed instead of personal data.
-const hidden = "(person)"
+// redacted is printed instead of personal data.
+const redacted = "(person)"
 
 // Format implements fmt.Formatter. It prints a placeholder instead of the personal data.
-func (p Person) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, hidden) }
+func (p Person) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, redacted) }
 
 // LogValue implements slog.LogValuer. It logs a placeholder instead of the personal data.
-func (p Person) LogValue() slog.Value { return slog.StringValue(hidden) }
+func (p Person) LogValue() slog.Value { return slog.StringValue(redacted) }
 
 // MarshalJSON returns an error, so that personal data is not written by accident. Code that does need to output the
 // data must encode the individual fields.
@@ -53,16 +53,16 @@ func (p Person) MarshalJSON() ([]byte, error) {
 
 // Size limits of a Person's fields, chosen so that the encrypted record always fits in holdfast.PersonBytesMax.
 const (
-	mailBytesMax = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
-	nameBytesMax = 200
-	tagBytesMax  = 35 // room for a language tag (RFC 5646, 4.4.1)
+	mailBytesMax     = 254 // longest valid address (RFC 5321, 4.5.3.1.3)
+	nameBytesMax     = 200
+	languageBytesMax = 35 // room for a language tag (RFC 5646, 4.4.1)
 )
 
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
 // its value.
 func Clean(p Person) (Person, error) {
 	if p.Mail = cleanMail(p.Mail); !plausibleMail(p.Mail) {
-		return Person{}, refuse("mail", "not an email address, or longer than %d bytes", mailBytesMax)
+		return Person{}, invalidField("mail", "not an email address, or longer than %d bytes", mailBytesMax)
 	}
 	return cleanWithoutMail(p)
 }
@@ -70,10 +70,10 @@ func Clean(p Person) (Person, error) {
 func cleanWithoutMail(p Person) (Person, error) {
 	p.Name = strings.TrimSpace(strings.Map(plainSpace, p.Name))
 	switch {
-	case len(p.Language) > tagBytesMax || !printable(p.Language):
-		return Person{}, refuse("language", "not the tag of a language")
+	case len(p.Language) > languageBytesMax || !printable(p.Language):
+		return Person{}, invalidField("language", "not the tag of a language")
 	case !plausibleName(p.Name):
-		return Person{}, refuse("name", "longer than %d bytes, or has characters that cannot be printed", nameBytesMax)
+		return Person{}, invalidField("name", "longer than %d bytes, or has characters that cannot be printed", nameBytesMax)
 	}
 	return p, nil
 }
@@ -121,10 +121,10 @@ func printable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// normalMail normalizes an address for comparison.
-func normalMail(mail string) string { return strings.ToLower(cleanMail(mail)) }
+// normalizeMail normalizes an address for comparison.
+func normalizeMail(mail string) string { return strings.ToLower(cleanMail(mail)) }
 
-func refuse(field, format string, args ...any) error {
+func invalidField(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "person", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
@@ -132,8 +132,8 @@ func refuse(field, format string, args ...any) error {
 // by a uint16 length. Zero padding to a multiple of padBytes hides the length of the address. Language and answers were
 // added to the format later, so older builds cannot read a record that contains them.
 const (
-	plainVersion = 1
-	padBytes     = 128
+	plaintextVersion = 1
+	padBytes         = 128
 	// SerialMin is appended to the language as a private-use subtag, so that older builds can still read the record
 	// after a rollback.
 	serialSubtag      = "-x-s"
@@ -141,10 +141,10 @@ const (
 )
 
 func (p Person) pack() []byte {
-	if p.SerialMin != 0 {
-		p.Language += serialSubtag + strconv.Itoa(int(p.SerialMin))
+	if p.TicketSerialMin != 0 {
+		p.Language += serialSubtag + strconv.Itoa(int(p.TicketSerialMin))
 	}
-	b := []byte{plainVersion}
+	b := []byte{plaintextVersion}
 	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
 		b = append(binary.LittleEndian.AppendUint16(b, uint16(len(text))), text...)
 	}
@@ -153,7 +153,7 @@ func (p Person) pack() []byte {
 
 func unpack(b []byte) (p Person, err error) {
 	broken := errors.New("the decrypted data is not a person")
-	if len(b) == 0 || b[0] != plainVersion {
+	if len(b) == 0 || b[0] != plaintextVersion {
 		return Person{}, broken
 	}
 	b = b[1:]
@@ -175,7 +175,7 @@ func unpack(b []byte) (p Person, err error) {
 	}
 	language, serial, _ := strings.Cut(p.Language, serialSubtag)
 	if n, err := strconv.ParseUint(serial, 10, 16); err == nil {
-		p.Language, p.SerialMin = language, uint16(n)
+		p.Language, p.TicketSerialMin = language, uint16(n)
 	}
 	return p, nil
 }

@@ -35,7 +35,7 @@ func NewVault(masterKeys *MasterKeys, keys KeyStore) *Vault {
 const (
 	blobVersion   = 1
 	nonceBytes    = 12
-	tagBytes      = 16
+	authTagBytes  = 16
 	blobHeadBytes = 1 + holdfast.PersonSaltBytes + nonceBytes
 	dataKeyBytes  = 32
 )
@@ -43,8 +43,8 @@ const (
 // Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
-	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+tagBytesMax+serialSubtagBytes+answersBytesMax+padBytes-1)/padBytes*padBytes + tagBytes))
-	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + tagBytes))
+	_ = uint(holdfast.PersonBytesMax - (blobHeadBytes + (1+8+mailBytesMax+nameBytesMax+languageBytesMax+serialSubtagBytes+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
+	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
 // Encrypt encrypts a person with a new data key and stores the key on a majority of the nodes. It returns the
@@ -80,7 +80,7 @@ func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 
 // Decrypt decrypts a person. The error wraps holdfast.ErrErased if the personal data was erased.
 func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte) (Person, error) {
-	wanted, err := keyOf(hold, blob)
+	wanted, err := keyRefOf(hold, blob)
 	if err != nil {
 		return Person{}, err
 	}
@@ -100,7 +100,7 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 		if len(blob) == 0 {
 			continue
 		}
-		key, err := keyOf(page.Orders[i].ID.Hold(), blob)
+		key, err := keyRefOf(page.Orders[i].ID.Hold(), blob)
 		if err != nil {
 			return nil, err
 		}
@@ -115,9 +115,9 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 	return persons, err
 }
 
-// keyOf returns the hold id and the salt (read from blob) with which blob's data key can be looked up.
-func keyOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
-	if len(blob) < blobHeadBytes+tagBytes || blob[0] != blobVersion {
+// keyRefOf returns the hold id and the salt (read from blob) with which blob's data key can be looked up.
+func keyRefOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
+	if len(blob) < blobHeadBytes+authTagBytes || blob[0] != blobVersion {
 		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")
 	}
 	return holdfast.PersonKey{Hold: hold, Salt: [holdfast.PersonSaltBytes]byte(blob[1:])}, nil
@@ -153,15 +153,15 @@ func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []b
 	return p, nil
 }
 
-// Ciphertexts reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
+// CiphertextReader reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
 // data. *client.Client implements this interface.
-type Ciphertexts interface {
+type CiphertextReader interface {
 	Person(ctx context.Context, event client.EventRef, hold holdfast.HoldID) (blob []byte, err error)
 }
 
 // Lookup reads and decrypts the buyer of a hold or an order. found is false if the buyer gave no address, or it was
 // erased.
-func (v *Vault) Lookup(ctx context.Context, from Ciphertexts, event client.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
+func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event client.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
 	blob, err := from.Person(ctx, event, hold)
 	if err != nil || len(blob) == 0 {
 		return Person{}, false, err
@@ -195,10 +195,10 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 // ContactID returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
 // events, so that a buyer cannot be tracked across them. It is zero for an invalid address.
 func (v *Vault) ContactID(event holdfast.EventID, mail string) (contact holdfast.ContactID) {
-	if mail = normalMail(mail); !plausibleMail(mail) {
+	if mail = normalizeMail(mail); !plausibleMail(mail) {
 		return contact
 	}
-	mac := hmac.New(sha256.New, v.masterKeys.current().contact)
+	mac := hmac.New(sha256.New, v.masterKeys.current().contactKey)
 	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(event)))
 	mac.Write([]byte(mail))
 	copy(contact[:], mac.Sum(nil))
@@ -214,7 +214,7 @@ func associatedData(purpose string, k *holdfast.PersonKey) []byte {
 
 // wrap encrypts a data key into k.Wrapped: master key id [4] | nonce [12] | ciphertext and tag [48].
 func (m *MasterKeys) wrap(k *holdfast.PersonKey, key []byte) {
-	master := m.current().encrypting()
+	master := m.current().encryptionKey()
 	out := append(k.Wrapped[:0], master.id[:]...)
 	out = out[:4+nonceBytes]
 	rand.Read(out[4:])

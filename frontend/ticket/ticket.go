@@ -37,10 +37,10 @@ type Ticket struct {
 // Integers are little-endian. The version determines the signature algorithm, so that a forger cannot choose another.
 // Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
 const (
-	prefix  = "HFT"
-	version = 1
-	// domain is prepended to the signed data. Changing it would invalidate all tickets.
-	domain = "holdfast ticket v1\x00"
+	codePrefix    = "HFT"
+	versionTicket = 1
+	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
+	signingDomain = "holdfast ticket v1\x00"
 
 	// versionVoucher marks the code of an extra, such as parking. The format is the same, but the different version
 	// keeps older scanners from accepting it as a ticket.
@@ -84,7 +84,7 @@ func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket si
 
 // Code returns the code of a ticket. The same ticket always has the same code.
 func (s *Signer) Code(t Ticket) string {
-	b := append(make([]byte, 0, codeBytes), version)
+	b := append(make([]byte, 0, codeBytes), versionTicket)
 	if t.Extra {
 		b[0] = versionVoucher
 	}
@@ -93,8 +93,8 @@ func (s *Signer) Code(t Ticket) string {
 	b = append(b, t.Order[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Seat))
 	b = binary.LittleEndian.AppendUint16(b, t.Serial)
-	b = append(b, ed25519.Sign(s.key, append([]byte(domain), b...))...)
-	return prefix + encoding.EncodeToString(b)
+	b = append(b, ed25519.Sign(s.key, append([]byte(signingDomain), b...))...)
+	return codePrefix + encoding.EncodeToString(b)
 }
 
 // SeatCode is a seat with its code.
@@ -115,7 +115,7 @@ func (s *Signer) Codes(o ordersummary.Summary) ([]SeatCode, error) {
 	var all []SeatCode
 	for _, seat := range o.Seats {
 		if seat.Live {
-			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit, Serial: o.Serial}
+			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit, Serial: o.TicketSerial}
 			all = append(all, SeatCode{Ticket: t, Label: seat.Label, Code: s.Code(t)})
 		}
 	}
@@ -144,7 +144,7 @@ func NewVerifier(keys ...ed25519.PublicKey) (*Verifier, error) {
 
 // Reasons why a code is refused.
 var (
-	ErrNoTicket   = errors.New("this is not a ticket")
+	ErrNotATicket = errors.New("this is not a ticket")
 	ErrUnknownKey = errors.New("the ticket is from another shop, or was signed with a newer key than this scanner has")
 	ErrForged     = errors.New("the ticket is forged")
 	// ErrVoucher means that the code is valid but is for an add-on, such as parking. It is returned with the decoded
@@ -163,7 +163,7 @@ func (d *Verifier) Verify(code string) (Ticket, error) {
 		return Ticket{}, ErrUnknownKey
 	}
 	body, signature := b[:bodyBytes], b[bodyBytes:]
-	if !ed25519.Verify(key, append([]byte(domain), body...), signature) {
+	if !ed25519.Verify(key, append([]byte(signingDomain), body...), signature) {
 		return Ticket{}, ErrForged
 	}
 	at := 1 + keyIDBytes
@@ -175,14 +175,14 @@ func (d *Verifier) Verify(code string) (Ticket, error) {
 }
 
 func decode(code string) ([]byte, error) {
-	rest, ok := strings.CutPrefix(strings.ToUpper(strings.TrimSpace(code)), prefix)
+	rest, ok := strings.CutPrefix(strings.ToUpper(strings.TrimSpace(code)), codePrefix)
 	if !ok || len(rest) != encoding.EncodedLen(codeBytes) {
-		return nil, ErrNoTicket
+		return nil, ErrNotATicket
 	}
 	b, err := encoding.DecodeString(rest)
 	// Encoding b again and comparing rejects non-canonical spellings, so that each ticket has exactly one code.
-	if err != nil || len(b) != codeBytes || b[0] != version && b[0] != versionVoucher || encoding.EncodeToString(b) != rest {
-		return nil, ErrNoTicket
+	if err != nil || len(b) != codeBytes || b[0] != versionTicket && b[0] != versionVoucher || encoding.EncodeToString(b) != rest {
+		return nil, ErrNotATicket
 	}
 	return b, nil
 }

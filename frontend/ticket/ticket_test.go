@@ -89,7 +89,7 @@ func TestVerifyRefusesForgedCodes(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"", "HFT", code[:len(code)-1], code + "A", code[3:], "ZZZ" + code[3:], strings.Repeat("A", 155), "https://example.org"} {
-		if _, err := d.Verify(text); !errors.Is(err, ticket.ErrNoTicket) {
+		if _, err := d.Verify(text); !errors.Is(err, ticket.ErrNotATicket) {
 			t.Errorf("%.20q gave %v", text, err)
 		}
 	}

@@ -37,10 +37,10 @@ type Server struct {
 	tls     *tls.Config
 	running sync.WaitGroup
 
-	mu    sync.Mutex
-	mails []Mail
-	verb  map[string]string // replies set by SetReply, keyed by SMTP command
-	stuck chan struct{}     // if not nil, new connections get no response until this channel is closed
+	mu      sync.Mutex
+	mails   []Mail
+	replies map[string]string // replies set by SetReply, keyed by SMTP command
+	stall   chan struct{}     // if not nil, new connections get no response until this channel is closed
 }
 
 // Mail is one accepted email.
@@ -69,8 +69,8 @@ func New(tb testing.TB) *Server {
 		tb.Fatal(err)
 	}
 	address := listener.Addr().(*net.TCPAddr)
-	s := &Server{Host: address.IP.String(), Port: address.Port, verb: map[string]string{}}
-	s.certify(tb)
+	s := &Server{Host: address.IP.String(), Port: address.Port, replies: map[string]string{}}
+	s.createCertificate(tb)
 	ctx, cancel := context.WithCancel(context.Background())
 	s.running.Go(func() { s.accept(ctx, listener) })
 	tb.Cleanup(func() { cancel(); s.running.Wait() })
@@ -89,7 +89,7 @@ func (s *Server) Mails() []Mail {
 func (s *Server) SetReply(verb, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.verb[verb] = line
+	s.replies[verb] = line
 }
 
 // Stall makes the server accept connections without responding, until resume is called.
@@ -97,11 +97,11 @@ func (s *Server) Stall() (resume func()) {
 	stuck := make(chan struct{})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stuck = stuck
+	s.stall = stuck
 	return sync.OnceFunc(func() { close(stuck) })
 }
 
-func (s *Server) certify(tb testing.TB) {
+func (s *Server) createCertificate(tb testing.TB) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		tb.Fatal(err)
@@ -129,7 +129,7 @@ func (s *Server) accept(ctx context.Context, listener net.Listener) {
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
 		s.mu.Lock()
-		stuck := s.stuck
+		stuck := s.stall
 		s.mu.Unlock()
 		s.running.Go(func() {
 			defer conn.Close()
@@ -163,7 +163,7 @@ func (s *session) serve() {
 		verb, rest, _ := strings.Cut(line, " ")
 		verb = strings.ToUpper(verb)
 		s.server.mu.Lock()
-		instead := s.server.verb[verb]
+		instead := s.server.replies[verb]
 		s.server.mu.Unlock()
 		if instead != "" {
 			s.reply(instead)
@@ -210,7 +210,7 @@ func (s *session) execute(verb, rest string) bool {
 		s.mail.To = append(s.mail.To, address(rest))
 		s.reply("250 2.1.5 fine")
 	case "DATA":
-		return s.take()
+		return s.receiveData()
 	case "QUIT":
 		s.reply("221 2.0.0 bye")
 		return false
@@ -222,14 +222,14 @@ func (s *session) execute(verb, rest string) bool {
 	return true
 }
 
-func (s *session) take() bool {
+func (s *session) receiveData() bool {
 	s.reply("354 go on")
 	raw, err := s.text.ReadDotBytes()
 	if err != nil {
 		return false
 	}
 	s.server.mu.Lock()
-	instead := s.server.verb["."]
+	instead := s.server.replies["."]
 	if instead == "" {
 		m := s.mail
 		m.Raw = raw

@@ -348,7 +348,7 @@ opens, and mail problems to the event's contact.`,
 			}
 			var sender mail.Sender
 			if mailConfig != "" {
-				if sender, err = mail.Open(mail.BySMTP, mailConfig, nil); err != nil {
+				if sender, err = mail.Open(mail.ModeSMTP, mailConfig, nil); err != nil {
 					return err
 				}
 			}

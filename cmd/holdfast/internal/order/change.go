@@ -43,7 +43,7 @@ input replaces the buyer's: buyers mistype theirs. "payments effects --kind rece
 		if *mail {
 			err = r.changeBuyer([]string{"mail"})
 		} else {
-			err = r.Client.MailOrder(c.Context(), r.Event.EventRef, r.id, holdfast.ContactID{})
+			err = r.StaffClient.MailOrder(c.Context(), r.Event.EventRef, r.id, holdfast.ContactID{})
 		}
 		if err == nil {
 			a.Progress("The mail is sent within a few seconds.")
@@ -105,7 +105,7 @@ func (r *orderRun) findSeatsInOrder(names []string) ([]holdfast.SeatIndex, error
 	if len(names) == 0 {
 		return nil, nil
 	}
-	o, err := r.Client.GetOrder(r.cmd.Context(), r.Event.EventRef, r.id)
+	o, err := r.StaffClient.GetOrder(r.cmd.Context(), r.Event.EventRef, r.id)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 		}
 		if q.Seats, err = r.findSeatsInOrder(seats); err == nil {
 			slices.Sort(q.Seats)
-			_, err = r.Client.Refund(c.Context(), q)
+			_, err = r.StaffClient.Refund(c.Context(), q)
 		}
 		return r.printChanged(err)
 	})

@@ -242,7 +242,7 @@ tickets.`,
 			if err != nil {
 				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
 			}
-			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.Serial),
+			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketSerial),
 				Tickets: []ticketOutput{}}
 			for _, t := range codes {
 				out.Tickets = append(out.Tickets, ticketOutput{Seat: t.Label, Code: t.Code})

@@ -65,7 +65,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		if err != nil {
 			return err
 		}
-		r.Client, r.Reader, r.Event, a.Layout = cluster, cluster, &e, e.Layout
+		r.StaffClient, r.DataClient, r.Event, a.Layout = cluster, cluster, &e, e.Layout
 		if r.session, err = a.Session(); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 			if err != nil {
 				return err
 			}
-			r.Vault = person.NewVault(masters, r.Client)
+			r.Vault = person.NewVault(masters, r.StaffClient)
 		}
 		return run(r, args)
 	}
@@ -130,7 +130,7 @@ func (a *app) orderShow() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		o, err := r.Client.GetOrder(c.Context(), r.Event.EventRef, r.id)
+		o, err := r.StaffClient.GetOrder(c.Context(), r.Event.EventRef, r.id)
 		if err != nil {
 			return err
 		}
