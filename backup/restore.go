@@ -59,13 +59,13 @@ const directoryReplayMargin = 2 * time.Second
 // The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
 // until payments have been reconciled: see node.Restore.
 func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personal age.Identity, cfg node.Config) error {
-	out := node.Restored{Cluster: m.Cluster}
+	out := node.BackupContent{Cluster: m.Cluster}
 	var err error
-	if out.Erased, err = readErased(ctx, from); err != nil {
+	if out.ErasedHolds, err = readErased(ctx, from); err != nil {
 		return err
 	}
 	if personal != nil {
-		if out.Keys, err = readKeys(ctx, from, m.Name, personal); err != nil {
+		if out.PersonKeys, err = readKeys(ctx, from, m.Name, personal); err != nil {
 			return err
 		}
 	}

@@ -388,6 +388,6 @@ func ExampleClient_ReportLatency() {
 		log.Fatal(err)
 	}
 	known := cluster.Latency(event)
-	fmt.Println(known.Hold, known.OrdersPerSecondMax)
+	fmt.Println(known.HoldLatency, known.OrdersPerSecondMax)
 	// Output: 18ms 20
 }

@@ -30,7 +30,7 @@ func (s upgrading) SendMsg(m any) error {
 func (s upgrading) RecvMsg(m any) (err error) {
 	if err = s.ClientStream.RecvMsg(m); err == nil {
 		answer := m.(*api.BatchResult)
-		answer.Results, err = upgrade.Refuse(answer.Results, <-s.withheld)
+		answer.Results, err = upgrade.MarkUpgradePending(answer.Results, <-s.withheld)
 	}
 	return err
 }

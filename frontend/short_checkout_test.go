@@ -87,10 +87,10 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 1)
 	until(t, "the visitor is admitted", func() bool { return b.poll(s).State == "admitted" })
 	h := b.hold(s, bestSeats(2))
-	until(t, "the hold is reported", func() bool { r := g.cluster.Latency(g.event); return r.Holds == 1 && r.Hold > 0 })
+	until(t, "the hold is reported", func() bool { r := g.cluster.Latency(g.event); return r.HoldCount == 1 && r.HoldLatency > 0 })
 	b.checkout(s, h, annsDetails)
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)
-		return r.Checkouts == 1 && r.Checkout > 0 && math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
+		return r.CheckoutCount == 1 && r.CheckoutLatency > 0 && math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
 	})
 }

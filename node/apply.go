@@ -32,7 +32,7 @@ type machine interface {
 
 	changes() []fsm.Change // changes made by the last Apply
 	stateView() stateView
-	dedupUsage() usage
+	dedupUsage() tableUsage
 }
 
 // stateView is a consistent read-only view of a machine at one index.
@@ -51,8 +51,8 @@ type machineKind struct {
 	accepts func(command.Kind) bool
 }
 
-// eventMachineKind returns the machineKind for shards that store events and sell their tickets.
-func eventMachineKind(shard holdfast.ShardID) machineKind {
+// salesMachineKind returns the machineKind for shards that store events and sell their tickets.
+func salesMachineKind(shard holdfast.ShardID) machineKind {
 	cfg := fsm.Config{Shard: shard}
 	return machineKind{
 		newMachine: func() machine { return salesMachine{fsm.New(cfg)} },
@@ -81,9 +81,9 @@ type salesMachine struct{ *fsm.Machine }
 
 func (m salesMachine) changes() []fsm.Change { return m.Changes() }
 func (m salesMachine) stateView() stateView  { return m.StateView() }
-func (m salesMachine) dedupUsage() usage {
+func (m salesMachine) dedupUsage() tableUsage {
 	s := m.Stats()
-	return usage{s.DedupEntries, s.DedupEntriesMax}
+	return tableUsage{s.DedupEntries, s.DedupEntriesMax}
 }
 
 type directoryMachine struct{ *directory.Machine }
@@ -91,25 +91,25 @@ type directoryMachine struct{ *directory.Machine }
 func (m directoryMachine) changes() []fsm.Change  { return nil }
 func (m directoryMachine) stateView() stateView   { return m.StateView() }
 func (m directoryMachine) NextScheduledMs() int64 { return 0 }
-func (m directoryMachine) dedupUsage() usage      { return usage{} }
+func (m directoryMachine) dedupUsage() tableUsage { return tableUsage{} }
 
 // applier implements raft.FSM: it applies committed log entries to this node's replica of a shard. Only the Raft
 // library's apply goroutine modifies it.
 type applier struct {
-	shard       holdfast.ShardID
-	kind        machineKind
-	log         *slog.Logger
-	proposer    *proposer
-	tally       *tally.Shard
-	archive     *archive.Archive
-	snapshots   raft.SnapshotStore
-	feed        *changeFeed
-	stateHashes stateHashes
-	schedule    snapshotSchedule
-	onApplied   func()             // called after each batch of entries; must not block
-	throttled   func() bool        // reports whether the writing of snapshots may be rate-limited
-	onHalt      func(*haltCause)   // called once, on Raft's apply goroutine, if the shard halts
-	onRestore   func(index uint64) // called after a snapshot from the leader was installed
+	shard               holdfast.ShardID
+	machineKind         machineKind
+	log                 *slog.Logger
+	proposer            *proposer
+	tally               *tally.Shard
+	archive             *archive.Archive
+	snapshotStore       raft.SnapshotStore
+	feed                *changeFeed
+	stateHashes         stateHashes
+	snapshotSchedule    snapshotSchedule
+	onApplied           func()             // called after each batch of entries; must not block
+	shouldThrottle      func() bool        // reports whether the writing of snapshots may be rate-limited
+	onHalt              func(*haltCause)   // called once, on Raft's apply goroutine, if the shard halts
+	onSnapshotInstalled func(index uint64) // called after a snapshot from the leader was installed
 
 	// mu guards machine and term. It is released after each entry, so that readers need not wait for a whole batch.
 	mu      sync.RWMutex
@@ -118,12 +118,12 @@ type applier struct {
 
 	progress applyProgress // signals each change of the machine's index
 
-	halted atomic.Pointer[holdfast.Error] // why the shard was halted; nil while it is running
-	// opened is set once Raft has started. Until then, Restore calls neither onHalt nor onRestore.
-	opened atomic.Bool
+	haltErr atomic.Pointer[holdfast.Error] // why the shard was halted; nil while it is running
+	// raftStarted is set once Raft has started. Until then, Restore calls neither onHalt nor onRestore.
+	raftStarted atomic.Bool
 
-	output    command.Output // used by the applying goroutine only
-	noResults []any          // ApplyBatch returns this slice of nils; the real results go through answerEntry
+	output       command.Output // used by the applying goroutine only
+	nilResponses []any          // ApplyBatch returns this slice of nils; the real results go through answerEntry
 }
 
 var _ raft.BatchingFSM = (*applier)(nil)
@@ -137,7 +137,7 @@ func (r *applier) ApplyBatch(logs []*raft.Log) []any {
 	for _, l := range logs {
 		switch {
 		case l.Type != raft.LogCommand:
-		case r.halted.Load() == nil:
+		case r.haltErr.Load() == nil:
 			r.apply(l)
 		default:
 			if e := r.proposer.takeInFlight(l.Data); e != nil {
@@ -147,16 +147,16 @@ func (r *applier) ApplyBatch(logs []*raft.Log) []any {
 	}
 	r.progress.notify()
 	r.onApplied()
-	for len(r.noResults) < len(logs) {
-		r.noResults = append(r.noResults, nil)
+	for len(r.nilResponses) < len(logs) {
+		r.nilResponses = append(r.nilResponses, nil)
 	}
-	return r.noResults[:len(logs)]
+	return r.nilResponses[:len(logs)]
 }
 
 func (r *applier) apply(l *raft.Log) {
 	e := r.proposer.takeInFlight(l.Data)
 	// Only the proposing node has waiting callers, so other nodes skip the results.
-	r.output.Answer = e != nil && e.commands > 0
+	r.output.Answer = e != nil && e.commandCount > 0
 	var queuedAt time.Duration
 	if e != nil {
 		queuedAt, e.committedAt = e.queuedAt, r.proposer.clock.Monotonic()
@@ -173,13 +173,13 @@ func (r *applier) apply(l *raft.Log) {
 		// Logging is enough here: on a write error, disk.FailStop stops the whole node.
 		r.log.Error("could not archive an entry", "error", err)
 	}
-	r.schedule.count(command.CountOf(l.Data), len(l.Data))
+	r.snapshotSchedule.recordEntry(command.CountOf(l.Data), len(l.Data))
 	if e != nil {
 		r.proposer.answerEntry(e, at, &r.output)
 	}
 	if r.output.Answer {
-		r.tally.Answered(l.Data, &r.output, r.proposer.clock.Monotonic()-queuedAt)
-		tally.Log(r.log, at, l.Data, &r.output)
+		r.tally.RecordAnswers(l.Data, &r.output, r.proposer.clock.Monotonic()-queuedAt)
+		tally.LogCommands(r.log, at, l.Data, &r.output)
 	}
 }
 
@@ -189,9 +189,9 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 	defer r.mu.Unlock()
 	defer func() {
 		if cause := recover(); cause != nil {
-			halt = &haltCause{index: l.Index, term: l.Term, entry: l.Data, cause: cause, stack: debug.Stack()}
+			halt = &haltCause{index: l.Index, term: l.Term, entry: l.Data, reason: cause, stack: debug.Stack()}
 			// Mark the shard as halted before the lock is released, so that no reader sees the broken state.
-			r.halted.Store(halt.toError(r.shard))
+			r.haltErr.Store(halt.toError(r.shard))
 		}
 	}()
 	r.output.Reset()
@@ -203,12 +203,12 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 		panic(fmt.Sprintf("%d results for %d commands", got, want))
 	}
 	r.term = l.Term
-	r.proposer.version.Raise(command.RulesOf(l.Data))
+	r.proposer.clusterVersion.Raise(command.RulesOf(l.Data))
 	r.feed.add(r.machine.changes())
 	if r.machine.HashRequested() {
 		r.stateHashes.compute(l.Index, r.machine.stateView())
 	}
-	r.proposer.updateTimers(r.machine.HasTimers(), r.machine.NextScheduledMs(), r.machine.dedupUsage())
+	r.proposer.cacheMachineState(r.machine.HasTimers(), r.machine.NextScheduledMs(), r.machine.dedupUsage())
 	return r.logPosition(), nil
 }
 
@@ -217,24 +217,24 @@ func (r *applier) logPosition() holdfast.LogPosition {
 	return holdfast.LogPosition{Shard: r.shard, Term: r.term, Index: r.machine.Index(), Clock: r.machine.Clock()}
 }
 
-// view calls the given function with the state machine. It holds a read lock, so no entry is applied during the call.
+// withMachine calls the given function with the state machine. It holds a read lock, so no entry is applied during the call.
 // It returns the log position of the state that the function saw.
-func (r *applier) view(read func(machine)) (holdfast.LogPosition, error) {
+func (r *applier) withMachine(read func(machine)) (holdfast.LogPosition, error) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if err := r.halted.Load(); err != nil {
+	if err := r.haltErr.Load(); err != nil {
 		return holdfast.LogPosition{}, err
 	}
 	read(r.machine)
 	return r.logPosition(), nil
 }
 
-// viewExclusive is like view but takes the write lock. Use it to create a stateView, which must not happen concurrently
+// withMachineExclusive is like view but takes the write lock. Use it to create a stateView, which must not happen concurrently
 // with other reads.
-func (r *applier) viewExclusive(do func(machine)) (holdfast.LogPosition, error) {
+func (r *applier) withMachineExclusive(do func(machine)) (holdfast.LogPosition, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := r.halted.Load(); err != nil {
+	if err := r.haltErr.Load(); err != nil {
 		return holdfast.LogPosition{}, err
 	}
 	do(r.machine)
@@ -243,26 +243,26 @@ func (r *applier) viewExclusive(do func(machine)) (holdfast.LogPosition, error) 
 
 // applyProgress signals that entries were applied. It costs nothing while no goroutine waits.
 type applyProgress struct {
-	mu      sync.Mutex
-	waiting chan struct{}
+	mu     sync.Mutex
+	signal chan struct{}
 }
 
 // changed returns a channel that is closed after the next batch of entries.
 func (p *applyProgress) changed() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.waiting == nil {
-		p.waiting = make(chan struct{})
+	if p.signal == nil {
+		p.signal = make(chan struct{})
 	}
-	return p.waiting
+	return p.signal
 }
 
 func (p *applyProgress) notify() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.waiting != nil {
-		close(p.waiting)
-		p.waiting = nil
+	if p.signal != nil {
+		close(p.signal)
+		p.signal = nil
 	}
 }
 
@@ -327,13 +327,13 @@ func (m *stateHashes) at(index uint64) *stateHash {
 type haltCause struct {
 	index, term uint64
 	entry       []byte // the entry that caused the halt; nil if the cause was a failed snapshot restore
-	cause       any
+	reason      any
 	stack       []byte
 }
 
 func (p *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 	return &holdfast.Error{Kind: holdfast.Halted, Shard: shard,
-		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, p.index, p.cause)}
+		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, p.index, p.reason)}
 }
 
 // haltReportDir is the folder in which halt reports are saved.
@@ -352,8 +352,8 @@ func savePreviousView(r *applier) {
 	}
 }
 
-// previousView releases the given view and returns the one that savePreviousView stored, if there is one.
-func previousView(r *applier, after stateView) stateView {
+// swapForPreviousView releases the given view and returns the one that savePreviousView stored, if there is one.
+func swapForPreviousView(r *applier, after stateView) stateView {
 	before, ok := previousViews.LoadAndDelete(r)
 	if !ok {
 		return after

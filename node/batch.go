@@ -31,8 +31,8 @@ type Reply struct {
 	LogPosition holdfast.LogPosition
 	// Results are encoded, one for each command, in order. The receiver owns them.
 	Results []byte
-	// Replicate is the time until a majority had the entry on disk. Apply is the time from then until this reply.
-	Replicate, Apply time.Duration
+	// ReplicateTime is the time until a majority had the entry on disk. Apply is the time from then until this reply.
+	ReplicateTime, ApplyTime time.Duration
 	// Err is nil or a *holdfast.Error. With an error there are no results. Kind Unknown means that the commands may
 	// have been executed, or may still be; every other kind means that they were not executed.
 	Err error
@@ -46,15 +46,15 @@ const (
 	queueBytesMax    = 16 << 20
 	// One quarter (1/reservedShare) of the queue is reserved for priority batches, so that a flood of new holds cannot
 	// block payments.
-	reservedShare = 4
+	queueReserveDivisor = 4
 )
 
 // batchQueue holds the batches that are waiting to go into a log entry, in order of arrival.
 type batchQueue struct {
-	batches  []Batch // only batches[head:] are still queued
-	head     int
-	bytes    int
-	commands int
+	batches      []Batch // only batches[head:] are still queued
+	head         int
+	totalBytes   int
+	commandCount int
 }
 
 func (q *batchQueue) len() int { return len(q.batches) - q.head }
@@ -63,10 +63,10 @@ func (q *batchQueue) len() int { return len(q.batches) - q.head }
 func (q *batchQueue) hasRoom(b *Batch) bool {
 	bytesMax, commandsMax := queueBytesMax, queueCommandsMax
 	if !b.Priority {
-		bytesMax -= bytesMax / reservedShare
-		commandsMax -= commandsMax / reservedShare
+		bytesMax -= bytesMax / queueReserveDivisor
+		commandsMax -= commandsMax / queueReserveDivisor
 	}
-	return q.bytes+len(b.Commands) <= bytesMax && q.commands+b.Count <= commandsMax
+	return q.totalBytes+len(b.Commands) <= bytesMax && q.commandCount+b.Count <= commandsMax
 }
 
 func (q *batchQueue) push(b Batch) {
@@ -77,8 +77,8 @@ func (q *batchQueue) push(b Batch) {
 		q.batches, q.head = q.batches[:n], 0
 	}
 	q.batches = append(q.batches, b)
-	q.bytes += len(b.Commands)
-	q.commands += b.Count
+	q.totalBytes += len(b.Commands)
+	q.commandCount += b.Count
 }
 
 // takeBatches dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
@@ -90,7 +90,7 @@ func (q *batchQueue) takeBatches(limits entryLimits, now time.Time, taken, expir
 		switch {
 		case !b.Deadline.IsZero() && b.Deadline.Before(now):
 			expired = append(expired, *b)
-		case commands > 0 && (bytes+len(b.Commands) > limits.bytes || commands+b.Count > limits.commands):
+		case commands > 0 && (bytes+len(b.Commands) > limits.bytesMax || commands+b.Count > limits.commandsMax):
 			return taken, expired
 		default:
 			bytes += len(b.Commands)
@@ -104,8 +104,8 @@ func (q *batchQueue) takeBatches(limits entryLimits, now time.Time, taken, expir
 
 func (q *batchQueue) pop() {
 	b := &q.batches[q.head]
-	q.bytes -= len(b.Commands)
-	q.commands -= b.Count
+	q.totalBytes -= len(b.Commands)
+	q.commandCount -= b.Count
 	*b = Batch{} // lets the garbage collector free the commands
 	if q.head++; q.head == len(q.batches) {
 		q.batches, q.head = q.batches[:0], 0
@@ -121,12 +121,12 @@ func (q *batchQueue) drain() []Batch {
 
 // entryLimits limit the size of an entry and the number of entries in flight.
 type entryLimits struct {
-	entriesInFlight int // maximum number of entries in flight: packed and not yet applied
-	bytes           int // maximum size of an entry's commands; a larger batch gets an entry of its own
-	commands        int
+	inFlightMax int // maximum number of entries in flight: packed and not yet applied
+	bytesMax    int // maximum size of an entry's commands; a larger batch gets an entry of its own
+	commandsMax int
 }
 
 // defaultLimits allows two log entries in flight, so that the leader can write one while the followers write the other.
 // An entry of 512 KiB has room for 9,500 single-seat holds and takes 7 ms to apply. Lower limits reduce throughput, and
 // higher ones only add latency; see BenchmarkDepth.
-var defaultLimits = entryLimits{entriesInFlight: 2, bytes: 512 << 10, commands: 16 << 10}
+var defaultLimits = entryLimits{inFlightMax: 2, bytesMax: 512 << 10, commandsMax: 16 << 10}

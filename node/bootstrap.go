@@ -40,15 +40,15 @@ func (n *Node) runBootstrap(ctx context.Context) {
 		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
 			// Do not create the cluster while this node's clock is wrong. Only this node would have the initial Raft
 			// configuration, but a node with a wrong clock refuses to lead, so the cluster would have no leader.
-			d = bootstrapStep{Waiting: skew.Error()}
+			d = bootstrapStep{WaitReason: skew.Error()}
 		}
 		n.mu.Lock()
-		n.bootstrapWaitReason = d.Waiting
+		n.bootstrapWaitReason = d.WaitReason
 		n.mu.Unlock()
 		if d.Cluster != "" {
-			n.version.Raise(min(d.Version, n.versionMax))
-			if err := n.storage.Save(func(id *storage.Identity) {
-				id.Version = n.version.Get()
+			n.clusterVersion.Raise(min(d.ClusterVersion, n.clusterVersionMax))
+			if err := n.storage.UpdateIdentity(func(id *storage.Identity) {
+				id.ClusterVersion = n.clusterVersion.Get()
 				id.Cluster, id.RestoreEpoch, id.Founders = d.Cluster, d.RestoreEpoch, d.Founders
 			}); err != nil {
 				n.diskFailed(err)
@@ -68,11 +68,11 @@ func (n *Node) runBootstrap(ctx context.Context) {
 
 // bootstrapStep is the next step of a node without a cluster.
 type bootstrapStep struct {
-	Cluster      string                // if not empty: the id of the node's cluster, to be saved
-	RestoreEpoch holdfast.RestoreEpoch // changes whenever the cluster is restored from a backup
-	Version      uint8                 // cluster version; for a new cluster, the newest that all founders support
-	Founders     []storage.Member      // if not empty: the first configuration, to be saved and written into every group
-	Waiting      string                // if Cluster is empty: what the node is waiting for
+	Cluster        string                // if not empty: the id of the node's cluster, to be saved
+	RestoreEpoch   holdfast.RestoreEpoch // changes whenever the cluster is restored from a backup
+	ClusterVersion uint8                 // cluster version; for a new cluster, the newest that all founders support
+	Founders       []storage.Member      // if not empty: the first configuration, to be saved and written into every group
+	WaitReason     string                // if Cluster is empty: what the node is waiting for
 }
 
 // nextBootstrapStep picks the node's next bootstrap step from the members' answers; all[0] is this node. It is a pure
@@ -82,22 +82,22 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	if d, found := findCluster(self, all[1:]); found {
 		return d
 	}
-	if self.Expect == 0 {
-		return bootstrapStep{Waiting: "for a peer that belongs to a cluster"}
+	if self.BootstrapExpect == 0 {
+		return bootstrapStep{WaitReason: "for a peer that belongs to a cluster"}
 	}
 	for _, peer := range all[1:] {
 		switch {
 		case !peer.Reachable(timing.PeerPoll):
-			return bootstrapStep{Waiting: "for an answer of " + peer.Address}
-		case peer.Expect != self.Expect || peer.Shards != self.Shards || !slices.Equal(peer.Peers, self.Peers):
-			return bootstrapStep{Waiting: fmt.Sprintf("for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address)}
+			return bootstrapStep{WaitReason: "for an answer of " + peer.Address}
+		case peer.BootstrapExpect != self.BootstrapExpect || peer.Shards != self.Shards || !slices.Equal(peer.ConfiguredPeers, self.ConfiguredPeers):
+			return bootstrapStep{WaitReason: fmt.Sprintf("for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address)}
 		}
 	}
-	if len(all) != self.Expect {
-		return bootstrapStep{Waiting: fmt.Sprintf("for %d members, of which %d are named as peers", self.Expect, len(all))}
+	if len(all) != self.BootstrapExpect {
+		return bootstrapStep{WaitReason: fmt.Sprintf("for %d members, of which %d are named as peers", self.BootstrapExpect, len(all))}
 	}
-	if self.Address != self.Peers[0] {
-		return bootstrapStep{Waiting: "for " + self.Peers[0] + " to create the cluster"}
+	if self.Address != self.ConfiguredPeers[0] {
+		return bootstrapStep{WaitReason: "for " + self.ConfiguredPeers[0] + " to create the cluster"}
 	}
 	var members []storage.Member
 	var ids []string
@@ -109,31 +109,31 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	slices.SortFunc(members, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) })
 	slices.Sort(ids)
 	if len(slices.Compact(slices.Clone(ids))) != len(ids) {
-		return bootstrapStep{Waiting: "for the peers to be different nodes: two addresses lead to the same one"}
+		return bootstrapStep{WaitReason: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
 	// The cluster id is a hash of the founders' ids. It is unique because those contain random parts.
-	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, Version: version}
+	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, ClusterVersion: version}
 }
 
 // findCluster returns the cluster of the peers, if they have one.
 func findCluster(self transport.PeerInfo, others []transport.Peer) (d bootstrapStep, found bool) {
 	for _, peer := range others {
 		switch {
-		case !peer.Known || peer.Cluster == "":
+		case !peer.HasAnswered || peer.Cluster == "":
 			continue
 		case peer.Shards != self.Shards:
-			return bootstrapStep{Waiting: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
+			return bootstrapStep{WaitReason: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
 		case d.Cluster != "" && d.Cluster != peer.Cluster:
-			return bootstrapStep{Waiting: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
+			return bootstrapStep{WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
 		}
 		if peer.RestoreEpoch > d.RestoreEpoch {
 			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so the
 			// versions reported by the previous peers are out of date.
-			d.Version = 0
+			d.ClusterVersion = 0
 		}
 		if peer.RestoreEpoch >= d.RestoreEpoch {
-			d.Version = max(d.Version, peer.ClusterVersion)
+			d.ClusterVersion = max(d.ClusterVersion, peer.ClusterVersion)
 		}
 		d.Cluster, d.RestoreEpoch = peer.Cluster, max(d.RestoreEpoch, peer.RestoreEpoch)
 	}
@@ -155,8 +155,8 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 	}
 }
 
-// openAddedShards is the goroutine that opens the shards that were added to the running cluster.
-func (n *Node) openAddedShards(ctx context.Context) {
+// watchForAddedShards is the goroutine that opens the shards that were added to the running cluster.
+func (n *Node) watchForAddedShards(ctx context.Context) {
 	// Also poll, because n.directoryChanged is not signalled when the directory installs a snapshot.
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
 	defer ticker.Stop()
@@ -167,23 +167,23 @@ func (n *Node) openAddedShards(ctx context.Context) {
 		case <-ticker.C:
 		case <-n.directoryChanged:
 		}
-		if err := n.openAdded(ctx); err != nil {
+		if err := n.openAddedShards(ctx); err != nil {
 			n.diskFailed(err)
 			return
 		}
 	}
 }
 
-// openAdded opens every shard that is listed in the directory (shard 0) but not yet open on this node. If the directory
+// openAddedShards opens every shard that is listed in the directory (shard 0) but not yet open on this node. If the directory
 // names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. All
 // initial members can safely do so, because they read the same list. The shard's leader adds any other members later.
-func (n *Node) openAdded(ctx context.Context) error {
+func (n *Node) openAddedShards(ctx context.Context) error {
 	// first collects the initial members of each shard, indexed by shard id.
 	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil)
 	if dir == nil {
 		return nil
 	}
-	if _, err := dir.applier.view(func(m machine) {
+	if _, err := dir.applier.withMachine(func(m machine) {
 		for id := range holdfast.ShardID(m.(directoryMachine).Shards() + 1) {
 			first = append(first, m.(directoryMachine).FirstMembers(id))
 		}
@@ -195,7 +195,7 @@ func (n *Node) openAdded(ctx context.Context) error {
 		if err := s.open(); err != nil {
 			return fmt.Errorf("the added shard %d could not be opened: %w", s.id, err)
 		}
-		n.running.Go(func() { s.supervise(ctx) })
+		n.goroutines.Go(func() { s.supervise(ctx) })
 	}
 	own := n.storage.Identity().ID
 	for id, members := range first {

@@ -22,8 +22,8 @@ func peerInfos(n int) []transport.Peer {
 		addresses = append(addresses, string(rune('a'+i))+":1")
 	}
 	for i, address := range addresses {
-		all = append(all, transport.Peer{Known: true, PeerInfo: transport.PeerInfo{
-			ID: address[:1] + fmt.Sprintf("-%08x", 100-i), Address: address, Peers: addresses, Expect: n, Shards: 2,
+		all = append(all, transport.Peer{HasAnswered: true, PeerInfo: transport.PeerInfo{
+			ID: address[:1] + fmt.Sprintf("-%08x", 100-i), Address: address, ConfiguredPeers: addresses, BootstrapExpect: n, Shards: 2,
 		}})
 	}
 	return all
@@ -40,7 +40,7 @@ func TestExactlyOneMemberCreatesTheCluster(t *testing.T) {
 		for i := range all {
 			d := node.NextBootstrapStep(from(all, i), node.DefaultTiming())
 			if i > 0 {
-				if d.Cluster != "" || d.Founders != nil || !strings.Contains(d.Waiting, "a:1") {
+				if d.Cluster != "" || d.Founders != nil || !strings.Contains(d.WaitReason, "a:1") {
 					t.Errorf("member %d of %d: %+v", i, n, d)
 				}
 				continue
@@ -61,19 +61,19 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 		change func(all []transport.Peer)
 		want   string
 	}{
-		"one has not answered":      {func(all []transport.Peer) { all[2].Known = false }, "for an answer of c:1"},
-		"one does not answer now":   {func(all []transport.Peer) { all[2].Age = 5 * time.Second }, "for an answer of c:1"},
-		"one has other peers":       {func(all []transport.Peer) { all[1].Peers = []string{"a:1", "b:1", "d:1"} }, "for b:1 to be started with the same"},
+		"one has not answered":      {func(all []transport.Peer) { all[2].HasAnswered = false }, "for an answer of c:1"},
+		"one does not answer now":   {func(all []transport.Peer) { all[2].SinceAnswer = 5 * time.Second }, "for an answer of c:1"},
+		"one has other peers":       {func(all []transport.Peer) { all[1].ConfiguredPeers = []string{"a:1", "b:1", "d:1"} }, "for b:1 to be started with the same"},
 		"one has other shards":      {func(all []transport.Peer) { all[1].Shards = 3 }, "for b:1 to be started with the same"},
-		"one only joins":            {func(all []transport.Peer) { all[1].Expect = 0 }, "for b:1 to be started with the same"},
-		"it only joins":             {func(all []transport.Peer) { all[0].Expect = 0 }, "for a peer that belongs to a cluster"},
+		"one only joins":            {func(all []transport.Peer) { all[1].BootstrapExpect = 0 }, "for b:1 to be started with the same"},
+		"it only joins":             {func(all []transport.Peer) { all[0].BootstrapExpect = 0 }, "for a peer that belongs to a cluster"},
 		"two are the same":          {func(all []transport.Peer) { all[2].ID = all[1].ID }, "for the peers to be different nodes"},
 		"two clusters":              {func(all []transport.Peer) { all[1].Cluster, all[2].Cluster = "hf-1", "hf-2" }, "for the peers to be of one cluster"},
 		"a cluster of other shards": {func(all []transport.Peer) { all[1].Cluster, all[1].Shards = "hf-1", 7 }, "to be started with 7 shards"},
 	} {
 		all := peerInfos(3)
 		c.change(all)
-		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "" || d.Founders != nil || !strings.Contains(d.Waiting, c.want) {
+		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "" || d.Founders != nil || !strings.Contains(d.WaitReason, c.want) {
 			t.Errorf("%s: %+v, want to wait %s", name, d, c.want)
 		}
 	}
@@ -81,9 +81,9 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 
 func TestMemberJoinsExistingCluster(t *testing.T) {
 	all := peerInfos(3)
-	all[1].Cluster, all[2].Known = "hf-1", false
+	all[1].Cluster, all[2].HasAnswered = "hf-1", false
 	for _, expect := range []int{0, 3} {
-		all[0].Expect = expect
+		all[0].BootstrapExpect = expect
 		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "hf-1" || d.Founders != nil {
 			t.Errorf("%+v", d)
 		}
@@ -109,7 +109,7 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 			}
 			seen := from(slices.Clone(all), i)
 			for j := 1; j < n; j++ {
-				seen[j].Known = rapid.Bool().Draw(t, "answers")
+				seen[j].HasAnswered = rapid.Bool().Draw(t, "answers")
 			}
 			d := node.NextBootstrapStep(seen, node.DefaultTiming())
 			if all[i].Cluster = d.Cluster; d.Founders != nil {

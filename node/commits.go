@@ -32,7 +32,7 @@ func (p *proposer) takeInFlight(data []byte) *entry {
 
 // removeInFlight deletes element i of p.inFlight. The caller must hold p.mu.
 func (p *proposer) removeInFlight(i int) {
-	if p.inFlight[i].commands == 0 {
+	if p.inFlight[i].commandCount == 0 {
 		p.emptyInFlight--
 	}
 	p.inFlight = slices.Delete(p.inFlight, i, i+1)
@@ -42,13 +42,13 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// updateTimers caches facts about the state machine after each entry.
+// cacheMachineState caches facts about the state machine after each entry.
 // nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
 // table of recent command ids is.
-func (p *proposer) updateTimers(timerRunning bool, nextScheduledMs int64, dedupUsage usage) {
+func (p *proposer) cacheMachineState(timerRunning bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.timerRunning, p.nextScheduledMs, p.dedup = timerRunning, nextScheduledMs, dedupUsage
+	p.timerRunning, p.nextScheduledMs, p.dedupUsage = timerRunning, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the
@@ -56,9 +56,9 @@ func (p *proposer) updateTimers(timerRunning bool, nextScheduledMs int64, dedupU
 func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
 	p.mu.Lock()
-	if e.barrier && p.leading && e.leaderEpoch == p.leaderEpoch {
+	if e.isBarrier && p.leading && e.leaderEpoch == p.leaderEpoch {
 		p.serving, p.term = true, at.Term
-		p.holdClock.Start(now)
+		p.stopwatch.Start(now)
 	}
 	p.commitStats.recordApplied(now, e)
 	p.mu.Unlock()
@@ -76,10 +76,10 @@ func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.O
 		at.Slot = uint32(slot)
 		slot += b.Count
 		to := out.Ends[slot-1]
-		b.Done(Reply{LogPosition: at, Results: results[from:to:to], Replicate: e.committedAt - e.packedAt, Apply: now - e.committedAt})
+		b.Done(Reply{LogPosition: at, Results: results[from:to:to], ReplicateTime: e.committedAt - e.packedAt, ApplyTime: now - e.committedAt})
 		from = to
 	}
-	for _, c := range e.readers {
+	for _, c := range e.reads {
 		c <- nil
 	}
 }
@@ -90,26 +90,26 @@ func (p *proposer) awaitCommits() {
 	defer close(p.commitsDone)
 	for e := range p.proposed {
 		if err := e.future.Error(); err != nil {
-			p.dropEntry(e, err)
+			p.failIfInFlight(e, err)
 		} else {
 			p.mu.Lock()
-			p.transferSince = 0
+			p.transferRefusalsSince = 0
 			p.mu.Unlock()
 		}
 		p.recycle(e)
 	}
 }
 
-// dropEntry removes a failed entry from p.inFlight and sends its callers an error. If the entry has already been
+// failIfInFlight removes a failed entry from p.inFlight and sends its callers an error. If the entry has already been
 // removed, for example by takeInFlight, its callers get their answer from there.
-func (p *proposer) dropEntry(e *entry, err error) {
+func (p *proposer) failIfInFlight(e *entry, err error) {
 	p.mu.Lock()
 	i := slices.Index(p.inFlight, e)
 	found := i >= 0
 	if found {
 		p.removeInFlight(i)
 	}
-	if found && e.barrier && e.leaderEpoch == p.leaderEpoch {
+	if found && e.isBarrier && e.leaderEpoch == p.leaderEpoch {
 		// A new leader cannot serve until its first entry, the barrier, is applied. Let it propose another one.
 		p.barrierProposed = false
 	}
@@ -124,15 +124,15 @@ func (p *proposer) dropEntry(e *entry, err error) {
 func (p *proposer) failEntry(e *entry, err error) {
 	failure := p.classifyRaftError(err)
 	if !e.answered {
-		answerError(e.batches, e.readers, failure)
+		answerWithError(e.batches, e.reads, failure)
 	}
 }
 
 // recycle keeps the slices of an entry for reuse.
 func (p *proposer) recycle(e *entry) {
 	clear(e.batches)
-	clear(e.readers)
-	*e = entry{batches: e.batches[:0], readers: e.readers[:0]}
+	clear(e.reads)
+	*e = entry{batches: e.batches[:0], reads: e.reads[:0]}
 	p.mu.Lock()
 	p.spareEntries = append(p.spareEntries, e)
 	p.mu.Unlock()
@@ -161,9 +161,9 @@ func (p *proposer) backOff(transfer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
-	p.retryAt = now + p.tick/4
-	if transfer && p.transferSince == 0 {
-		p.transferSince = max(now, 1)
+	p.backOffUntil = now + p.tickInterval/4
+	if transfer && p.transferRefusalsSince == 0 {
+		p.transferRefusalsSince = max(now, 1)
 	}
 }
 
@@ -172,10 +172,10 @@ func (p *proposer) backOff(transfer bool) {
 func (p *proposer) transferStuckFor() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.transferSince == 0 {
+	if p.transferRefusalsSince == 0 {
 		return 0
 	}
-	return p.clock.Monotonic() - p.transferSince
+	return p.clock.Monotonic() - p.transferRefusalsSince
 }
 
 // refuseAll fails all queued batches with err and makes the proposer refuse all future ones. If it is called more than
@@ -186,10 +186,10 @@ func (p *proposer) refuseAll(err error) {
 		p.stopErr = err
 	}
 	p.leading, p.serving = false, false
-	batches, readers := p.queue.drain(), p.readers
-	p.readers = nil
+	batches, readers := p.queue.drain(), p.pendingReads
+	p.pendingReads = nil
 	p.mu.Unlock()
-	answerError(batches, readers, err)
+	answerWithError(batches, readers, err)
 }
 
 // setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving: it
@@ -205,25 +205,25 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 		wasLeading = p.leading
 		p.fencedByDiskStall, p.barrierProposed, p.serving = true, false, false
 		p.leaderEpoch++
-		batches, readers, p.readers = p.queue.drain(), p.readers, nil
+		batches, readers, p.pendingReads = p.queue.drain(), p.pendingReads, nil
 		for _, e := range p.inFlight {
 			// Collect the unanswered entries to fail them below. Clone their slices, because recycle reuses them.
 			if !e.answered {
-				e.answered, unanswered = true, append(unanswered, entry{batches: slices.Clone(e.batches), readers: slices.Clone(e.readers)})
+				e.answered, unanswered = true, append(unanswered, entry{batches: slices.Clone(e.batches), reads: slices.Clone(e.reads)})
 			}
 		}
 	}
 	p.mu.Unlock()
 	p.notify()
-	answerError(batches, readers, p.diskStallError())
+	answerWithError(batches, readers, p.diskStallError())
 	for i := range unanswered {
 		p.failEntry(&unanswered[i], raft.ErrLeadershipLost)
 	}
 	return wasLeading
 }
 
-// failInFlight answers all entries in flight after Raft has stopped.
-func (p *proposer) failInFlight() {
+// failAllInFlight answers all entries in flight after Raft has stopped.
+func (p *proposer) failAllInFlight() {
 	p.mu.Lock()
 	entries := p.inFlight
 	p.inFlight, p.emptyInFlight = nil, 0
@@ -254,19 +254,19 @@ type termCheckedLogStore struct {
 func (f termCheckedLogStore) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if l.Type == raft.LogCommand {
-			f.proposer.checkTerm(l)
+			f.proposer.zeroDeltaIfTermChanged(l)
 		}
 	}
 	return f.LogStore.StoreLogs(logs)
 }
 
-func (p *proposer) checkTerm(l *raft.Log) {
+func (p *proposer) zeroDeltaIfTermChanged(l *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range p.inFlight {
 		if len(e.data) > 0 && &e.data[0] == &l.Data[0] && holdclock.ValidDelta(e.clockDelta, e.term, l.Term) != e.clockDelta {
 			e.clockDelta = holdclock.ValidDelta(e.clockDelta, e.term, l.Term)
-			command.FinishEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commands)
+			command.FinishEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commandCount)
 		}
 	}
 }

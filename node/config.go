@@ -49,8 +49,8 @@ type Config struct {
 	// value on all members.
 	OrdersPerSecond float64
 
-	Headroom     uint64 // free bytes of disk below which new holds are refused; 0: disk.HeadroomDefault
-	ArchiveBytes int64  // approximate size of each shard's archive; 0: 4 GiB
+	HeadroomBytes uint64 // free bytes of disk below which new holds are refused; 0: disk.HeadroomDefault
+	ArchiveBytes  int64  // approximate size of each shard's archive; 0: 4 GiB
 	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. After a snapshot, at most
 	// half as many older entries stay in the log. 0 means 200,000.
 	SnapshotEntries int
@@ -230,7 +230,7 @@ func (t Timing) check() error {
 
 // transport returns the durations that concern connections.
 func (t Timing) transport() transport.Timing {
-	return transport.Timing{PeerPoll: t.PeerPoll, RPC: t.RPC, Election: t.ElectionTimeout, SkewMax: t.SkewMax}
+	return transport.Timing{PeerPoll: t.PeerPoll, RPCTimeout: t.RPC, ElectionTimeout: t.ElectionTimeout, SkewMax: t.SkewMax}
 }
 
 // Clock provides the time to a node, so that a test can give it a wall clock that is wrong or jumps. Timers use package

@@ -88,7 +88,7 @@ func acknowledge(t *testing.T, dir, fault string) {
 	if fault == "nosync" {
 		disk = noSync{disk, dir}
 	}
-	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 16, Log: slog.New(slog.DiscardHandler)})
+	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 16, Log: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	fmt.Println("ack id", s.Identity().ID)
 	one := openShard(t, s, 1)
@@ -112,7 +112,7 @@ func acknowledge(t *testing.T, dir, fault string) {
 		fmt.Fprint(sink, "state")
 		must(t, sink.Close())
 		fmt.Println("ack snapshot", i)
-		must(t, s.Save(func(id *storage.Identity) { id.Cluster = fmt.Sprint("hf-", i) }))
+		must(t, s.UpdateIdentity(func(id *storage.Identity) { id.Cluster = fmt.Sprint("hf-", i) }))
 		fmt.Println("ack cluster", fmt.Sprint("hf-", i))
 	}
 }
@@ -203,7 +203,7 @@ func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error)
 func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
-	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 16, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {}})
+	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 16, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {}})
 	if err != nil {
 		return errors.Join(err, disk.Close())
 	}

@@ -19,13 +19,13 @@ type Limits struct{ Depth, Bytes, Commands int }
 // SetLimits overrides the node's limits on log entries. It must be called before Open.
 func (n *Node) SetLimits(l Limits) {
 	if l.Depth > 0 {
-		n.limits.entriesInFlight = l.Depth
+		n.limits.inFlightMax = l.Depth
 	}
 	if l.Bytes > 0 {
-		n.limits.bytes = l.Bytes
+		n.limits.bytesMax = l.Bytes
 	}
 	if l.Commands > 0 {
-		n.limits.commands = l.Commands
+		n.limits.commandsMax = l.Commands
 	}
 }
 
@@ -43,7 +43,7 @@ func (n *Node) TakeSnapshot(shard holdfast.ShardID) error {
 
 // Reopen restarts a shard's Raft group, as the node itself does when the group is stuck.
 func (n *Node) Reopen(shard holdfast.ShardID) {
-	n.shards()[shard].currentGroup().restart("requested by a test")
+	n.shards()[shard].currentGroup().requestRestart("requested by a test")
 }
 
 // Disk is the node's disk.
@@ -79,4 +79,4 @@ func (n *Node) FallBack(shard holdfast.ShardID, snapshot io.Reader) error {
 
 // SetVersionMax makes the node act like an older build that supports cluster versions only up to v. It must be called
 // before Open.
-func (n *Node) SetVersionMax(v uint8) { n.versionMax = v }
+func (n *Node) SetVersionMax(v uint8) { n.clusterVersionMax = v }

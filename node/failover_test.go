@@ -316,7 +316,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		bad, good := (leader+1)%3, (leader+2)%3
 		c.disks[bad].SetFaults(sim.Faults{SyncError: syscall.EIO})
 		// A leadership transfer starts a new term, which the node with the failing disk must save.
-		must(t, c.nodes[leader].Transfer(t.Context(), shard, name(good)))
+		must(t, c.nodes[leader].TransferLeadership(t.Context(), shard, name(good)))
 		select {
 		case err := <-c.nodes[bad].Failed():
 			if !errors.Is(err, syscall.EIO) {

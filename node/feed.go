@@ -25,17 +25,17 @@ type Changes struct {
 }
 
 const (
-	// feedChanges is the number of changes that a shard keeps for its watchers: 2 MiB. A watcher that is further behind
+	// feedCapacity is the number of changes that a shard keeps for its watchers: 2 MiB. A watcher that is further behind
 	// gets the full state.
-	feedChanges = 1 << 16
+	feedCapacity = 1 << 16
 	// watchInterval is the minimum time between two messages to a watcher. Changes in between are merged.
 	watchInterval = 25 * time.Millisecond
 	// watchHeartbeat is the maximum time between two messages to a watcher. It lets a page report within two seconds
 	// that the connection to the leader is lost.
 	watchHeartbeat = 500 * time.Millisecond
-	// watchTimeout is how long Watch waits for this replica to catch up if the caller has already seen a newer
+	// replicaCatchUpTimeout is how long Watch waits for this replica to catch up if the caller has already seen a newer
 	// revision.
-	watchTimeout = 5 * time.Second
+	replicaCatchUpTimeout = 5 * time.Second
 )
 
 // changeFeed is a ring buffer of a shard's latest changes, read by callers of Watch. A slow reader misses changes
@@ -58,12 +58,12 @@ func (f *changeFeed) add(changes []fsm.Change) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.ring == nil {
-		f.ring = make([]fsm.Change, feedChanges)
+		f.ring = make([]fsm.Change, feedCapacity)
 	}
-	if over := len(changes) - feedChanges; over > 0 {
+	if over := len(changes) - feedCapacity; over > 0 {
 		changes, f.next = changes[over:], f.next+uint64(over)
 	}
-	n := copy(f.ring[f.next%feedChanges:], changes)
+	n := copy(f.ring[f.next%feedCapacity:], changes)
 	copy(f.ring, changes[n:])
 	f.next += uint64(len(changes))
 	f.notify()
@@ -78,7 +78,7 @@ func (f *changeFeed) notify() {
 func (f *changeFeed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.next += feedChanges + 1
+	f.next += feedCapacity + 1
 	f.ring = nil
 	f.notify()
 }
@@ -109,11 +109,11 @@ func (f *changeFeed) since(from uint64, to []fsm.Change) (n int, changed <-chan 
 	switch {
 	case f.closeErr != nil:
 		return 0, nil, false, f.closeErr
-	case f.next-from > feedChanges || f.ring == nil && f.next != from:
+	case f.next-from > feedCapacity || f.ring == nil && f.next != from:
 		return 0, f.updated, false, nil
 	}
 	n = int(min(f.next-from, uint64(len(to))))
-	if at := from % feedChanges; n > 0 {
+	if at := from % feedCapacity; n > 0 {
 		n = copy(to[:n], f.ring[at:])
 	}
 	return n, f.updated, true, nil
@@ -126,5 +126,5 @@ func (f *changeFeed) oldest() uint64 {
 	if f.ring == nil {
 		return f.next
 	}
-	return f.next - min(f.next, feedChanges)
+	return f.next - min(f.next, feedCapacity)
 }

@@ -28,51 +28,51 @@ import (
 
 // group is a running Raft group with its state machine, proposer and leader tasks.
 type group struct {
-	shard           holdfast.ShardID
-	id              string // id of this node in the Raft configuration
-	version         string
-	tally           *tally.Shard
-	clusterVersion  *upgrade.Version
-	log             *slog.Logger
-	clock           Clock
-	timing          Timing
-	storage         *storage.Store
-	peers           *transport.Peers
-	autoReplace     bool                // see Config.AutoReplace
-	ordersPerSecond float64             // the payment provider's rate limit; 0: no limit
-	snapshotSlot    chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
-	directoryGroup  func() *group       // returns the Raft group of shard 0, the directory
-	onApplied       func()              // called after each batch of entries
-	restart         func(reason string) // requests a restart of this group
+	shard             holdfast.ShardID
+	nodeID            string // id of this node in the Raft configuration
+	buildVersion      string
+	tally             *tally.Shard
+	clusterVersion    *upgrade.Version
+	log               *slog.Logger
+	clock             Clock
+	timing            Timing
+	storage           *storage.Store
+	peers             *transport.Peers
+	autoReplace       bool                // see Config.AutoReplace
+	ordersPerSecond   float64             // the payment provider's rate limit; 0: no limit
+	snapshotSemaphore chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
+	directoryGroup    func() *group       // returns the Raft group of shard 0, the directory
+	onApplied         func()              // called after each batch of entries
+	requestRestart    func(reason string) // requests a restart of this group
 
-	stores        *storage.Shard
-	transport     *transport.RaftTransport
-	raft          *raft.Raft
-	applier       *applier
-	proposer      *proposer
-	feed          *changeFeed
-	tasks         leaderTasks
-	grants        workerGrants
-	futures       pendingFutures
-	lastInstalled installedSnapshot
+	stores       *storage.Shard
+	transport    *transport.RaftTransport
+	raft         *raft.Raft
+	applier      *applier
+	proposer     *proposer
+	feed         *changeFeed
+	tasks        leaderTaskState
+	leaderState  leaderState
+	futures      pendingFutures
+	lastSnapshot installedSnapshot
 
-	leadership chan bool     // receives true from Raft when this node becomes leader, false when it steps down
-	taskSignal chan struct{} // wakes runLeaderTasks; has capacity 1
-	// transfers passes operators' requests for leadership transfers to runLeaderTasks.
-	transfers chan transferRequest
-	changes   chan changeRequest // passes operators' membership changes to runLeaderTasks
-	opened    chan struct{}      // closed once the raft field is set, or startup has failed
-	cancel    context.CancelFunc
+	leadershipChanges chan bool     // receives true from Raft when this node becomes leader, false when it steps down
+	wakeLeaderTasks   chan struct{} // wakes runLeaderTasks; has capacity 1
+	// transferRequests passes operators' requests for leadership transfers to runLeaderTasks.
+	transferRequests chan transferRequest
+	changeRequests   chan changeRequest // passes operators' membership changes to runLeaderTasks
+	startReturned    chan struct{}      // closed once the raft field is set, or startup has failed
+	cancel           context.CancelFunc
 
-	reloading    sync.Mutex  // serialises calls of reloadRaftConfig
+	reloadMu     sync.Mutex  // serialises calls of reloadRaftConfig
 	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
 
-	stopping atomic.Bool   // stop was called
-	stopped  chan struct{} // closed once the shutdown field is set
-	shutdown raft.Future
+	stopping     atomic.Bool   // stop was called
+	stopped      chan struct{} // closed once the shutdown field is set
+	raftShutdown raft.Future
 
-	running sync.WaitGroup // the group's goroutines
-	cleanup sync.WaitGroup // goroutines that halt the shard or hash its state; they may start while Raft stops
+	goroutines     sync.WaitGroup // the group's goroutines
+	lateGoroutines sync.WaitGroup // goroutines that halt the shard or hash its state; they may start while Raft stops
 }
 
 // installedSnapshot records the log index and time of the last snapshot received from the leader. Only the goroutine
@@ -82,34 +82,34 @@ type installedSnapshot struct {
 	at    time.Duration
 }
 
-// workerGrants tracks what this leader has handed out to payment workers: leases on pending jobs, such as captures and
+// leaderState tracks what this leader has handed out to payment workers: leases on pending jobs, such as captures and
 // refunds, and shares of the payment provider's rate limit.
-type workerGrants struct {
-	mu          sync.Mutex
-	leaderEpoch uint64
-	leases      outbox.Leases
-	budgets     outbox.Budgets    // used by the directory's leader only
-	reports     admission.Reports // frontends' latency reports; discarded when this node stops leading
+type leaderState struct {
+	mu             sync.Mutex
+	leaderEpoch    uint64
+	leases         outbox.Leases
+	budgets        outbox.Budgets    // used by the directory's leader only
+	latencyReports admission.Reports // frontends' latency reports; discarded when this node stops leading
 }
 
-// leaderTasks is the state of the goroutine that runs the leader tasks.
-type leaderTasks struct {
+// leaderTaskState is the state of the goroutine that runs the leader tasks.
+type leaderTaskState struct {
 	// assignmentsDone counts the event assignments in the directory that createAssignedEvents has already handled.
-	assignmentsDone int
-	servingSince    time.Duration // Clock.Monotonic when this node began serving as leader, or 0
-	lastTransfer    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
-	queues          queueTasks
-	nextZoneCheck   time.Duration               // Clock.Monotonic at which applyZoneData runs again
-	removed         map[raft.ServerID]time.Time // when this node removed each former member
+	assignmentsDone   int
+	servingSince      time.Duration // Clock.Monotonic when this node began serving as leader, or 0
+	lastTransferAt    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
+	waitingRooms      waitingRoomState
+	nextTimeZoneCheck time.Duration               // Clock.Monotonic at which applyZoneData runs again
+	removedAt         map[raft.ServerID]time.Time // when this node removed each former member
 }
 
-// queueTasks is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when leadership
+// waitingRoomState is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when leadership
 // ends; the next leader resumes from the replicated state.
-type queueTasks struct {
-	gauge       admission.Gauge
-	lastRead    time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
-	controllers map[holdfast.EventID]*admission.Controller
-	pending     chan struct{} // closed when the last commands of manageQueues are answered; may be nil
+type waitingRoomState struct {
+	gauge            admission.Gauge
+	gaugeReadAt      time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
+	controllers      map[holdfast.EventID]*admission.Controller
+	commandsAnswered chan struct{} // closed when the last commands of manageQueues are answered; may be nil
 }
 
 // transferRequest is an operator's request to make another member the shard's leader. It is executed by runLeaderTasks,
@@ -140,24 +140,24 @@ type changeRequest struct {
 // reloadRaftConfig changes settings of the running Raft. ReloadConfig replaces all settings at once, so all changes
 // must go through this method.
 func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
-	g.reloading.Lock()
-	defer g.reloading.Unlock()
+	g.reloadMu.Lock()
+	defer g.reloadMu.Unlock()
 	c := g.raft.ReloadableConfig()
 	change(&c)
 	return g.raft.ReloadConfig(c)
 }
 
 // notifyLeaderTasks wakes the runLeaderTasks goroutine. It never blocks.
-func (g *group) notifyLeaderTasks() { trySend(g.taskSignal, struct{}{}) }
+func (g *group) notifyLeaderTasks() { trySend(g.wakeLeaderTasks, struct{}{}) }
 
-// commandValidity is the time after which an id from newCommandID expires and its command is no longer executed.
-const commandValidity = 10 * time.Second
+// commandIDValidity is the time after which an id from newCommandID expires and its command is no longer executed.
+const commandIDValidity = 10 * time.Second
 
 // newCommandID returns the id for a command that this node creates itself.
 func newCommandID(clock holdfast.Clock) holdfast.CommandID {
 	var random [10]byte
 	rand.Read(random[:])
-	return holdfast.NewCommandID(clock.Add(commandValidity), random)
+	return holdfast.NewCommandID(clock.Add(commandIDValidity), random)
 }
 
 // leaderAddress returns the address at which clients reach the leader. It returns "" if the leader is unknown or is
@@ -167,7 +167,7 @@ func (g *group) leaderAddress() string {
 		return ""
 	}
 	_, id := g.raft.LeaderWithID()
-	if id == "" || string(id) == g.id {
+	if id == "" || string(id) == g.nodeID {
 		return ""
 	}
 	peer, _ := g.peers.ByID(id)
@@ -187,12 +187,12 @@ func (g *group) servers() []raft.Server {
 func (g *group) otherVoters() (voters []raft.Server) {
 	age := map[raft.ServerID]time.Duration{}
 	for _, s := range g.servers() {
-		if s.Suffrage != raft.Voter || string(s.ID) == g.id {
+		if s.Suffrage != raft.Voter || string(s.ID) == g.nodeID {
 			continue
 		}
 		voters, age[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
 		if peer, known := g.peers.ByID(s.ID); known {
-			age[s.ID] = peer.Age
+			age[s.ID] = peer.SinceAnswer
 		}
 	}
 	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(age[a.ID], age[b.ID]) })
@@ -252,13 +252,13 @@ func (g *group) stop(timeout time.Duration) raft.Future {
 		g.proposer.close(timeout)
 		g.futures.waitAll(timeout)
 		// Keep this future for all callers: a second call of Shutdown would return one that does not wait.
-		g.shutdown = g.raft.Shutdown()
+		g.raftShutdown = g.raft.Shutdown()
 		close(g.stopped)
 	}
 	// Concurrent callers wait here for the first one. A sync.Once would block them on a mutex, which stops virtual time
 	// in tests.
 	<-g.stopped
-	return g.shutdown
+	return g.raftShutdown
 }
 
 // close stops the group and closes its stores. Leadership should have been transferred before.
@@ -268,27 +268,27 @@ func (g *group) close() error {
 	g.feed.close(over)
 	ended := g.stop(2 * g.timing.ElectionTimeout)
 	g.cancel()
-	g.running.Wait()
+	g.goroutines.Wait()
 	err := ended.Error() // waits for Raft to shut down, which also closes the transport
-	g.proposer.failInFlight()
-	g.cleanup.Wait()
+	g.proposer.failAllInFlight()
+	g.lateGoroutines.Wait()
 	return errors.Join(err, g.stores.Close())
 }
 
 // halt stops the group after a failed assertion in its state machine. It stops Raft in the background, because halt
 // runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
 func (g *group) halt(p *haltCause) {
-	err := g.applier.halted.Load()
-	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", p.index, "term", p.term, "cause", fmt.Sprint(p.cause))
+	err := g.applier.haltErr.Load()
+	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", p.index, "term", p.term, "cause", fmt.Sprint(p.reason))
 	if err := g.saveHaltReport(p); err != nil {
 		g.log.Error("could not save the halt report", "error", err, "stack", string(p.stack))
 	}
 	g.proposer.refuseAll(err)
 	g.feed.close(err)
-	g.cleanup.Go(func() {
+	g.lateGoroutines.Go(func() {
 		g.transport.Close()
 		// Wait until g.raft is set: an entry can halt the shard before raft.NewRaft has returned.
-		<-g.opened
+		<-g.startReturned
 		if g.raft != nil {
 			g.stop(g.timing.ElectionTimeout)
 		}
@@ -313,8 +313,8 @@ func (g *group) saveHaltReport(p *haltCause) error {
 		return err
 	}
 	about, err := json.MarshalIndent(haltReport{
-		Shard: g.shard, Index: p.index, Term: p.term, WallMs: g.clock.Now().UnixMilli(), Node: g.id, Version: g.version,
-		Cause: fmt.Sprint(p.cause), Stack: string(p.stack),
+		Shard: g.shard, Index: p.index, Term: p.term, WallMs: g.clock.Now().UnixMilli(), Node: g.nodeID, Version: g.buildVersion,
+		Cause: fmt.Sprint(p.reason), Stack: string(p.stack),
 	}, "", "  ")
 	if err != nil {
 		return err

@@ -54,7 +54,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			if n.Ready() {
 				t.Error("the node reports that it is ready")
 			}
-			if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.Halted == "" {
+			if s := n.Status().Shards[faulty]; s.AppliedIndex != 0 || s.HaltReason == "" {
 				t.Errorf("status %+v", s)
 			}
 		}

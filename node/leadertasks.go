@@ -38,19 +38,19 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 			checkMembers = true
 		case <-second.C:
 			checkQueues = true
-		case <-g.taskSignal:
-			followersAcked = time.After(g.slowAppend() / fasterDiskFactor)
+		case <-g.wakeLeaderTasks:
+			followersAcked = time.After(g.slowAppendThreshold() / fasterDiskFactor)
 		case <-followersAcked:
-		case t := <-g.transfers:
+		case t := <-g.transferRequests:
 			g.runTransfer(ctx, t, g.clock.Monotonic())
-		case c := <-g.changes:
+		case c := <-g.changeRequests:
 			c.done <- g.changeMember(ctx, c)
 		}
 		g.restartIfTransferStuck()
 		g.transferIfUnhealthy(ctx, g.clock.Monotonic())
 		g.resumeLeadership()
 		if !g.proposer.isServing() {
-			g.tasks.servingSince, g.tasks.queues = 0, queueTasks{}
+			g.tasks.servingSince, g.tasks.waitingRooms = 0, waitingRoomState{}
 			continue
 		}
 		now := g.clock.Monotonic()
@@ -59,8 +59,8 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		}
 		g.createAssignedEvents(ctx)
 		if checkQueues {
-			g.manageQueues(now)
-			g.applyZoneData(now)
+			g.manageWaitingRooms(now)
+			g.applyTimeZoneChanges(now)
 		}
 		if checkMembers {
 			g.addLearners(ctx)
@@ -76,7 +76,7 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 // Raft refuse every proposal. Only a restart of the group clears the flag.
 func (g *group) restartIfTransferStuck() {
 	if g.proposer.transferStuckFor() > 2*g.timing.ElectionTimeout {
-		g.restart("a leadership transfer in the Raft library never ended")
+		g.requestRestart("a leadership transfer in the Raft library never ended")
 	}
 }
 
@@ -88,7 +88,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	if g.shard == holdfast.Directory || dir == nil {
 		return
 	}
-	if _, err := dir.applier.view(func(m machine) { assigned = m.(directoryMachine).Assignments() }); err != nil {
+	if _, err := dir.applier.withMachine(func(m machine) { assigned = m.(directoryMachine).Assignments() }); err != nil {
 		return
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
@@ -97,7 +97,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 			continue
 		}
 		found, clock := false, holdfast.Clock(0)
-		if _, err := g.applier.view(func(m machine) {
+		if _, err := g.applier.withMachine(func(m machine) {
 			_, found = m.(salesMachine).Event(a.Event)
 			found = found || movedError(m, a.Event) != nil
 			clock = m.Clock()
@@ -143,16 +143,16 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 	}
 }
 
-// applyZoneData recomputes scheduled times whose time zone rules have changed since they were converted, so that a sale
+// applyTimeZoneChanges recomputes scheduled times whose time zone rules have changed since they were converted, so that a sale
 // still opens at the announced local time. It runs once a minute, which also retries any update that was lost.
-func (g *group) applyZoneData(now time.Duration) {
-	if g.shard == holdfast.Directory || now < g.tasks.nextZoneCheck {
+func (g *group) applyTimeZoneChanges(now time.Duration) {
+	if g.shard == holdfast.Directory || now < g.tasks.nextTimeZoneCheck {
 		return
 	}
-	g.tasks.nextZoneCheck = now + time.Minute
+	g.tasks.nextTimeZoneCheck = now + time.Minute
 	var events []fsm.EventView
 	var clock holdfast.Clock
-	if _, err := g.applier.view(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
+	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() }); err != nil {
 		return
 	}
 	for _, e := range events {
@@ -176,10 +176,10 @@ func (g *group) addLearners(ctx context.Context) {
 		known := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
 		// Skip a recently removed member. If it died just before its removal, it still looks reachable and would be
 		// added again.
-		if removed := time.Since(g.tasks.removed[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; removed {
+		if removed := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; removed {
 			continue
 		}
-		if known || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.Left || len(servers) == 0 {
+		if known || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.LeftCluster || len(servers) == 0 {
 			continue
 		}
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
@@ -198,15 +198,15 @@ func (g *group) addLearners(ctx context.Context) {
 // and between attempts.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	d := &g.tasks
-	if now-d.servingSince < g.timing.RebalanceInterval || d.lastTransfer != 0 && now-d.lastTransfer < g.timing.RebalanceInterval {
+	if now-d.servingSince < g.timing.RebalanceInterval || d.lastTransferAt != 0 && now-d.lastTransferAt < g.timing.RebalanceInterval {
 		return
 	}
 	skew := g.peers.ClockSkewError()
 	preferred, ok := g.preferredLeader()
-	if skew == nil && (!ok || string(preferred.ID) == g.id) {
+	if skew == nil && (!ok || string(preferred.ID) == g.nodeID) {
 		return
 	}
-	d.lastTransfer = max(now, 1)
+	d.lastTransferAt = max(now, 1)
 	var err error
 	if skew != nil {
 		g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", skew)
@@ -223,12 +223,12 @@ func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 // transferIfUnhealthy transfers leadership to a healthier member if the disk of this node is nearly full or slow.
 func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
 	d := &g.tasks
-	if g.raft.State() != raft.Leader || d.lastTransfer != 0 && now-d.lastTransfer < g.timing.PeerPoll {
+	if g.raft.State() != raft.Leader || d.lastTransferAt != 0 && now-d.lastTransferAt < g.timing.PeerPoll {
 		return
 	}
 	others, why := g.fasterVoters(), "this node's disk is slow"
 	switch {
-	case g.storage.Low():
+	case g.storage.DiskLow():
 		others, why = g.healthyVoters(), "this node is short of disk space"
 	case g.peers.All()[0].Draining:
 		others, why = g.healthyVoters(), "an operator drains this node"
@@ -236,7 +236,7 @@ func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
 	if len(others) == 0 {
 		return
 	}
-	d.lastTransfer = max(now, 1)
+	d.lastTransferAt = max(now, 1)
 	g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", why)
 	if err := g.transferLeadership(ctx, others...); err != nil {
 		g.log.Warn("leadership stayed", "shard", uint32(g.shard), "error", err)
@@ -263,7 +263,7 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	}
 	slices.SortStableFunc(voters, func(a, b raft.Server) int { return cmp.Compare(turn[a.ID], turn[b.ID]) })
 	s = voters[int(g.shard)%len(voters)]
-	if string(s.ID) == g.id {
+	if string(s.ID) == g.nodeID {
 		return s, true
 	}
 	peer, known := g.peers.ByID(s.ID)

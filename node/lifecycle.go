@@ -40,14 +40,14 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		}
 	}
 	for _, s := range n.shards() {
-		n.running.Go(func() { s.supervise(n.ctx) })
+		n.goroutines.Go(func() { s.supervise(n.ctx) })
 	}
 	n.openDuration = n.cfg.Clock.Monotonic() - n.openedAt
-	n.running.Go(func() { n.runBootstrap(n.ctx) })
-	n.running.Go(func() { n.followVersion(n.ctx) })
-	n.running.Go(func() { n.openAddedShards(n.ctx) })
-	n.running.Go(func() { n.personKeys.Run(n.ctx) })
-	n.running.Go(func() { n.personKeys.RunSync(n.ctx, keySyncRounds*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
+	n.goroutines.Go(func() { n.runBootstrap(n.ctx) })
+	n.goroutines.Go(func() { n.followClusterVersion(n.ctx) })
+	n.goroutines.Go(func() { n.watchForAddedShards(n.ctx) })
+	n.goroutines.Go(func() { n.personKeys.Run(n.ctx) })
+	n.goroutines.Go(func() { n.personKeys.RunSync(n.ctx, pollsPerKeySync*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
 	return nil
 }
 
@@ -60,7 +60,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 		}
 	}
 	n.storage, err = storage.Open(storage.Config{
-		Disk: store, Name: n.cfg.Name, Shards: n.cfg.Shards, Headroom: n.cfg.Headroom,
+		Disk: store, Name: n.cfg.Name, Shards: n.cfg.Shards, HeadroomBytes: n.cfg.HeadroomBytes,
 		Archive: archive.Limits{TotalBytes: n.cfg.ArchiveBytes}, Log: n.log, Fatal: n.diskFailed,
 	})
 	if err != nil {
@@ -72,15 +72,15 @@ func (n *Node) openStorageAndTransport() (err error) {
 	id := n.storage.Identity().ID
 	n.log = n.log.With("id", id)
 	// Include the shards that were added to the cluster before this restart.
-	n.addShards(len(n.storage.Identity().Stores) - 1)
-	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), IsDiskLow: n.storage.Low, Log: n.log})
+	n.addShards(len(n.storage.Identity().ShardsWithLog) - 1)
+	keys, err := personkeys.Open(personkeys.Config{Disk: n.storage.Disk(), FailStop: n.storage.FailStop(), IsDiskLow: n.storage.DiskLow, Log: n.log})
 	if err != nil {
 		return err
 	}
 	n.personKeys = keys
 	n.mux, err = transport.Listen(transport.Config{
 		Network: n.cfg.Network, Address: n.cfg.RaftAddress, ID: id, Timing: n.cfg.Timing.transport(), Log: n.log,
-		Self: n.announce, RefuseVote: n.checkMayVote, Locate: n.peerAddress, ServeKeySync: n.serveKeySync, Learn: n.learnPeer,
+		OwnInfo: n.peerInfoWithAddresses, CheckMayCampaign: n.checkMayCampaign, AddressOf: n.peerAddress, ServeKeySync: n.serveKeySync, OnPeerInfo: n.learnPeer,
 	})
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (n *Node) openStorageAndTransport() (err error) {
 // Close transfers leadership, stops everything in the reverse order of Open, and waits. It may be called twice.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() {
-		n.transferAll()
+		n.transferAllShards()
 		n.closeErr = n.shutDown()
 	})
 	return n.closeErr
@@ -103,7 +103,7 @@ func (n *Node) Close() error {
 // shutDown stops everything that was started.
 func (n *Node) shutDown() (err error) {
 	n.cancel()
-	n.running.Wait()
+	n.goroutines.Wait()
 	var closing sync.WaitGroup
 	failures := make([]error, len(n.shards()))
 	for i, s := range n.shards() {

@@ -13,8 +13,8 @@ func TestStrictReadsAreLimited(t *testing.T) {
 	b := newProposerFixture(t)
 	// The new leader's first entry is never applied in this test, so every read keeps waiting.
 	b.setLeading(true)
-	c := make(chan error, readersMax)
-	for range readersMax {
+	c := make(chan error, pendingReadsMax)
+	for range pendingReadsMax {
 		if err := b.awaitNextEntry(c); err != nil {
 			t.Fatal(err)
 		}
@@ -23,8 +23,8 @@ func TestStrictReadsAreLimited(t *testing.T) {
 		t.Errorf("a reader above the limit: %v", err)
 	}
 	b.setLeading(false)
-	if len(c) != readersMax {
-		t.Errorf("%d of %d readers were answered", len(c), readersMax)
+	if len(c) != pendingReadsMax {
+		t.Errorf("%d of %d readers were answered", len(c), pendingReadsMax)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestStateHashesAreLimited(t *testing.T) {
 
 func TestWatcherBehindTheFeedIsNotified(t *testing.T) {
 	f := newChangeFeed()
-	f.add(make([]fsm.Change, feedChanges+1))
+	f.add(make([]fsm.Change, feedCapacity+1))
 	_, changed, ok, err := f.since(0, make([]fsm.Change, 1))
 	if ok || err != nil {
 		t.Fatalf("changes that are no longer kept were returned: %v, %v", ok, err)

@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// Transfer hands leadership of a shard to the named member, and waits until that member leads. It must be called on the
+// TransferLeadership hands leadership of a shard to the named member, and waits until that member leads. It must be called on the
 // current leader; a transfer to that same node does nothing. If a different member wins the election, the error names
 // it. Automatic balancing may later move leadership again.
-func (n *Node) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
+func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
@@ -26,31 +26,31 @@ func (n *Node) Transfer(ctx context.Context, shard holdfast.ShardID, to string) 
 		return g.proposer.notLeaderError()
 	}
 	server, err := g.findVoter(to)
-	if err != nil || string(server.ID) == g.id {
+	if err != nil || string(server.ID) == g.nodeID {
 		return err
 	}
 	t := transferRequest{ctx: ctx, to: server, done: make(chan error, 1)}
 	select {
-	case g.transfers <- t:
+	case g.transferRequests <- t:
 	case <-ctx.Done():
-		return g.transferError(fmt.Sprintf("the shard's leader is busy; %s was not asked", to), ctx.Err())
+		return g.unavailableError(fmt.Sprintf("the shard's leader is busy; %s was not asked", to), ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
 	select {
 	case err := <-t.done:
 		if err != nil {
-			return g.transferError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", to), err)
+			return g.unavailableError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", to), err)
 		}
 	case <-ctx.Done():
-		return g.transferError(fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", to), ctx.Err())
+		return g.unavailableError(fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", to), ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
 	return g.awaitNewLeader(ctx, server)
 }
 
-func (g *group) transferError(message string, err error) error {
+func (g *group) unavailableError(message string, err error) error {
 	return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: message, Err: err}
 }
 
@@ -62,7 +62,7 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 	}
 	servers := g.servers()
 	for _, peer := range g.peers.All() {
-		if !peer.Known || peer.Name != name {
+		if !peer.HasAnswered || peer.Name != name {
 			continue
 		}
 		at := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
@@ -71,7 +71,7 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 			return refuse(holdfast.Invalid, "%s has no copy of the shard", name)
 		case servers[at].Suffrage != raft.Voter:
 			return refuse(holdfast.Invalid, "%s is a learner and cannot lead", name)
-		case peer.ID == g.id:
+		case peer.ID == g.nodeID:
 			return servers[at], nil
 		case !peer.Reachable(g.timing.PeerPoll):
 			continue // keep looking: a replacement node has the same name as the dead one
@@ -101,15 +101,15 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 		switch {
 		case id == to.ID:
 			return nil
-		case id != "" && string(id) != g.id:
-			return g.transferError(fmt.Sprintf("leadership went to %s instead", id), nil)
+		case id != "" && string(id) != g.nodeID:
+			return g.unavailableError(fmt.Sprintf("leadership went to %s instead", id), nil)
 		case g.raft.State() == raft.Leader: // ask Raft directly, because the proposer's state may lag behind
-			return g.transferError("leadership was transferred, and came back", nil)
+			return g.unavailableError("leadership was transferred, and came back", nil)
 		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
-			return g.transferError("leadership was transferred, but the new leader is not known yet", ctx.Err())
+			return g.unavailableError("leadership was transferred, but the new leader is not known yet", ctx.Err())
 		}
 	}
 }
@@ -139,8 +139,8 @@ func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err 
 	return err
 }
 
-// transferAll hands every shard that this node leads to another member.
-func (n *Node) transferAll() {
+// transferAllShards hands every shard that this node leads to another member.
+func (n *Node) transferAllShards() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Timing.ElectionTimeout)
 	defer cancel()
 	var moving sync.WaitGroup
@@ -167,13 +167,13 @@ func (g *group) runTransfer(ctx context.Context, t transferRequest, now time.Dur
 		return
 	}
 	g.log.Info("transferring leadership on an operator's request", "shard", uint32(g.shard), "to", string(t.to.ID))
-	g.tasks.lastTransfer = max(now, 1)
+	g.tasks.lastTransferAt = max(now, 1)
 	t.done <- g.transferLeadership(ctx, t.to)
 }
 
-// caughtUpEntries is how many log entries a member may lag behind the leader and still count as caught up. Under full
+// caughtUpLagMax is how many log entries a member may lag behind the leader and still count as caught up. Under full
 // load, the leader writes that many in less than a second.
-const caughtUpEntries = 500
+const caughtUpLagMax = 500
 
 // ChangeMember promotes, demotes or removes a member of a shard, and waits until the change is committed. It is
 // idempotent and must be called on the shard's leader. If the leader itself is to be demoted or removed, it only hands
@@ -189,9 +189,9 @@ func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change 
 	}
 	c := changeRequest{ctx: ctx, change: change, id: raft.ServerID(id), done: make(chan error, 1)}
 	select {
-	case g.changes <- c:
+	case g.changeRequests <- c:
 	case <-ctx.Done():
-		return g.transferError("the shard's leader is busy; nothing was changed", ctx.Err())
+		return g.unavailableError("the shard's leader is busy; nothing was changed", ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -199,7 +199,7 @@ func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change 
 	case err := <-c.done:
 		return err
 	case <-ctx.Done():
-		return g.transferError("it is unknown whether the members have changed: see cluster members list", ctx.Err())
+		return g.unavailableError("it is unknown whether the members have changed: see cluster members list", ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -225,9 +225,9 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	if err := g.checkChange(servers, server, c.change); err != nil {
 		return err
 	}
-	if string(c.id) == g.id {
+	if string(c.id) == g.nodeID {
 		if err := g.transferLeadership(ctx, g.healthyVoters()...); err != nil {
-			return g.transferError("the leader cannot be changed while no other member can lead; nothing was changed", err)
+			return g.unavailableError("the leader cannot be changed while no other member can lead; nothing was changed", err)
 		}
 		return g.proposer.notLeaderError()
 	}
@@ -238,16 +238,16 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	case Demote:
 		return g.awaitChange(ctx, g.raft.DemoteVoter(server.ID, 0, 0))
 	}
-	if g.tasks.removed == nil {
-		g.tasks.removed = map[raft.ServerID]time.Time{}
+	if g.tasks.removedAt == nil {
+		g.tasks.removedAt = map[raft.ServerID]time.Time{}
 	}
-	g.tasks.removed[server.ID] = time.Now()
+	g.tasks.removedAt[server.ID] = time.Now()
 	return g.awaitChange(ctx, g.raft.RemoveServer(server.ID, 0, 0))
 }
 
 func (g *group) awaitChange(ctx context.Context, f raft.Future) error {
 	if err := g.awaitFuture(ctx, f); err != nil {
-		return g.transferError("the change was not confirmed: see cluster members list", err)
+		return g.unavailableError("the change was not confirmed: see cluster members list", err)
 	}
 	return nil
 }
@@ -260,7 +260,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if change == Promote && !g.hasCaughtUp(member.ID) {
 		return refuse("%s has not caught up with the shard's log yet", member.ID)
 	}
-	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.KeysMissing {
+	if peer, known := g.peers.ByID(member.ID); change == Promote && known && peer.PersonKeysMissing {
 		return refuse("%s has not copied the keys to personal data yet", member.ID)
 	}
 	voters, healthy := 0, 0
@@ -285,7 +285,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 
 // hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpEntries behind.
 func (g *group) hasCaughtUp(id raft.ServerID) bool {
-	return string(id) == g.id || g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpEntries >= g.raft.LastIndex()
+	return string(id) == g.nodeID || g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpLagMax >= g.raft.LastIndex()
 }
 
 // replaceAfter is how long a voter must be silent before a new node of the same name can replace it.
@@ -301,9 +301,9 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 		}
 		name := storage.NodeName(string(learner.ID))
 		old := slices.IndexFunc(servers, func(s raft.Server) bool {
-			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name && time.Since(g.transport.Acks.Of(s.ID).LastAck) > replaceAfter
+			return s.Suffrage == raft.Voter && storage.NodeName(string(s.ID)) == name && time.Since(g.transport.Acks.Of(s.ID).LastAckAt) > replaceAfter
 		})
-		if old < 0 || string(servers[old].ID) == g.id {
+		if old < 0 || string(servers[old].ID) == g.nodeID {
 			continue
 		}
 		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer", string(learner.ID), "before", string(servers[old].ID))
@@ -322,14 +322,14 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 func (n *Node) Drain(on bool) {
 	n.draining.Store(on)
 	if on {
-		n.transferAll()
+		n.transferAllShards()
 	}
 }
 
 // Leave records on disk that this node has left the cluster, and gives the other members time to learn of it. They then
 // no longer add the node to their Raft groups automatically.
 func (n *Node) Leave(ctx context.Context) error {
-	if err := n.storage.Save(func(id *storage.Identity) { id.Left = true }); err != nil {
+	if err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.LeftCluster = true }); err != nil {
 		return err
 	}
 	// The other members poll this node once per PeerPoll, so two intervals are enough for them to see the Left flag.

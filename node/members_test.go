@@ -37,7 +37,7 @@ func TestTransferLosesNoRequest(t *testing.T) {
 				c.nodes[from].Submit(b)
 			}
 			began := time.Now()
-			if err := c.nodes[from].Transfer(t.Context(), shard, name(to)); err != nil {
+			if err := c.nodes[from].TransferLeadership(t.Context(), shard, name(to)); err != nil {
 				t.Fatalf("round %d: %v", round, err)
 			}
 			c.await("the other leads", func() bool { return c.leader(shard) == to })
@@ -48,7 +48,7 @@ func TestTransferLosesNoRequest(t *testing.T) {
 			if other.Load() > 0 {
 				t.Errorf("round %d: %d claims have an unknown outcome", round, other.Load())
 			}
-			if err := c.nodes[to].Transfer(t.Context(), shard, name(to)); err != nil {
+			if err := c.nodes[to].TransferLeadership(t.Context(), shard, name(to)); err != nil {
 				t.Errorf("to the current leader: %v", err)
 			}
 		}
@@ -68,11 +68,11 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		c.await("the restarted member leads without having met the third one", func() bool {
 			if c.leader(shard) == follower {
 				// Ignore the error: the transfer fails until the restarted member is ready, and await retries it.
-				_ = c.nodes[follower].Transfer(t.Context(), shard, name(leader))
+				_ = c.nodes[follower].TransferLeadership(t.Context(), shard, name(leader))
 			}
 			return c.leader(shard) == leader
 		})
-		if err := c.nodes[leader].Transfer(t.Context(), shard, name(away)); holdfast.KindOf(err) != holdfast.Unavailable {
+		if err := c.nodes[leader].TransferLeadership(t.Context(), shard, name(away)); holdfast.KindOf(err) != holdfast.Unavailable {
 			t.Errorf("the transfer returned %v", err)
 		}
 	})
@@ -86,7 +86,7 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		kind := func(on int, shard holdfast.ShardID, to string) holdfast.Kind {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
-			return holdfast.KindOf(c.nodes[on].Transfer(ctx, shard, to))
+			return holdfast.KindOf(c.nodes[on].TransferLeadership(ctx, shard, to))
 		}
 		if got := kind(follower, shard, name(follower)); got != holdfast.NotLeader {
 			t.Errorf("from a follower: %v", got)
@@ -128,7 +128,7 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 		refused := 0
 		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
 			began := time.Now()
-			err := c.nodes[leader].Transfer(t.Context(), shard, name(gone))
+			err := c.nodes[leader].TransferLeadership(t.Context(), shard, name(gone))
 			if err == nil {
 				break
 			}
@@ -152,7 +152,7 @@ func TestLearnerCannotLead(t *testing.T) {
 		c.await("the new member has joined as a learner", func() bool {
 			return len(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
-		if err := c.nodes[c.awaitLeader(shard)].Transfer(t.Context(), shard, name(gone)); !errors.Is(err, holdfast.Invalid) {
+		if err := c.nodes[c.awaitLeader(shard)].TransferLeadership(t.Context(), shard, name(gone)); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("to a learner: %v", err)
 		}
 	})

@@ -315,7 +315,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		event, shard := c.event("one", 100, command.Rules{ManyOpenHolds: true})
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
-		recover := func(accept bool) ([]node.Recovered, error) {
+		recover := func(accept bool) ([]node.RecoveredShard, error) {
 			return node.Recover(t.Context(), c.configOf(2, name(2)), accept)
 		}
 		c.kill(2)

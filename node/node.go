@@ -30,15 +30,15 @@ type Node struct {
 	log    *slog.Logger
 	limits entryLimits
 
-	storage          *storage.Store
-	mux              *transport.Mux
-	peers            *transport.Peers
-	personKeys       *personkeys.Store
-	shardList        atomic.Pointer[[]*shard] // all shards, indexed by id
-	directoryChanged chan struct{}            // capacity 1: wakes openAddedShards
-	snapshotSlot     chan struct{}            // capacity 1: lets one shard at a time take a snapshot
-	openedAt         time.Duration            // Clock.Monotonic when Open was called
-	openDuration     time.Duration
+	storage           *storage.Store
+	mux               *transport.Mux
+	peers             *transport.Peers
+	personKeys        *personkeys.Store
+	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
+	directoryChanged  chan struct{}            // capacity 1: wakes openAddedShards
+	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
+	openedAt          time.Duration            // Clock.Monotonic when Open was called
+	openDuration      time.Duration
 
 	// restoreEpoch is set only when the cluster is rebuilt, from one surviving node (Recover) or from a backup (Restore).
 	// New payments include it in their ids, so that they cannot be confused with payments that the rebuild has lost.
@@ -49,15 +49,15 @@ type Node struct {
 
 	// The cluster version is the version of the state machine's logic (command.RulesVersion) that new log entries use.
 	// An operator raises it after all members have been upgraded: see package upgrade.
-	version    upgrade.Version
-	versionMax uint8 // highest cluster version that this node supports; tests lower it
+	clusterVersion    upgrade.Version
+	clusterVersionMax uint8 // highest cluster version that this node supports; tests lower it
 
-	failed    chan error      // capacity 1: delivers the error that stopped the node
-	ctx       context.Context // cancelled when Close begins to stop the node
-	cancel    context.CancelFunc
-	running   sync.WaitGroup
-	closeOnce sync.Once
-	closeErr  error
+	failed     chan error      // capacity 1: delivers the error that stopped the node
+	ctx        context.Context // cancelled when Close begins to stop the node
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup
+	closeOnce  sync.Once
+	closeErr   error
 
 	mu                  sync.Mutex // guards peers and bootstrapWaitReason
 	bootstrapWaitReason string     // why the node has not created or joined a cluster yet; shown in its status
@@ -73,7 +73,7 @@ type shard struct {
 	mu    sync.RWMutex // guards group
 	group *group       // nil during a restart
 
-	restart chan string // capacity 1: the reason for a restart
+	restartRequests chan string // capacity 1: the reason for a restart
 }
 
 func (s *shard) currentGroup() *group {
@@ -89,8 +89,8 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Logger.With("node", cfg.Name), limits: defaultLimits, versionMax: upgrade.Latest,
-		snapshotSlot: make(chan struct{}, 1), failed: make(chan error, 1), directoryChanged: make(chan struct{}, 1),
+		cfg: cfg, log: cfg.Logger.With("node", cfg.Name), limits: defaultLimits, clusterVersionMax: upgrade.Latest,
+		snapshotSemaphore: make(chan struct{}, 1), failed: make(chan error, 1), directoryChanged: make(chan struct{}, 1),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.addShards(cfg.Shards)
@@ -107,7 +107,7 @@ func (n *Node) addShards(last int) (added []*shard) {
 		all = *opened
 	}
 	for id := len(all); id <= last; id++ {
-		added = append(added, &shard{id: holdfast.ShardID(id), node: n, restart: make(chan string, 1)})
+		added = append(added, &shard{id: holdfast.ShardID(id), node: n, restartRequests: make(chan string, 1)})
 	}
 	all = slices.Concat(all, added)
 	n.shardList.Store(&all)
@@ -119,12 +119,12 @@ func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	if id == holdfast.Directory {
 		return directoryMachineKind(n.cfg.Shards)
 	}
-	return eventMachineKind(id)
+	return salesMachineKind(id)
 }
 
-// snapshotOffset returns a percentage that differs for each member. It shifts this node's snapshot schedule, so that
+// snapshotDelayPercent returns a percentage that differs for each member. It shifts this node's snapshot schedule, so that
 // the replicas do not all take snapshots at the same time.
-func (n *Node) snapshotOffset() int {
+func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
@@ -134,22 +134,22 @@ func (n *Node) peerInfo() transport.PeerInfo {
 	return transport.PeerInfo{
 		ID: id.ID, Name: n.cfg.Name, Cluster: id.Cluster, RestoreEpoch: id.RestoreEpoch,
 		Address: n.cfg.RaftAddress, ClientAddress: n.cfg.ClientAddress, Zone: n.cfg.Zone,
-		Shards: n.cfg.Shards, Expect: n.cfg.BootstrapExpect, Peers: n.cfg.Peers,
-		Version: n.cfg.Version, ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax,
+		Shards: n.cfg.Shards, BootstrapExpect: n.cfg.BootstrapExpect, ConfiguredPeers: n.cfg.Peers,
+		BuildVersion: n.cfg.Version, ClusterVersion: n.clusterVersion.Get(), ClusterVersionMax: n.clusterVersionMax,
 
-		WallMicros:  n.cfg.Clock.Now().UnixMicro(),
-		DiskLow:     n.storage.Low(),
-		Draining:    n.draining.Load(),
-		Left:        id.Left,                // an operator has removed this node from the cluster
-		KeysMissing: !n.personKeys.Synced(), // it has not yet copied the keys to personal data from its peers
+		WallMicros:        n.cfg.Clock.Now().UnixMicro(),
+		DiskLow:           n.storage.DiskLow(),
+		Draining:          n.draining.Load(),
+		LeftCluster:       id.LeftCluster,         // an operator has removed this node from the cluster
+		PersonKeysMissing: !n.personKeys.Synced(), // it has not yet copied the keys to personal data from its peers
 	}
 }
 
-// announce returns peerInfo plus the addresses of the other members, so that all members discover each other.
-func (n *Node) announce() transport.PeerInfo {
+// peerInfoWithAddresses returns peerInfo plus the addresses of the other members, so that all members discover each other.
+func (n *Node) peerInfoWithAddresses() transport.PeerInfo {
 	info := n.peerInfo()
 	if p := n.peerTable(); p != nil {
-		info.Members = p.Answering()
+		info.ReachablePeers = p.ReachableAddresses()
 	}
 	return info
 }
@@ -161,9 +161,9 @@ func (n *Node) peerTable() *transport.Peers {
 	return n.peers
 }
 
-// checkMayVote returns an error if the cluster was recovered without this node, or if its wall clock differs too much
+// checkMayCampaign returns an error if the cluster was recovered without this node, or if its wall clock differs too much
 // from those of its peers.
-func (n *Node) checkMayVote() error {
+func (n *Node) checkMayCampaign() error {
 	p := n.peerTable()
 	if p == nil {
 		return nil
@@ -179,7 +179,7 @@ func (n *Node) checkMayVote() error {
 
 func (n *Node) peerAddress(id raft.ServerID) string {
 	if p := n.peerTable(); p != nil {
-		return p.Locate(id)
+		return p.AddressOf(id)
 	}
 	return ""
 }
@@ -213,7 +213,7 @@ func (n *Node) Submit(b Batch) {
 	if err == nil {
 		err = g.submit(b)
 		if e, ok := errors.AsType[*holdfast.Error](err); ok {
-			g.tally.Rejected(e.Kind, b.Count)
+			g.tally.RecordRejected(e.Kind, b.Count)
 		}
 	}
 	if err != nil {
@@ -227,7 +227,7 @@ func (g *group) submit(b Batch) error {
 	if err := g.checkBatch(&b); err != nil {
 		return err
 	}
-	if err := g.applier.halted.Load(); err != nil {
+	if err := g.applier.haltErr.Load(); err != nil {
 		return err
 	}
 	if g.clusterVersion.Get() < upgrade.Latest {
@@ -247,7 +247,7 @@ func (g *group) checkBatch(b *Batch) error {
 		if err != nil {
 			return err
 		}
-		if k := command.KindOf(cmd); !g.applier.kind.accepts(k) {
+		if k := command.KindOf(cmd); !g.applier.machineKind.accepts(k) {
 			return invalid("commands", "shard %[2]d does not accept the command %[1]s", k, g.shard)
 		}
 		rest = more
@@ -257,7 +257,7 @@ func (g *group) checkBatch(b *Batch) error {
 		return invalid("commands", "the batch has %d commands, but its count is %d", count, b.Count)
 	case count > holdfast.BatchCommandsMax || len(b.Commands) > holdfast.BatchBytesMax:
 		return invalid("commands", "a batch has at most %d commands and %d bytes", holdfast.BatchCommandsMax, holdfast.BatchBytesMax)
-	case !b.Priority && g.storage.Low():
+	case !b.Priority && g.storage.DiskLow():
 		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
 			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
 		if len(g.healthyVoters()) > 0 {
@@ -286,7 +286,7 @@ func (g *group) withholdNewCommands(b *Batch) error {
 			var err error
 			// If the cluster version was raised in the meantime, report an unknown outcome instead of a refusal: an
 			// earlier leader that knew of the upgrade may already have executed these commands.
-			if r.Results, err = upgrade.Refuse(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
+			if r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
 			}
@@ -333,8 +333,8 @@ func (n *Node) diskFailed(err error) {
 // restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// keySyncRounds is the interval at which members exchange personal data keys, as a multiple of Timing.PeerPoll.
-const keySyncRounds = 5
+// pollsPerKeySync is the interval at which members exchange personal data keys, as a multiple of Timing.PeerPoll.
+const pollsPerKeySync = 5
 
 // PersonKeys returns this member's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }

@@ -14,26 +14,26 @@ import (
 // refunds. A worker leases effects from each shard's leader, and asks the leader of shard 0 for permits to call the
 // payment provider. A leader keeps both only in memory, and forgets them when it loses leadership.
 
-// lockGrants locks and returns the leases and permits granted since this node last became leader. The caller must
+// lockLeaderState locks and returns the leases and permits granted since this node last became leader. The caller must
 // unlock the result's mu. It fails if this node is not the leader.
-func (g *group) lockGrants() (*workerGrants, error) {
+func (g *group) lockLeaderState() (*leaderState, error) {
 	epoch, err := g.proposer.servingEpoch()
 	if err != nil {
 		return nil, err
 	}
-	o := &g.grants
+	o := &g.leaderState
 	o.mu.Lock()
 	if o.leaderEpoch != epoch {
 		o.leaderEpoch = epoch
 		o.leases.Clear()
 		o.budgets.Clear()
-		o.reports = admission.Reports{}
+		o.latencyReports = admission.Reports{}
 	}
 	return o, nil
 }
 
-// Leased is the result of Lease: the effects (jobs such as captures and refunds) that a worker should execute.
-type Leased struct {
+// LeasedEffects is the result of Lease: the effects (jobs such as captures and refunds) that a worker should execute.
+type LeasedEffects struct {
 	LogPosition  holdfast.LogPosition
 	Cluster      string
 	RestoreEpoch holdfast.RestoreEpoch
@@ -45,22 +45,22 @@ type Leased struct {
 // busy shard would search after every applied entry.
 const leaseRetryInterval = 20 * time.Millisecond
 
-// Lease reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It also
+// LeaseEffects reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It also
 // ends the worker's leases on effects that it has finished. If no effect is due, Lease waits for one, or returns an
 // empty list when ctx ends. Leases are not stored in the log; see outbox.Leases.
-func (n *Node) Lease(ctx context.Context, shard holdfast.ShardID, q outbox.Query) (Leased, error) {
+func (n *Node) LeaseEffects(ctx context.Context, shard holdfast.ShardID, q outbox.LeaseRequest) (LeasedEffects, error) {
 	g, err := n.group(shard)
 	if err != nil {
-		return Leased{}, err
+		return LeasedEffects{}, err
 	}
 	if shard == holdfast.Directory {
-		return Leased{}, invalid("shard", "the directory has no effects")
+		return LeasedEffects{}, invalid("shard", "the directory has no effects")
 	}
 	for {
 		moving := g.applier.progress.changed()
 		given, err := g.leaseEffects(q)
 		given.Cluster = n.storage.Identity().Cluster
-		if err != nil || len(given.Effects) > 0 || q.Max <= 0 {
+		if err != nil || len(given.Effects) > 0 || q.NewLeasesMax <= 0 {
 			return given, err
 		}
 		select {
@@ -74,29 +74,29 @@ func (n *Node) Lease(ctx context.Context, shard holdfast.ShardID, q outbox.Query
 }
 
 // leaseEffects leases the effects that are due now to the worker that sent q. It does not wait for more.
-func (g *group) leaseEffects(q outbox.Query) (given Leased, err error) {
-	o, err := g.lockGrants()
+func (g *group) leaseEffects(q outbox.LeaseRequest) (given LeasedEffects, err error) {
+	o, err := g.lockLeaderState()
 	if err != nil {
 		return given, err
 	}
 	defer o.mu.Unlock()
 	given.ValidFor = outbox.LeaseTTL
-	given.LogPosition, err = g.applier.view(func(m machine) {
+	given.LogPosition, err = g.applier.withMachine(func(m machine) {
 		seats := m.(salesMachine).Machine
 		given.RestoreEpoch, _ = seats.RestoreEpoch()
-		given.Effects = o.leases.Due(seats, g.clock.Monotonic(), q)
+		given.Effects = o.leases.LeaseDueEffects(seats, g.clock.Monotonic(), q)
 	})
 	return given, err
 }
 
-// withGrants calls use with the locked grants of a shard and with Clock.Monotonic. It fails if this node is not the
+// withLeaderState calls use with the locked grants of a shard and with Clock.Monotonic. It fails if this node is not the
 // shard's leader.
-func (n *Node) withGrants(shard holdfast.ShardID, use func(o *workerGrants, now time.Duration)) error {
+func (n *Node) withLeaderState(shard holdfast.ShardID, use func(o *leaderState, now time.Duration)) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
 	}
-	o, err := g.lockGrants()
+	o, err := g.lockLeaderState()
 	if err != nil {
 		return err
 	}
@@ -108,13 +108,13 @@ func (n *Node) withGrants(shard holdfast.ShardID, use func(o *workerGrants, now 
 // PaymentAccounts returns the payment accounts of the settlement workers that recently asked this shard for work. The
 // list is empty unless this node leads the shard.
 func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.PaymentAccount) {
-	_ = n.withGrants(shard, func(o *workerGrants, now time.Duration) { accounts = o.leases.Accounts(now) })
+	_ = n.withLeaderState(shard, func(o *leaderState, now time.Duration) { accounts = o.leases.Accounts(now) })
 	return accounts
 }
 
-// Grant gives a worker permission to call a payment provider: see outbox.Budgets. This node must lead the directory.
-func (n *Node) Grant(q outbox.PermitRequest) (given outbox.Granted, err error) {
-	err = n.withGrants(holdfast.Directory, func(o *workerGrants, now time.Duration) { given = o.budgets.Grant(now, q) })
+// GrantPermits gives a worker permission to call a payment provider: see outbox.Budgets. This node must lead the directory.
+func (n *Node) GrantPermits(q outbox.PermitRequest) (given outbox.PermitGrant, err error) {
+	err = n.withLeaderState(holdfast.Directory, func(o *leaderState, now time.Duration) { given = o.budgets.Grant(now, q) })
 	return given, err
 }
 

@@ -302,13 +302,13 @@ func openPowerStores(dir string) (p *powerStores, err error) {
 		return nil, err
 	}
 	p = &powerStores{}
-	p.storage, err = storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 16, Log: slog.New(slog.DiscardHandler),
+	p.storage, err = storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 16, Log: slog.New(slog.DiscardHandler),
 		Archive: archive.Limits{SegmentBytes: 2000, TotalBytes: 40_000}, Fatal: func(error) {}})
 	if err != nil {
 		return nil, errors.Join(err, disk.Close())
 	}
 	if p.one, err = p.storage.OpenShard(1); err == nil {
-		if p.persons, err = personkeys.Open(personkeys.Config{Disk: disk, FailStop: p.storage.FailStop(), IsDiskLow: p.storage.Low,
+		if p.persons, err = personkeys.Open(personkeys.Config{Disk: disk, FailStop: p.storage.FailStop(), IsDiskLow: p.storage.DiskLow,
 			Log: slog.New(slog.DiscardHandler)}); err == nil {
 			var ctx context.Context
 			ctx, p.cancel = context.WithCancel(context.Background())
@@ -396,7 +396,7 @@ func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrit
 		powerSnapshot(t, p, r, ack)
 	case 7:
 		n := told["cluster"] + 1
-		ack("cluster", n, p.storage.Save(func(id *storage.Identity) { id.Cluster = fmt.Sprintf("hf-%09d", n) }))
+		ack("cluster", n, p.storage.UpdateIdentity(func(id *storage.Identity) { id.Cluster = fmt.Sprintf("hf-%09d", n) }))
 	default:
 		var keys []holdfast.PersonKey
 		first := told["key"] + 1

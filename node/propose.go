@@ -12,23 +12,23 @@ import (
 
 // This file packs queued batches into log entries and passes them to Raft.
 
-// run starts the proposer's two goroutines. pack builds and proposes entries. awaitCommits (commits.go) waits for
+// start starts the proposer's two goroutines. pack builds and proposes entries. awaitCommits (commits.go) waits for
 // Raft's result for each entry, so that pack does not have to.
-func (p *proposer) run(r *raft.Raft) {
+func (p *proposer) start(r *raft.Raft) {
 	p.raft = r
-	go p.pack()
+	go p.packEntries()
 	go p.awaitCommits()
 }
 
-// pack builds log entries from queued batches and proposes them, until the proposer stops.
-func (p *proposer) pack() {
+// packEntries builds log entries from queued batches and proposes them, until the proposer stops.
+func (p *proposer) packEntries() {
 	defer close(p.proposed)
-	timer := time.NewTimer(p.tick)
+	timer := time.NewTimer(p.tickInterval)
 	defer timer.Stop()
 	for {
 		e, expired := p.nextEntry()
 		if len(expired) > 0 {
-			answerError(expired, nil, p.newError(holdfast.Unavailable, "the caller's deadline passed before the shard processed the request; nothing was attempted", 0))
+			answerWithError(expired, nil, p.newError(holdfast.Unavailable, "the caller's deadline passed before the shard processed the request; nothing was attempted", 0))
 		}
 		if e != nil {
 			p.propose(e)
@@ -50,14 +50,14 @@ func (p *proposer) untilNextEntry() time.Duration {
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	switch {
-	case p.leading && p.retryAt > now:
-		return p.retryAt - now
+	case p.leading && p.backOffUntil > now:
+		return p.backOffUntil - now
 	case !p.serving:
 		return time.Hour
 	}
 	until := time.Hour
 	if p.timerRunning {
-		until = p.tick - p.holdClock.Since(now)
+		until = p.tickInterval - p.stopwatch.Uncounted(now)
 	}
 	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
 	// wall clock jumps.
@@ -74,21 +74,21 @@ func (p *proposer) scheduledChangeDue() bool {
 
 // mayPropose reports whether a new entry may be proposed now. The caller holds the lock.
 func (p *proposer) mayPropose(now time.Duration) bool {
-	activeLeader := p.leading && !p.transferring && !p.fencedByDiskStall
-	pipelineFull := len(p.inFlight) >= p.limits.entriesInFlight
+	activeLeader := p.leading && !p.pausedForTransfer && !p.fencedByDiskStall
+	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
 	awaitingBarrier := p.barrierProposed && !p.serving
-	backingOff := p.retryAt > now
+	backingOff := p.backOffUntil > now
 	return activeLeader && !pipelineFull && !awaitingBarrier && !backingOff
 }
 
-// needsEntry reports whether an entry is needed even if no commands are queued: for a linearizable read, to advance the
+// needsEmptyEntry reports whether an entry is needed even if no commands are queued: for a linearizable read, to advance the
 // hold clock, or for a scheduled change. The caller holds the lock.
-func (p *proposer) needsEntry(now time.Duration) bool {
+func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 	if p.emptyInFlight > 0 {
 		return false // one empty entry at a time
 	}
-	readsWaiting := len(p.readers) > 0
-	tickDue := p.timerRunning && p.holdClock.Since(now) >= p.tick
+	readsWaiting := len(p.pendingReads) > 0
+	tickDue := p.timerRunning && p.stopwatch.Uncounted(now) >= p.tickInterval
 	return readsWaiting || tickDue || p.scheduledChangeDue()
 }
 
@@ -106,30 +106,30 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	if !p.barrierProposed {
 		p.barrierProposed = true
 		e = p.newEntry()
-		e.barrier = true
+		e.isBarrier = true
 		p.emptyInFlight++
 		p.commitStats.recordPacked(now, e)
 		p.inFlight = append(p.inFlight, e)
 		return e, nil
 	}
-	dueEvenIfEmpty := p.needsEntry(now)
+	dueEvenIfEmpty := p.needsEmptyEntry(now)
 	if p.queue.len() == 0 && !dueEvenIfEmpty {
 		return nil, nil
 	}
 	e = p.newEntry()
 	e.batches, expired = p.queue.takeBatches(p.limits, time.Now(), e.batches, nil)
 	for i := range e.batches {
-		e.commands += e.batches[i].Count
+		e.commandCount += e.batches[i].Count
 	}
-	if e.commands == 0 {
+	if e.commandCount == 0 {
 		if !dueEvenIfEmpty {
 			p.spareEntries = append(p.spareEntries, e)
 			return nil, expired
 		}
 		p.emptyInFlight++
 	}
-	e.readers, p.readers = p.readers, e.readers
-	e.clockDelta = p.holdClock.Next(now)
+	e.reads, p.pendingReads = p.pendingReads, e.reads
+	e.clockDelta = p.stopwatch.NextDelta(now)
 	p.commitStats.recordPacked(now, e)
 	p.inFlight = append(p.inFlight, e)
 	return e, expired
@@ -154,7 +154,7 @@ func (p *proposer) propose(e *entry) {
 		size += len(e.batches[i].Commands)
 	}
 	// The entry says which version of the state machine's logic applies to it, so that old and new builds agree.
-	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.version.Get())
+	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""
 	for i := range e.batches {
@@ -167,7 +167,7 @@ func (p *proposer) propose(e *entry) {
 		firstCommand += uint32(b.Count)
 	}
 	data = command.AppendAuthors(data, authors)
-	data = command.FinishEntry(data, e.clockDelta, e.wallMs, e.commands)
+	data = command.FinishEntry(data, e.clockDelta, e.wallMs, e.commandCount)
 
 	p.mu.Lock()
 	sameEpoch := p.leading && e.leaderEpoch == p.leaderEpoch
@@ -176,7 +176,7 @@ func (p *proposer) propose(e *entry) {
 	// Drop the entry if leadership has changed since it was built. It would advance the hold clock by time that another
 	// leader may already have counted.
 	if !sameEpoch {
-		p.dropEntry(e, raft.ErrNotLeader)
+		p.failIfInFlight(e, raft.ErrNotLeader)
 		return
 	}
 	if faultinject.Active(faultinject.EarlyAck) {

@@ -57,7 +57,7 @@ func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {
 		e, expired := b.nextEntry()
-		answerError(expired, nil, b.newError(holdfast.Unavailable, "late", 0))
+		answerWithError(expired, nil, b.newError(holdfast.Unavailable, "late", 0))
 		if e == nil {
 			break
 		}
@@ -76,8 +76,8 @@ func (b *proposerFixture) apply(e *entry) {
 	if b.takeInFlight(e.data) != e {
 		b.t.Fatal("the entry is not in flight")
 	}
-	out := command.Output{Results: make([]byte, e.commands)}
-	for i := range e.commands {
+	out := command.Output{Results: make([]byte, e.commandCount)}
+	for i := range e.commandCount {
 		out.Ends = append(out.Ends, uint32(i+1))
 	}
 	b.answerEntry(e, holdfast.LogPosition{}, &out)
@@ -96,7 +96,7 @@ func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
 		t.Fatal(err)
 	}
 	barrier := b.pack(1)[0]
-	if barrier.commands != 0 || barrier.clockDelta != 0 || len(barrier.readers) != 0 || b.isServing() {
+	if barrier.commandCount != 0 || barrier.clockDelta != 0 || len(barrier.reads) != 0 || b.isServing() {
 		t.Errorf("the barrier is %+v", barrier)
 	}
 	b.apply(barrier)
@@ -151,7 +151,7 @@ func TestEmptyEntriesAreWrittenWhileATimerWaits(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.clock.now += time.Hour
 	b.pack(0)
-	b.updateTimers(true, 0, usage{})
+	b.cacheMachineState(true, 0, tableUsage{})
 	b.clock.now += 250 * time.Millisecond
 	tick := b.pack(1)[0]
 	b.clock.now += time.Second
@@ -183,20 +183,20 @@ func TestFullQueueReturnsRetryDelay(t *testing.T) {
 	}
 	for b.queue.len() > 0 {
 		e, _ := b.nextEntry()
-		if size := 32 * e.commands; size > defaultLimits.bytes || e.commands > defaultLimits.commands {
-			t.Fatalf("an entry of %d commands", e.commands)
+		if size := 32 * e.commandCount; size > defaultLimits.bytesMax || e.commandCount > defaultLimits.commandsMax {
+			t.Fatalf("an entry of %d commands", e.commandCount)
 		}
 		e.data = []byte{0}
 		b.apply(e)
 	}
-	if b.queue.bytes != 0 || b.queue.commands != 0 {
-		t.Errorf("an empty queue has %d bytes and %d commands", b.queue.bytes, b.queue.commands)
+	if b.queue.totalBytes != 0 || b.queue.commandCount != 0 {
+		t.Errorf("an empty queue has %d bytes and %d commands", b.queue.totalBytes, b.queue.commandCount)
 	}
 }
 
 func TestFullDedupTableRefusesBatches(t *testing.T) {
 	b := newProposerFixture(t).serve()
-	b.updateTimers(true, 0, usage{used: 900, capacity: 1000})
+	b.cacheMachineState(true, 0, tableUsage{used: 900, capacity: 1000})
 	b.offer(30)
 	// With 930 stored results and 30 queued commands, the deduplication table has room only for priority batches.
 	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
@@ -222,7 +222,7 @@ func TestBatchIsNeverSplit(t *testing.T) {
 	for b.queue.len() > 0 {
 		e, _ := b.nextEntry()
 		e.data = []byte{0}
-		counts = append(counts, e.commands)
+		counts = append(counts, e.commandCount)
 		b.apply(e)
 	}
 	if !slices.Equal(counts, []int{10, 1, 20}) {
@@ -237,8 +237,8 @@ func TestExpiredBatchesAreNotProposed(t *testing.T) {
 	if err := errors.Join(b.submit(late), b.submit(b.batch(2))); err != nil {
 		t.Fatal(err)
 	}
-	if e := b.pack(1)[0]; e.commands != 2 {
-		t.Errorf("%d commands are packed", e.commands)
+	if e := b.pack(1)[0]; e.commandCount != 2 {
+		t.Errorf("%d commands are packed", e.commandCount)
 	}
 	if len(b.replies) != 1 || kindOf(b.replies[0]) != holdfast.Unavailable {
 		t.Errorf("the expired batch got %+v", b.replies)
@@ -257,10 +257,10 @@ func TestRaftErrorsAreClassified(t *testing.T) {
 		b := newProposerFixture(t).serve()
 		b.offer(1)
 		e := b.pack(1)[0]
-		b.dropEntry(e, err)
-		b.dropEntry(e, err)
+		b.failIfInFlight(e, err)
+		b.failIfInFlight(e, err)
 		b.setLeading(false)
-		b.failInFlight()
+		b.failAllInFlight()
 		if len(b.replies) != 1 || kindOf(b.replies[0]) != want {
 			t.Errorf("%v: %+v, want one answer of kind %v", err, b.replies, want)
 		}
@@ -285,7 +285,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 	refusing := func() {
 		t.Helper()
 		b.offer(1)
-		b.dropEntry(b.pack(1)[0], raft.ErrLeadershipTransferInProgress)
+		b.failIfInFlight(b.pack(1)[0], raft.ErrLeadershipTransferInProgress)
 		b.pack(0) // a refused batch is not proposed again
 	}
 	refusing()
@@ -325,14 +325,14 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	const size = 100_000
 	counts := func(t *snapshotSchedule) (entries int) {
 		for ; len(t.due) == 0; entries++ {
-			t.count(500, size)
+			t.recordEntry(500, size)
 		}
 		<-t.due
 		t.snapshotWritten(1, 0, t.appliedCounts())
 		return entries
 	}
 	a := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: snapshotEntriesMax}
-	b := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: snapshotEntriesMax, offset: 33}
+	b := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: snapshotEntriesMax, delayPercent: 33}
 	first, second := counts(a), counts(b)
 	if want := snapshotBytesMin/size + 1; first != want || second < first*132/100 || second > first*134/100 {
 		t.Errorf("first snapshots after %d and %d entries, want %d and a third more", first, second, want)
@@ -344,8 +344,8 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	if after := counts(a); after < 2*first-2 {
 		t.Errorf("after a snapshot of twice the minimum size the next is due after %d entries", after)
 	}
-	a.count(500, size)
-	if got := a.trailing(); got != trailingBytes/(size+1) {
+	a.recordEntry(500, size)
+	if got := a.trailingEntries(); got != trailingBytes/(size+1) {
 		t.Errorf("%d trailing entries are kept", got)
 	}
 }
@@ -354,22 +354,22 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 func TestFailedSnapshotStaysDue(t *testing.T) {
 	a := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: 100}
 	for len(a.due) == 0 {
-		a.count(1, 100)
+		a.recordEntry(1, 100)
 	}
 	<-a.due
-	a.count(1, 100)
+	a.recordEntry(1, 100)
 	failed := a.appliedCounts()
-	if a.count(1, 100); len(a.due) != 1 {
+	if a.recordEntry(1, 100); len(a.due) != 1 {
 		t.Fatal("a failed snapshot is no longer due")
 	}
 	<-a.due
 	held := a.appliedCounts()
-	a.count(1, 100)
-	if a.snapshotWritten(1, 0, held); len(a.due) != 0 || a.since() != (entryCounts{1, 1, 100}) {
-		t.Errorf("after the snapshot was written: due %v, since %+v", len(a.due) == 1, a.since())
+	a.recordEntry(1, 100)
+	if a.snapshotWritten(1, 0, held); len(a.due) != 0 || a.sinceSnapshot() != (entryCounts{1, 1, 100}) {
+		t.Errorf("after the snapshot was written: due %v, since %+v", len(a.due) == 1, a.sinceSnapshot())
 	}
-	if a.snapshotWritten(1, 0, failed); a.since().entries != 1 {
-		t.Errorf("an older snapshot that ends late resets the count: %+v", a.since())
+	if a.snapshotWritten(1, 0, failed); a.sinceSnapshot().entries != 1 {
+		t.Errorf("an older snapshot that ends late resets the count: %+v", a.sinceSnapshot())
 	}
 }
 
@@ -386,7 +386,7 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		b.clock.now += 100 * time.Millisecond
 		b.offer(1)
 		e, _ := b.nextEntry()
-		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs, e.commands)
+		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs, e.commandCount)
 		if err := store.StoreLogs([]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}}); err != nil {
 			t.Fatal(err)
 		}

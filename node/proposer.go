@@ -22,7 +22,7 @@ const (
 	// batch of the maximum size.
 	entryBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
 
-	readersMax          = 1 << 16                // maximum number of waiting linearizable reads
+	pendingReadsMax     = 1 << 16                // maximum number of waiting linearizable reads
 	retryAfterOverload  = 100 * time.Millisecond // retry delay if the queue is full
 	retryAfterElection  = 300 * time.Millisecond // retry delay if there is no leader
 	retryAfterDedupFull = time.Second            // retry delay if the deduplication table is full
@@ -51,45 +51,45 @@ const _ = uint(messageBytesMax - maxAppendEntries*entryBytesMax)
 //
 // A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
 type proposer struct {
-	shard         holdfast.ShardID
-	limits        entryLimits
-	tick          time.Duration // longest time between entries while a deadline is pending
-	clock         Clock
-	leaderAddress func() string // returns the leader's client address, to redirect callers
-	raft          *raft.Raft    // set by run
-	version       *upgrade.Version
+	shard          holdfast.ShardID
+	limits         entryLimits
+	tickInterval   time.Duration // longest time between entries while a deadline is pending
+	clock          Clock
+	leaderAddress  func() string // returns the leader's client address, to redirect callers
+	raft           *raft.Raft    // set by run
+	clusterVersion *upgrade.Version
 
 	mu           sync.Mutex
 	queue        batchQueue
-	readers      []chan error // linearizable reads that wait for an entry packed after their call
+	pendingReads []chan error // linearizable reads that wait for an entry packed after their call
 	inFlight     []*entry     // entries that are packed, and neither applied nor failed; in order
 	spareEntries []*entry     // finished entries, kept to avoid allocations
 	stopErr      error        // set when the group stops, and returned for all later requests
 
-	leading         bool   // Raft considers this node the leader
-	leaderEpoch     uint64 // increases with each election won and each disk stall; older entries are not proposed
-	barrierProposed bool   // this leader has built its first, empty log entry, called the barrier
-	serving         bool   // the barrier is applied: this leader answers reads and proposes commands
-	term            uint64 // term of the barrier entry
-	transferring    bool   // true during a leadership transfer, which stops packing
+	leading           bool   // Raft considers this node the leader
+	leaderEpoch       uint64 // increases with each election won and each disk stall; older entries are not proposed
+	barrierProposed   bool   // this leader has built its first, empty log entry, called the barrier
+	serving           bool   // the barrier is applied: this leader answers reads and proposes commands
+	term              uint64 // term of the barrier entry
+	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
 	// A disk stall sets both flags. The first is cleared as soon as the write returns. The second stays until
 	// resumeLeadership is called after that.
 	diskStalled       bool // a write to the Raft log is hanging
 	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
-	emptyInFlight int             // number of entries in flight that have no commands
-	holdClock     holdclock.Clock // measures the time that each entry adds to the hold clock
-	commitStats   commitStats     // throughput and latency, by which the waiting room slows its admissions
+	emptyInFlight int                 // number of entries in flight that have no commands
+	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
+	commitStats   commitStats         // throughput and latency, by which the waiting room slows its admissions
 
 	// updateTimers copies these from the state machine after each entry.
-	timerRunning    bool  // something, such as a hold, will expire, so entries must keep advancing the hold clock
-	nextScheduledMs int64 // Unix ms of the next scheduled change, such as a sale opening; 0 if none
-	dedup           usage // how full the deduplication table is
+	timerRunning    bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	nextScheduledMs int64      // Unix ms of the next scheduled change, such as a sale opening; 0 if none
+	dedupUsage      tableUsage // how full the deduplication table is
 
-	transferSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
-	retryAt       time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one
-	noneInFlight  chan struct{} // returned by pause; closed when the last entry in flight has finished
+	transferRefusalsSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
+	backOffUntil          time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one
+	noneInFlight          chan struct{} // returned by pause; closed when the last entry in flight has finished
 
 	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
 	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
@@ -97,18 +97,18 @@ type proposer struct {
 	commitsDone chan struct{} // closed when awaitCommits has ended
 }
 
-type usage struct{ used, capacity int }
+type tableUsage struct{ used, capacity int }
 
 // entry is a log entry that this leader built, with the batches and reads that wait for it.
 type entry struct {
-	data        []byte // the encoded entry; never reused, because Raft keeps the slice
-	batches     []Batch
-	readers     []chan error
-	commands    int
-	leaderEpoch uint64
-	term        uint64
-	barrier     bool
-	answered    bool // its batches and readers are already answered
+	data         []byte // the encoded entry; never reused, because Raft keeps the slice
+	batches      []Batch
+	reads        []chan error
+	commandCount int
+	leaderEpoch  uint64
+	term         uint64
+	isBarrier    bool
+	answered     bool // its batches and readers are already answered
 
 	// These times are readings of Clock.Monotonic, for latency statistics.
 	queuedAt    time.Duration // when the average command was queued; an estimate, see recordPacked
@@ -125,8 +125,8 @@ func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration,
 		clock = wallClock{clock}
 	}
 	return &proposer{
-		shard: shard, limits: limits, tick: tick, clock: clock, leaderAddress: leader, version: new(upgrade.Version),
-		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.entriesInFlight), stop: make(chan struct{}), commitsDone: make(chan struct{}),
+		shard: shard, limits: limits, tickInterval: tick, clock: clock, leaderAddress: leader, clusterVersion: new(upgrade.Version),
+		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.inFlightMax), stop: make(chan struct{}), commitsDone: make(chan struct{}),
 	}
 }
 
@@ -140,11 +140,11 @@ func (p *proposer) submit(b Batch) error {
 	if !p.queue.hasRoom(&b) {
 		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted", retryAfterOverload)
 	}
-	if limit := p.dedup.capacity; limit > 0 {
+	if limit := p.dedupUsage.capacity; limit > 0 {
 		if !b.Priority {
 			limit -= limit / dedupReserveDivisor
 		}
-		if p.dedup.used+p.queue.commands+p.commandsInFlight()+b.Count > limit {
+		if p.dedupUsage.used+p.queue.commandCount+p.commandsInFlight()+b.Count > limit {
 			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted", retryAfterDedupFull)
 		}
 	}
@@ -165,10 +165,10 @@ func (p *proposer) awaitNextEntry(c chan error) error {
 	if err := p.checkReady(); err != nil {
 		return err
 	}
-	if len(p.readers) >= readersMax {
+	if len(p.pendingReads) >= pendingReadsMax {
 		return p.newError(holdfast.Overloaded, "too many linearizable reads wait; accept stale data, or try again", retryAfterOverload)
 	}
-	p.readers = append(p.readers, c)
+	p.pendingReads = append(p.pendingReads, c)
 	p.notify()
 	return nil
 }
@@ -209,22 +209,22 @@ func (p *proposer) notify() { trySend(p.wake, struct{}{}) }
 // setLeading records that this node gained or lost leadership. It must be called for every change, in order.
 func (p *proposer) setLeading(leading bool) {
 	p.mu.Lock()
-	p.leading, p.barrierProposed, p.serving, p.transferSince = leading, false, false, 0
+	p.leading, p.barrierProposed, p.serving, p.transferRefusalsSince = leading, false, false, 0
 	var batches []Batch
 	var readers []chan error
 	if leading {
 		p.leaderEpoch++
 	} else {
-		batches, readers = p.queue.drain(), p.readers
-		p.readers = nil
+		batches, readers = p.queue.drain(), p.pendingReads
+		p.pendingReads = nil
 	}
 	p.mu.Unlock()
 	p.notify()
-	answerError(batches, readers, p.notLeaderError())
+	answerWithError(batches, readers, p.notLeaderError())
 }
 
-// answerError answers batches and readers with an error.
-func answerError(batches []Batch, readers []chan error, err error) {
+// answerWithError answers batches and readers with an error.
+func answerWithError(batches []Batch, readers []chan error, err error) {
 	for i := range batches {
 		batches[i].Done(Reply{Err: err})
 	}
@@ -235,7 +235,7 @@ func answerError(batches []Batch, readers []chan error, err error) {
 
 func (p *proposer) commandsInFlight() (n int) {
 	for _, e := range p.inFlight {
-		n += e.commands
+		n += e.commandCount
 	}
 	return n
 }
@@ -266,7 +266,7 @@ func (p *proposer) servingEpoch() (uint64, error) {
 func (p *proposer) pause() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.transferring = true
+	p.pausedForTransfer = true
 	done := make(chan struct{})
 	if len(p.inFlight) == 0 {
 		close(done)
@@ -278,7 +278,7 @@ func (p *proposer) pause() <-chan struct{} {
 
 func (p *proposer) resume() {
 	p.mu.Lock()
-	p.transferring = false
+	p.pausedForTransfer = false
 	p.mu.Unlock()
 	p.notify()
 }
@@ -300,10 +300,10 @@ func (p *proposer) resumeLeadership() {
 	p.notify()
 }
 
-func (p *proposer) queued() int {
+func (p *proposer) queuedCommands() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.queue.commands
+	return p.queue.commandCount
 }
 
 // commitStats counts applied commands and their latency between two calls of takeLoad. The waiting room's admission
@@ -318,22 +318,22 @@ type commitStats struct {
 // has waited half as long as the oldest.
 func (l *commitStats) recordPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
-	if e.commands > 0 {
+	if e.commandCount > 0 {
 		e.queuedAt -= max(now-l.queuedSince, 0) / 2
 	}
 }
 
 // recordApplied adds the commands of e and their latency to the totals.
 func (l *commitStats) recordApplied(now time.Duration, e *entry) {
-	n := max(e.commands, 1)
+	n := max(e.commandCount, 1)
 	l.commands += n
 	l.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
 }
 
-// takeLoad returns the number of commands applied since the last call, and their average latency. If an unfinished
+// takeCommitStats returns the number of commands applied since the last call, and their average latency. If an unfinished
 // command has already waited longer than that average, its waiting time is returned instead. Otherwise a stuck shard,
 // which finishes no commands, would appear to have no latency.
-func (p *proposer) takeLoad() (commands int, latency time.Duration) {
+func (p *proposer) takeCommitStats() (commands int, latency time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()

@@ -17,10 +17,10 @@ import (
 // state machine itself opens waiting rooms and sales at their scheduled times.
 
 const (
-	// commitSecretBefore is how far ahead of a waiting room's opening the lottery is prepared. At that point the leader
+	// drawSecretLeadTime is how far ahead of a waiting room's opening the lottery is prepared. At that point the leader
 	// picks a random secret and publishes its hash, and the lottery's schedule and public source of randomness are
 	// fixed.
-	commitSecretBefore = time.Minute
+	drawSecretLeadTime = time.Minute
 	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
 	commandCost = 2 * time.Microsecond
 )
@@ -32,27 +32,27 @@ const (
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
-// manageQueues submits the commands that open, draw and advance the shard's waiting rooms. It is called once a second
+// manageWaitingRooms submits the commands that open, draw and advance the shard's waiting rooms. It is called once a second
 // and does not wait for the results. It submits nothing while earlier commands are unanswered.
-func (g *group) manageQueues(now time.Duration) {
+func (g *group) manageWaitingRooms(now time.Duration) {
 	if g.shard == holdfast.Directory {
 		return
 	}
 	var queued []fsm.QueuedEvent
 	var clock holdfast.Clock
-	if _, err := g.applier.view(func(m machine) { queued, clock = m.(salesMachine).EventsWithQueue(), m.Clock() }); err != nil || len(queued) == 0 {
+	if _, err := g.applier.withMachine(func(m machine) { queued, clock = m.(salesMachine).EventsWithQueue(), m.Clock() }); err != nil || len(queued) == 0 {
 		return
 	}
-	l := &g.tasks.queues
-	if l.pending != nil && !isClosed(l.pending) {
+	l := &g.tasks.waitingRooms
+	if l.commandsAnswered != nil && !isClosed(l.commandsAnswered) {
 		return
 	}
-	elapsed := now - l.lastRead
-	if l.lastRead == 0 {
-		elapsed, l.gauge.Command = time.Second, commandCost
+	elapsed := now - l.gaugeReadAt
+	if l.gaugeReadAt == 0 {
+		elapsed, l.gauge.CommandCost = time.Second, commandCost
 	}
-	l.lastRead = max(now, 1)
-	commands, latency := g.proposer.takeLoad()
+	l.gaugeReadAt = max(now, 1)
+	commands, latency := g.proposer.takeCommitStats()
 	busy, selling := l.gauge.Read(elapsed, commands, latency), 0
 	for i := range queued {
 		if isAdmitting(&queued[i]) {
@@ -80,12 +80,12 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
 	switch {
 	case e.Sale == holdfast.SaleClosed || queue.State == holdfast.QueueOver:
-		delete(g.tasks.queues.controllers, e.ID)
+		delete(g.tasks.waitingRooms.controllers, e.ID)
 		return nil
 	case queue.Commitment == [32]byte{}:
 		// This queue has not been opened yet, so any controller is left over from an earlier sale phase.
-		delete(g.tasks.queues.controllers, e.ID)
-		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-commitSecretBefore.Milliseconds() {
+		delete(g.tasks.waitingRooms.controllers, e.ID)
+		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-drawSecretLeadTime.Milliseconds() {
 			return nil
 		}
 		// OpenQueue only fixes the secret of the random draw. The state machine opens the queue later, at OpensMs.
@@ -113,20 +113,20 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
 // so. It returns nil if nobody is waiting or the waiting room is paused.
 func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
-	l := &g.tasks.queues
+	l := &g.tasks.waitingRooms
 	inputs := controllerInputs(e)
 	// Divide the payment provider's capacity evenly among the events that are on sale.
-	inputs.Busy, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling)
-	if o, err := g.lockGrants(); err == nil {
-		r := o.reports.Merged(g.clock.Monotonic(), e.ID)
+	inputs.Utilization, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling)
+	if o, err := g.lockLeaderState(); err == nil {
+		r := o.latencyReports.Merged(g.clock.Monotonic(), e.ID)
 		o.mu.Unlock()
 		inputs.FastestHold = r.FastestHold
-		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = r.Hold, r.Checkout, admission.LowerLimit(inputs.OrdersPerSecondMax, r.OrdersPerSecondMax)
+		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = r.HoldLatency, r.CheckoutLatency, admission.LowerLimit(inputs.OrdersPerSecondMax, r.OrdersPerSecondMax)
 	}
 	m := l.controllers[e.ID]
 	if m == nil {
-		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Busy: float64(e.Queue.BusyPermille) / 1000,
-			Session: time.Duration(e.Queue.SessionMeanMs) * time.Millisecond})
+		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
+			MeanSessionTime: time.Duration(e.Queue.SessionMeanMs) * time.Millisecond})
 		m = &resumed
 		if l.controllers == nil {
 			l.controllers = map[holdfast.EventID]*admission.Controller{}
@@ -138,8 +138,8 @@ func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy flo
 		return nil
 	}
 	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", why.String(), "busy", busy,
-		"slowness", m.Slowness, "target", m.Target, "browsing", inputs.Browsing, "active", inputs.Active, "waiting", inputs.Waiting)
-	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(m.Target)), BusyPermille: uint16(math.Round(1000 * m.Busy)),
+		"slowness", m.Slowness, "target", m.Target, "browsing", inputs.Browsing, "active", inputs.Sessions, "waiting", inputs.Waiting)
+	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(m.Target)), BusyPermille: uint16(math.Round(1000 * m.Utilization)),
 		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)), LimitedBy: why}
 }
 
@@ -149,7 +149,7 @@ func (n *Node) ReportLatency(shard holdfast.ShardID, event holdfast.EventID, fro
 	if frontend == "" || len(frontend) > frontendNameMax {
 		return invalid("frontend", "the name must have 1 to 256 bytes")
 	}
-	return n.withGrants(shard, func(o *workerGrants, now time.Duration) { o.reports.Add(now, event, frontend, r) })
+	return n.withLeaderState(shard, func(o *leaderState, now time.Duration) { o.latencyReports.Add(now, event, frontend, r) })
 }
 
 const frontendNameMax = 256
@@ -158,11 +158,11 @@ const frontendNameMax = 256
 func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
 	v := &e.Queue
 	f := admission.Inputs{
-		Waiting: int(v.Tail - min(v.Tail, v.CalledUpTo)), Called: int(v.Called), Active: int(v.Sessions), Browsing: int(v.Browsing),
-		Free: int(v.Units[holdfast.Free]), CalledTotal: uint64(v.CalledUpTo), ArrivedTotal: v.Totals.Arrived, ArrivalMs: v.Totals.ArrivalMs,
+		Waiting: int(v.Tail - min(v.Tail, v.CalledUpTo)), Called: int(v.Called), Sessions: int(v.Sessions), Browsing: int(v.Browsing),
+		FreeUnits: int(v.Units[holdfast.Free]), CalledTotal: uint64(v.CalledUpTo), ArrivedTotal: v.Totals.Arrived, ArrivalMsTotal: v.Totals.ArrivalMs,
 		HeldTotal: v.Totals.Held, UnitsTotal: v.Totals.Units, SoldTotal: v.Totals.Sold,
-		Ceiling: int(v.Ceiling), RateMax: float64(v.Rate), Window: time.Duration(e.Rules.CallMs) * time.Millisecond,
-		Paused: v.Paused, Recent: int(v.CalledRecently),
+		Ceiling: int(v.Ceiling), CallsPerSecondMax: float64(v.Rate), CallWindow: time.Duration(e.Rules.CallMs) * time.Millisecond,
+		Paused: v.Paused, CalledRecently: int(v.CalledRecently),
 	}
 	for _, n := range v.Units {
 		f.Capacity += int(n)
@@ -181,7 +181,7 @@ func (g *group) proposeQueueCommands(packed []byte, count int) {
 		g.log.Warn("could not manage the waiting rooms", "shard", uint32(g.shard), "error", err)
 		return
 	}
-	g.tasks.queues.pending = answered
+	g.tasks.waitingRooms.commandsAnswered = answered
 }
 
 // logQueueResults logs a warning for each waiting room command that was refused unexpectedly. Some refusals are normal,

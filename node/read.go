@@ -21,7 +21,7 @@ import (
 // and must not keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that
 // was acknowledged before the call.
 func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, stale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
-	return n.read(ctx, shard, stale, (*applier).view, func(m machine) bool {
+	return n.read(ctx, shard, stale, (*applier).withMachine, func(m machine) bool {
 		seats, ok := m.(salesMachine)
 		if ok {
 			read(seats.Machine)
@@ -32,7 +32,7 @@ func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, stale bool, rea
 
 // ReadDirectory is like Read, but reads the directory.
 func (n *Node) ReadDirectory(ctx context.Context, stale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
-	return n.read(ctx, holdfast.Directory, stale, (*applier).view, func(m machine) bool {
+	return n.read(ctx, holdfast.Directory, stale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
 		return true
 	})
@@ -47,7 +47,7 @@ func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, stale bool
 func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, stale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var c *fsm.StateView
-	at, err := n.read(ctx, shard, stale, (*applier).viewExclusive, func(m machine) bool {
+	at, err := n.read(ctx, shard, stale, (*applier).withMachineExclusive, func(m machine) bool {
 		seats, ok := m.(salesMachine)
 		if ok {
 			read(seats.Machine)
@@ -67,7 +67,7 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 		return holdfast.LogPosition{}, err
 	}
 	if !stale && !faultinject.Active(faultinject.StaleRead) {
-		if err := g.readBarrier(ctx); err != nil {
+		if err := g.awaitLinearizableRead(ctx); err != nil {
 			return holdfast.LogPosition{}, err
 		}
 	}
@@ -107,9 +107,9 @@ func movedError(m machine, event holdfast.EventID) error {
 	return nil
 }
 
-// readBarrier waits until the state machine includes everything that was acknowledged before the call.
-func (g *group) readBarrier(ctx context.Context) error {
-	if err := g.applier.halted.Load(); err != nil {
+// awaitLinearizableRead waits until the state machine includes everything that was acknowledged before the call.
+func (g *group) awaitLinearizableRead(ctx context.Context) error {
+	if err := g.applier.haltErr.Load(); err != nil {
 		return err
 	}
 	c := make(chan error, 1)
@@ -151,7 +151,7 @@ func (g *group) sinceLeaderContact() time.Duration {
 func (g *group) awaitApplied(ctx context.Context, index uint64) error {
 	for {
 		moving := g.applier.progress.changed()
-		at, err := g.applier.view(func(machine) {})
+		at, err := g.applier.withMachine(func(machine) {})
 		if err != nil || at.Index >= index {
 			return err
 		}

@@ -25,8 +25,8 @@ import (
 // epoch, a number that keeps members with older data from voting. Payments stay suspended until the shards have been
 // reconciled with the payment provider.
 
-// Recovered describes the data of one shard that Recover found on this node.
-type Recovered struct {
+// RecoveredShard describes the data of one shard that Recover found on this node.
+type RecoveredShard struct {
 	Shard holdfast.ShardID
 	Index uint64    // index of the last log entry that this node has
 	Wall  time.Time // when that entry was written
@@ -35,7 +35,7 @@ type Recovered struct {
 // Recover rebuilds the cluster from this node's data after a majority of the members is permanently lost. Writes that
 // had not reached this node are lost, and the other members' data must be deleted. Recover fails if another member
 // still answers. If acceptLoss is false, it only reports how far each shard's log reaches.
-func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recovered, err error) {
+func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []RecoveredShard, err error) {
 	n, err := openOffline(ctx, cfg, "")
 	if err != nil {
 		return nil, err
@@ -54,31 +54,31 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	if !acceptLoss {
 		return shards, nil
 	}
-	return shards, n.storage.Save(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
+	return shards, n.storage.UpdateIdentity(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
 }
 
-// Restored is the content of a backup.
-type Restored struct {
+// BackupContent is the content of a backup.
+type BackupContent struct {
 	Cluster string
 	// Shards is indexed by shard id. A shard that has no snapshot in the backup is restored empty.
-	Shards []archive.State
-	Keys   []holdfast.PersonKey
-	Erased []holdfast.HoldID
+	Shards      []archive.State
+	PersonKeys  []holdfast.PersonKey
+	ErasedHolds []holdfast.HoldID
 }
 
-// restoredTerms is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower than
+// restoreTermIncrement is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower than
 // one that they have seen, so the restored cluster must start well above the old cluster's last term.
-const restoredTerms = 1_000_000
+const restoreTermIncrement = 1_000_000
 
 // Restore creates the data of a node from a backup. Its folder must be empty.
-func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
+func Restore(ctx context.Context, cfg Config, from BackupContent) (err error) {
 	cfg.Shards = from.Shards[holdfast.Directory].Shards
 	n, err := openOffline(ctx, cfg, from.Cluster)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	if id := n.storage.Identity(); id.Cluster != "" || len(id.Stores) > 0 {
+	if id := n.storage.Identity(); id.Cluster != "" || len(id.ShardsWithLog) > 0 {
 		return invalid("data-dir", "the folder has data of a node; nothing was changed: name an empty one")
 	}
 	if err := n.restoreKeys(ctx, from); err != nil {
@@ -98,8 +98,8 @@ func Restore(ctx context.Context, cfg Config, from Restored) (err error) {
 			return fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
-	return n.storage.Save(func(id *storage.Identity) {
-		id.Cluster, id.RestoreEpoch, id.Version = from.Cluster, n.restoreEpoch, n.version.Get()
+	return n.storage.UpdateIdentity(func(id *storage.Identity) {
+		id.Cluster, id.RestoreEpoch, id.ClusterVersion = from.Cluster, n.restoreEpoch, n.clusterVersion.Get()
 	})
 }
 
@@ -122,20 +122,20 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 		cluster = n.storage.Identity().Cluster
 	}
 	for _, peer := range n.peers.All()[1:] {
-		if peer.Known && peer.Cluster != "" && peer.Cluster == cluster {
+		if peer.HasAnswered && peer.Cluster != "" && peer.Cluster == cluster {
 			return nil, errors.Join(invalid("peers", "%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a majority is left", peer.Name, peer.Address), n.Close())
 		}
 	}
 	return n, nil
 }
 
-func (n *Node) onlyMember() raft.Configuration {
+func (n *Node) singleMemberConfiguration() raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(n.storage.Identity().ID), Address: raft.ServerAddress(n.cfg.RaftAddress)}}}
 }
 
 // recoverShard writes a snapshot of everything in a shard's log, with this node as the only member. If write is false,
 // it changes nothing.
-func (n *Node) recoverShard(s *shard, write bool) (one Recovered, err error) {
+func (n *Node) recoverShard(s *shard, write bool) (one RecoveredShard, err error) {
 	stores, err := n.storage.OpenShard(s.id)
 	if err != nil {
 		return one, err
@@ -154,14 +154,14 @@ func (n *Node) recoverShard(s *shard, write bool) (one Recovered, err error) {
 	}
 	g := n.newGroup(s)
 	g.stores = stores
-	g.build(n.limits, n.machineKind(s.id), n.snapshotOffset(), n.cfg.SnapshotEntries)
+	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	_, unused := raft.NewInmemTransport(raft.ServerAddress(n.cfg.RaftAddress))
-	err = raft.RecoverCluster(g.config(), g.applier, stores.Log, stores.RaftStableStore(&g.applier.opened), stores.Snapshots, unused, n.onlyMember())
+	err = raft.RecoverCluster(g.raftConfig(), g.applier, stores.Log, stores.RaftStableStore(&g.applier.raftStarted), stores.Snapshots, unused, n.singleMemberConfiguration())
 	if err != nil {
 		return one, err
 	}
 	clock := holdfast.Clock(0)
-	if _, err := g.applier.view(func(m machine) { clock = m.Clock() }); err != nil {
+	if _, err := g.applier.withMachine(func(m machine) { clock = m.Clock() }); err != nil {
 		return one, err
 	}
 	return one, n.appendRestoreEpoch(s.id, stores, clock)
@@ -194,12 +194,12 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 	if err != nil {
 		return err
 	}
-	adoptVersion(&n.version, m)
-	term := state.Term + restoredTerms
+	adoptVersion(&n.clusterVersion, m)
+	term := state.Term + restoreTermIncrement
 	if err := stores.Stable.SetUint64([]byte("CurrentTerm"), term); err != nil {
 		return err
 	}
-	sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, state.Index, term, n.onlyMember(), 1, nil)
+	sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, state.Index, term, n.singleMemberConfiguration(), 1, nil)
 	if err != nil {
 		return err
 	}
@@ -225,7 +225,7 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	}
 	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(c.Append(command.BeginEntryAtVersion(nil, n.version.Get())), []command.AuthorRange{{Author: "restore"}})
+	entry := command.AppendAuthors(c.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get())), []command.AuthorRange{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{
 		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
 		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),
@@ -233,18 +233,18 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 }
 
 // restoreKeys stores the backup's encryption keys for personal data, except those of buyers whose data was erased.
-func (n *Node) restoreKeys(ctx context.Context, from Restored) (err error) {
+func (n *Node) restoreKeys(ctx context.Context, from BackupContent) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { n.personKeys.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
-	if len(from.Erased) > 0 {
-		if err := n.personKeys.Merge(ctx, nil, from.Erased); err != nil {
+	if len(from.ErasedHolds) > 0 {
+		if err := n.personKeys.Merge(ctx, nil, from.ErasedHolds); err != nil {
 			return err
 		}
 	}
-	for keys := range slices.Chunk(from.Keys, personkeys.EraseMax) {
+	for keys := range slices.Chunk(from.PersonKeys, personkeys.EraseMax) {
 		if err := n.personKeys.Merge(ctx, keys, nil); err != nil {
 			return err
 		}
@@ -253,7 +253,7 @@ func (n *Node) restoreKeys(ctx context.Context, from Restored) (err error) {
 }
 
 // lastEntry returns the last index of a shard's log and the time of its last command entry.
-func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (one Recovered, err error) {
+func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (one RecoveredShard, err error) {
 	one.Shard = shard
 	first, err := stores.Log.FirstIndex()
 	if err != nil {

@@ -244,7 +244,7 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 		c.config.Clock = nil
 		c.open(1)
 		c.open(2)
-		c.await("the node waits for its clock", func() bool { return strings.Contains(c.nodes[0].Status().Waiting, "clock") })
+		c.await("the node waits for its clock", func() bool { return strings.Contains(c.nodes[0].Status().BootstrapWaitReason, "clock") })
 		skew.Store(0)
 		c.awaitReady()
 	})
@@ -349,7 +349,7 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 }
 
 func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
-	inCluster(t, 1, node.Config{Headroom: 1 << 20}, func(t *testing.T, c *cluster) {
+	inCluster(t, 1, node.Config{HeadroomBytes: 1 << 20}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, command.Rules{})
 		hold := c.hold(shard, event, 1, 5)
 		c.do(shard, hold)

@@ -19,7 +19,7 @@ func (s *shard) supervise(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case why := <-s.restart:
+		case why := <-s.restartRequests:
 			s.node.log.Error("restarting the shard", "shard", uint32(s.id), "reason", why)
 			if err := s.reopen(); err != nil {
 				s.node.diskFailed(fmt.Errorf("shard %d could not be restarted: %w", s.id, err))
@@ -38,7 +38,7 @@ func (s *shard) reopen() error {
 		return err
 	}
 	select {
-	case <-s.restart: // discard a restart request that the old group made while it was stopping
+	case <-s.restartRequests: // discard a restart request that the old group made while it was stopping
 	default:
 	}
 	return s.open()
@@ -58,15 +58,15 @@ func (s *shard) open() error {
 // newGroup returns the group for a shard, without opening its stores or starting Raft.
 func (n *Node) newGroup(s *shard) *group {
 	return &group{
-		shard: s.id, id: n.storage.Identity().ID, version: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
-		storage: n.storage, peers: n.peers, snapshotSlot: n.snapshotSlot, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
-		clusterVersion: &n.version, tally: &s.tally,
+		shard: s.id, nodeID: n.storage.Identity().ID, buildVersion: n.cfg.Version, log: n.log, clock: n.cfg.Clock, timing: n.cfg.Timing,
+		storage: n.storage, peers: n.peers, snapshotSemaphore: n.snapshotSemaphore, ordersPerSecond: n.cfg.OrdersPerSecond, autoReplace: n.cfg.AutoReplace,
+		clusterVersion: &n.clusterVersion, tally: &s.tally,
 		directoryGroup: func() *group { return n.shards()[holdfast.Directory].currentGroup() },
-		restart:        func(reason string) { trySend(s.restart, reason) },
+		requestRestart: func(reason string) { trySend(s.restartRequests, reason) },
 		onApplied:      func() { n.entriesApplied(s.id) },
 
-		leadership: make(chan bool, 4), taskSignal: make(chan struct{}, 1), transfers: make(chan transferRequest),
-		changes: make(chan changeRequest), opened: make(chan struct{}), stopped: make(chan struct{}),
+		leadershipChanges: make(chan bool, 4), wakeLeaderTasks: make(chan struct{}, 1), transferRequests: make(chan transferRequest),
+		changeRequests: make(chan changeRequest), startReturned: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 
@@ -78,14 +78,14 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 		return nil, err
 	}
 	g.stores = stores
-	stores.Watch(storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.diskStalled, OnDone: g.appendDone}, g.throttled)
+	stores.SetWatchdog(storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.onDiskStall, OnDone: g.onAppendDone}, g.shouldThrottle)
 	if removed, err := stores.RepairLog(); err != nil {
 		stores.Close()
 		return nil, fmt.Errorf("shard %d: repair the log: %w", s.id, err)
 	} else if removed {
 		n.log.Warn("removed log entries that the snapshot invalidates", "shard", uint32(s.id))
 	}
-	g.build(n.limits, n.machineKind(s.id), n.snapshotOffset(), n.cfg.SnapshotEntries)
+	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	g.transport = n.mux.Transport(s.id, raftlog.New(n.log.With("shard", uint32(s.id))))
 	g.transport.Muted = g.proposer.isFencedByDiskStall
 	if err := g.start(); err != nil {
@@ -96,47 +96,47 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	return g, nil
 }
 
-// build creates the group's change feed, proposer and applier. snapshotOffset is the percentage by which this member
+// createComponents creates the group's change feed, proposer and applier. snapshotOffset is the percentage by which this member
 // delays its first snapshot: see snapshotSchedule.
-func (g *group) build(limits entryLimits, kind machineKind, snapshotOffset, snapshotEntries int) {
+func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotOffset, snapshotEntries int) {
 	g.feed = newChangeFeed()
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
-	g.proposer.version = g.clusterVersion
+	g.proposer.clusterVersion = g.clusterVersion
 	g.applier = &applier{
-		shard: g.shard, kind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshots: g.stores.Snapshots,
+		shard: g.shard, machineKind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshotStore: g.stores.Snapshots,
 		tally: g.tally,
-		feed:  g.feed, onApplied: g.onApplied, throttled: g.throttled, onHalt: g.halt, onRestore: g.snapshotInstalled, machine: kind.newMachine(),
-		schedule: snapshotSchedule{due: make(chan struct{}, 1), offset: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.cleanup},
+		feed:  g.feed, onApplied: g.onApplied, shouldThrottle: g.shouldThrottle, onHalt: g.halt, onSnapshotInstalled: g.snapshotInstalled, machine: kind.newMachine(),
+		snapshotSchedule: snapshotSchedule{due: make(chan struct{}, 1), delayPercent: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.lateGoroutines},
 	}
 }
 
 // start starts Raft and the goroutines of the group.
 func (g *group) start() (err error) {
-	defer close(g.opened)
+	defer close(g.startReturned)
 	defer func() {
 		if cause := recover(); cause != nil { // the Raft library panics when it cannot read the log
 			err = fmt.Errorf("open: %v", cause)
 		}
 	}()
-	r, err := raft.NewRaft(g.config(), g.applier, termCheckedLogStore{g.stores.Log, g.proposer}, g.stores.RaftStableStore(&g.applier.opened), g.stores.Snapshots, g.transport)
+	r, err := raft.NewRaft(g.raftConfig(), g.applier, termCheckedLogStore{g.stores.Log, g.proposer}, g.stores.RaftStableStore(&g.applier.raftStarted), g.stores.Snapshots, g.transport)
 	if err != nil {
 		return err
 	}
 	g.raft = r
-	g.applier.opened.Store(true)
+	g.applier.raftStarted.Store(true)
 	ctx, cancel := context.WithCancel(context.Background())
 	g.cancel = cancel
-	g.proposer.run(r)
-	g.running.Go(func() { g.watchLeadership(ctx) })
-	g.running.Go(func() { g.runLeaderTasks(ctx) })
-	g.running.Go(func() { g.runElectionTimer(ctx) })
-	g.running.Go(func() { g.takeSnapshots(ctx) })
+	g.proposer.start(r)
+	g.goroutines.Go(func() { g.watchLeadership(ctx) })
+	g.goroutines.Go(func() { g.runLeaderTasks(ctx) })
+	g.goroutines.Go(func() { g.runElectionTimer(ctx) })
+	g.goroutines.Go(func() { g.takeSnapshots(ctx) })
 	return nil
 }
 
-func (g *group) config() *raft.Config {
+func (g *group) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
-	c.LocalID = raft.ServerID(g.id)
+	c.LocalID = raft.ServerID(g.nodeID)
 	c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout, g.timing.ElectionTimeout
 	c.LeaderLeaseTimeout, c.CommitTimeout = g.timing.Lease, g.timing.Commit
 	c.MaxAppendEntries = maxAppendEntries
@@ -144,7 +144,7 @@ func (g *group) config() *raft.Config {
 	// These large values disable the library's automatic snapshots. snapshotSchedule decides when to take one.
 	c.SnapshotInterval, c.SnapshotThreshold = 24*time.Hour, 1<<62
 	c.TrailingLogs = trailingEntriesMax
-	c.NotifyCh = g.leadership
+	c.NotifyCh = g.leadershipChanges
 	c.Logger = raftlog.New(g.log.With("shard", uint32(g.shard)))
 	c.NoLegacyTelemetry = true
 	return c
@@ -154,10 +154,10 @@ func (g *group) config() *raft.Config {
 func (g *group) watchLeadership(ctx context.Context) {
 	for {
 		select {
-		case leading := <-g.leadership:
+		case leading := <-g.leadershipChanges:
 			g.proposer.setLeading(leading)
 			if leading {
-				g.tally.Elected()
+				g.tally.RecordElectionWon()
 			}
 			g.notifyLeaderTasks()
 		case <-ctx.Done():

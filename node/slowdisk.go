@@ -18,35 +18,35 @@ import (
 // (transferIfUnhealthy). If all disks are slow, a transfer would only add the writes of an election.
 
 const (
-	// stallElections is how many election timeouts an append may take before the leader steps down. Electing another
+	// stallTimeoutFactor is how many election timeouts an append may take before the leader steps down. Electing another
 	// leader takes about as long, so stepping down at most doubles the wait.
-	stallElections = 2
+	stallTimeoutFactor = 2
 	// fasterDiskFactor is how many times faster the disk of another member must be to justify a transfer.
 	fasterDiskFactor = 3
 )
 
 // appendTimeout returns how long an append may take before this leader steps down.
 func (g *group) appendTimeout() time.Duration {
-	return max(stallElections*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
+	return max(stallTimeoutFactor*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
 
-// slowAppend returns the threshold at which an append counts as slow. A member whose last append took this long should
+// slowAppendThreshold returns the threshold at which an append counts as slow. A member whose last append took this long should
 // not lead.
-func (g *group) slowAppend() time.Duration { return g.timing.ElectionTimeout }
+func (g *group) slowAppendThreshold() time.Duration { return g.timing.ElectionTimeout }
 
-// diskStalled is the append watchdog's callback. stalled is true when a log append has timed out, and false when that
+// onDiskStall is the append watchdog's callback. stalled is true when a log append has timed out, and false when that
 // append finally completes.
-func (g *group) diskStalled(stalled bool) {
+func (g *group) onDiskStall(stalled bool) {
 	if g.proposer.setDiskStalled(stalled) {
 		g.log.Warn("the disk of the log does not respond: this leader steps down", "shard", uint32(g.shard))
 	}
 }
 
-// appendDone records the duration of a log append. After a slow append it wakes runLeaderTasks, which may hand
+// onAppendDone records the duration of a log append. After a slow append it wakes runLeaderTasks, which may hand
 // leadership to a faster member, or resume leading now that the disk has responded.
-func (g *group) appendDone(took time.Duration) {
-	g.tally.Synced(took)
-	if took >= g.slowAppend() {
+func (g *group) onAppendDone(took time.Duration) {
+	g.tally.RecordAppend(took)
+	if took >= g.slowAppendThreshold() {
 		g.notifyLeaderTasks()
 	}
 }
@@ -62,12 +62,12 @@ func (g *group) resumeLeadership() {
 // appends. It returns nil unless this node's last append was slow.
 func (g *group) fasterVoters() []raft.Server {
 	ours := g.stores.LastAppend()
-	if ours.Took() < g.slowAppend() {
+	if ours.Took() < g.slowAppendThreshold() {
 		return nil
 	}
 	return slices.DeleteFunc(g.healthyVoters(), func(s raft.Server) bool {
 		theirs := g.transport.Acks.Of(s.ID)
-		return !theirs.Sent.After(ours.Began) || fasterDiskFactor*theirs.Took > ours.Took()
+		return !theirs.SentAt.After(ours.Began) || fasterDiskFactor*theirs.Took > ours.Took()
 	})
 }
 
@@ -84,12 +84,12 @@ func (g *group) healthyVoters() []raft.Server {
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
 	took := g.transport.Acks.Of(id).Took
-	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining && took < g.slowAppend()
+	return peer.Reachable(g.timing.PeerPoll) && g.isFollowing(id) && !peer.DiskLow && !peer.Draining && took < g.slowAppendThreshold()
 }
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
 // one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: the Raft library may send
 // a restarted member nothing for ten seconds.
 func (g *group) isFollowing(id raft.ServerID) bool {
-	return time.Since(g.transport.Acks.Of(id).LastAck) < g.timing.ElectionTimeout+2*g.timing.Commit
+	return time.Since(g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

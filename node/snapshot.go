@@ -18,13 +18,13 @@ import (
 // Persist writes later.
 func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
 	var c stateView
-	if _, err := r.viewExclusive(func(m machine) { c = m.stateView() }); err != nil {
+	if _, err := r.withMachineExclusive(func(m machine) { c = m.stateView() }); err != nil {
 		return nil, err
 	}
 	if faultinject.Active(faultinject.SnapshotShort) {
-		c = previousView(r, c)
+		c = swapForPreviousView(r, c)
 	}
-	return &snapshot{applier: r, view: c, counts: r.schedule.appliedCounts()}, nil
+	return &snapshot{applier: r, view: c, counts: r.snapshotSchedule.appliedCounts()}, nil
 }
 
 // snapshot implements raft.FSMSnapshot. It writes a frozen view while the state machine keeps applying entries.
@@ -40,7 +40,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := a.Sync(); err != nil {
 		return err
 	}
-	state := throttledView{s.view, s.applier.throttled}
+	state := throttledView{s.view, s.applier.shouldThrottle}
 	if a.NeedsCheckpoint() {
 		if err := a.WriteCheckpoint(s.view.Index(), state); err != nil {
 			return err
@@ -53,18 +53,18 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	s.applier.schedule.snapshotWritten(s.view.Index(), bytes, s.counts)
+	s.applier.snapshotSchedule.snapshotWritten(s.view.Index(), bytes, s.counts)
 	return nil
 }
 
 // throttledView limits the speed at which a state view is written, so that a snapshot does not delay log appends.
 type throttledView struct {
 	stateView
-	throttled func() bool
+	shouldThrottle func() bool
 }
 
 func (c throttledView) WriteTo(to io.Writer) (int64, error) {
-	return c.stateView.WriteTo(disk.NewThrottledWriter(to, c.throttled))
+	return c.stateView.WriteTo(disk.NewThrottledWriter(to, c.shouldThrottle))
 }
 
 func (s *snapshot) Release() { s.view.Release() }
@@ -72,14 +72,14 @@ func (s *snapshot) Release() { s.view.Release() }
 // Restore replaces the state machine with one read from a snapshot. Raft calls it at startup, and when the leader sends
 // a snapshot. If the leader's snapshot cannot be read, the shard halts, because the leader would only send it again.
 func (r *applier) Restore(from io.ReadCloser) error {
-	if err := r.halted.Load(); err != nil {
+	if err := r.haltErr.Load(); err != nil {
 		return err
 	}
 	m, err := r.restoreMachine(from)
 	if err != nil {
-		if r.opened.Load() {
-			p := &haltCause{cause: fmt.Errorf("a snapshot cannot be restored: %w", err), stack: debug.Stack()}
-			r.halted.Store(p.toError(r.shard))
+		if r.raftStarted.Load() {
+			p := &haltCause{reason: fmt.Errorf("a snapshot cannot be restored: %w", err), stack: debug.Stack()}
+			r.haltErr.Store(p.toError(r.shard))
 			r.onHalt(p)
 		}
 		return err
@@ -95,16 +95,16 @@ func (r *applier) Restore(from io.ReadCloser) error {
 			return err
 		}
 	}
-	adoptVersion(r.proposer.version, m)
+	adoptVersion(r.proposer.clusterVersion, m)
 	newest := r.newestSnapshot()
 	r.mu.Lock()
 	r.machine, r.term = m, newest.Term
 	r.mu.Unlock()
 	r.feed.reset()
-	r.proposer.updateTimers(timerRunning, nextScheduledMs, dedupUsage)
-	r.schedule.snapshotWritten(index, newest.Size, r.schedule.appliedCounts())
-	if r.opened.Load() {
-		r.onRestore(index)
+	r.proposer.cacheMachineState(timerRunning, nextScheduledMs, dedupUsage)
+	r.snapshotSchedule.snapshotWritten(index, newest.Size, r.snapshotSchedule.appliedCounts())
+	if r.raftStarted.Load() {
+		r.onSnapshotInstalled(index)
 	}
 	r.progress.notify()
 	r.onApplied()
@@ -118,13 +118,13 @@ func (r *applier) restoreMachine(from io.Reader) (m machine, err error) {
 			err = fmt.Errorf("%v", cause)
 		}
 	}()
-	return r.kind.restore(from)
+	return r.machineKind.restore(from)
 }
 
 // newestSnapshot returns the metadata of the newest snapshot. That is the one being restored, unless it is damaged and
 // Raft fell back to an older one.
 func (r *applier) newestSnapshot() raft.SnapshotMeta {
-	if metas, err := r.snapshots.List(); err == nil && len(metas) > 0 {
+	if metas, err := r.snapshotStore.List(); err == nil && len(metas) > 0 {
 		return *metas[0]
 	}
 	return raft.SnapshotMeta{}
@@ -134,20 +134,20 @@ func (r *applier) newestSnapshot() raft.SnapshotMeta {
 func (g *group) takeSnapshots(ctx context.Context) {
 	for {
 		select {
-		case <-g.applier.schedule.due:
+		case <-g.applier.snapshotSchedule.due:
 		case <-ctx.Done():
 			return
 		}
 		select {
-		case g.snapshotSlot <- struct{}{}: // one snapshot at a time on this node
+		case g.snapshotSemaphore <- struct{}{}: // one snapshot at a time on this node
 		case <-ctx.Done():
 			return
 		}
 		err := g.takeSnapshot()
-		<-g.snapshotSlot
+		<-g.snapshotSemaphore
 		if err != nil {
 			g.log.Warn("no snapshot", "shard", uint32(g.shard), "error", err)
-			if sleep(ctx, snapshotRetry, nil) != nil {
+			if sleep(ctx, snapshotRetryDelay, nil) != nil {
 				return
 			}
 		}
@@ -157,25 +157,25 @@ func (g *group) takeSnapshots(ctx context.Context) {
 func (g *group) takeSnapshot() error {
 	g.snapshotting.Store(true)
 	defer g.snapshotting.Store(false)
-	if err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.schedule.trailing() }); err != nil {
+	if err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries() }); err != nil {
 		return err
 	}
 	return g.raft.Snapshot().Error()
 }
 
-// throttled reports whether snapshot writes and log truncation should be slowed down to leave the disk free for
+// shouldThrottle reports whether snapshot writes and log truncation should be slowed down to leave the disk free for
 // appends. That applies only to this node's own snapshots, and not while the group is closing.
-func (g *group) throttled() bool { return g.snapshotting.Load() && !g.stopping.Load() }
+func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopping.Load() }
 
 // snapshotInstalled restarts the group if the same snapshot from the leader is installed twice. That happens when the
 // Raft library keeps log entries that conflict with the snapshot (hashicorp/raft#697), and it would repeat forever. The
 // restart removes those entries: see storage.Shard.RepairLog.
 func (g *group) snapshotInstalled(index uint64) {
 	now := g.clock.Monotonic()
-	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {
-		g.restart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
+	if g.lastSnapshot.index == index && now-g.lastSnapshot.at < reinstallWindow {
+		g.requestRestart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
 	}
-	g.lastInstalled.index, g.lastInstalled.at = index, now
+	g.lastSnapshot.index, g.lastSnapshot.at = index, now
 }
 
 // Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. See

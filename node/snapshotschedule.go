@@ -21,9 +21,9 @@ const (
 	trailingEntriesMin = 64
 	trailingEntriesMax = 10_000
 
-	// snapshotRetry is the delay before a failed snapshot is tried again. Failures are expected: Raft refuses snapshots
+	// snapshotRetryDelay is the delay before a failed snapshot is tried again. Failures are expected: Raft refuses snapshots
 	// during a membership change or a leadership transfer.
-	snapshotRetry = 2 * time.Second
+	snapshotRetryDelay = 2 * time.Second
 
 	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
 	// twice within this time.
@@ -37,7 +37,7 @@ type snapshotSchedule struct {
 	total         entryCounts // everything applied since the node started
 	inSnapshot    entryCounts // part of total that the last snapshot contains
 	snapshotBytes int64       // size of the last snapshot
-	offset        int         // delays the first snapshot by this percentage; differs between members
+	delayPercent  int         // delays the first snapshot by this percentage; differs between members
 	entriesMax    uint64      // number of entries after which a snapshot is due
 	snapshotIndex uint64      // index of the last snapshot
 	due           chan struct{}
@@ -48,7 +48,7 @@ type entryCounts struct {
 	bytes             int64
 }
 
-func (t *snapshotSchedule) count(commands, bytes int) {
+func (t *snapshotSchedule) recordEntry(commands, bytes int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.total.entries++
@@ -62,25 +62,25 @@ func (t *snapshotSchedule) count(commands, bytes int) {
 	}
 }
 
-// since returns the counts accumulated since the last snapshot.
-func (t *snapshotSchedule) since() entryCounts {
+// sinceSnapshot returns the counts accumulated since the last snapshot.
+func (t *snapshotSchedule) sinceSnapshot() entryCounts {
 	return entryCounts{t.total.entries - t.inSnapshot.entries, t.total.commands - t.inSnapshot.commands, t.total.bytes - t.inSnapshot.bytes}
 }
 
 // isDue reports whether a snapshot is due. The first one is due later, by offset percent, so that the replicas take
 // their snapshots at different times.
 func (t *snapshotSchedule) isDue() bool {
-	since, bytesMax := t.since(), max(int64(snapshotBytesMin), t.snapshotBytes)
-	bytesMax += bytesMax * int64(t.offset) / 100
-	more := uint64(100 + t.offset)
+	since, bytesMax := t.sinceSnapshot(), max(int64(snapshotBytesMin), t.snapshotBytes)
+	bytesMax += bytesMax * int64(t.delayPercent) / 100
+	more := uint64(100 + t.delayPercent)
 	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*more/100 || since.entries >= t.entriesMax*more/100
 }
 
-// trailing returns how many entries fit in trailingBytes, at their current average size.
-func (t *snapshotSchedule) trailing() uint64 {
+// trailingEntries returns how many entries fit in trailingBytes, at their current average size.
+func (t *snapshotSchedule) trailingEntries() uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	since := t.since()
+	since := t.sinceSnapshot()
 	average := since.bytes/int64(max(since.entries, 1)) + 1
 	return min(uint64(max(trailingBytes/average, trailingEntriesMin)), trailingEntriesMax, t.entriesMax/2)
 }
@@ -100,7 +100,7 @@ func (t *snapshotSchedule) snapshotWritten(index uint64, bytes int64, held entry
 	if held.entries < t.inSnapshot.entries {
 		return // a newer snapshot from the leader was installed in the meantime
 	}
-	t.inSnapshot, t.snapshotBytes, t.snapshotIndex, t.offset = held, bytes, index, 0
+	t.inSnapshot, t.snapshotBytes, t.snapshotIndex, t.delayPercent = held, bytes, index, 0
 	if !t.isDue() {
 		select {
 		case <-t.due: // discard a pending signal, because no snapshot is due any more

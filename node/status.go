@@ -15,15 +15,15 @@ import (
 // Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another
 // node.
 type Status struct {
-	Cluster  string // cluster name; empty until the node has joined one
-	Waiting  string // why there is no cluster yet
-	ID, Name string
-	Version  string
-	Uptime   time.Duration
-	Ready    bool
-	Wall     time.Time
-	Shards   []ShardStatus // indexed by shard id; shard 0 is the directory
-	Members  []MemberStatus
+	Cluster             string // cluster name; empty until the node has joined one
+	BootstrapWaitReason string // why there is no cluster yet
+	ID, Name            string
+	Version             string
+	Uptime              time.Duration
+	Ready               bool
+	WallTime            time.Time
+	Shards              []ShardStatus // indexed by shard id; shard 0 is the directory
+	Members             []MemberStatus
 
 	ClusterVersion    uint8  // version that the cluster runs at; see package upgrade
 	ClusterVersionMax uint8  // newest cluster version that this build supports
@@ -54,8 +54,8 @@ type ShardStatus struct {
 	Voters, Learners []string // member ids
 	HealthyVoters    []string // leader only: voters that receive its log and have caught up
 	Holds            int      // holds that are active, in payment, or closing
-	Remembered       int      // number of command outcomes remembered for retries
-	Halted           string   // why the shard was halted on this node
+	DedupEntries     int      // number of command outcomes remembered for retries
+	HaltReason       string   // why the shard was halted on this node
 	QueuedCommands   int
 	Syncs            uint64 // log syncs since the node started
 	Entries          uint64 // log entries applied since the node started
@@ -102,20 +102,20 @@ func (n *Node) Ready() bool {
 	}
 	for _, s := range n.shards() {
 		g := s.currentGroup()
-		if g == nil || g.applier.halted.Load() != nil {
+		if g == nil || g.applier.haltErr.Load() != nil {
 			return false
 		}
 		_, leader := g.raft.LeaderWithID()
 		leads, lastContact := g.proposer.isServing(), g.sinceLeaderContact()
-		if !leads && (leader == "" || string(leader) == g.id || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
+		if !leads && (leader == "" || string(leader) == g.nodeID || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
 			return false
 		}
 	}
 	return true
 }
 
-// leaderlessStart is the uptime after which Started stops waiting for shards that have no leader.
-const leaderlessStart = 15 * time.Second
+// startupLeaderTimeout is the uptime after which Started stops waiting for shards that have no leader.
+const startupLeaderTimeout = 15 * time.Second
 
 // Started reports whether, at some point since startup, the node has caught up on every shard that has a leader. A
 // rolling restart may then stop the next member. Unlike Ready, it stays true when a leader is lost.
@@ -125,8 +125,8 @@ func (n *Node) Started() bool {
 	}
 	status := n.Status()
 	for _, s := range status.Shards {
-		if s.Leader == "" && status.Uptime < n.openDuration+leaderlessStart ||
-			s.Leader != "" && (s.CommitIndex == 0 || s.AppliedIndex+caughtUpEntries < s.LastIndex) {
+		if s.Leader == "" && status.Uptime < n.openDuration+startupLeaderTimeout ||
+			s.Leader != "" && (s.CommitIndex == 0 || s.AppliedIndex+caughtUpLagMax < s.LastIndex) {
 			return false
 		}
 	}
@@ -136,7 +136,7 @@ func (n *Node) Started() bool {
 
 // ClockSkew returns how far this node's wall clock is ahead of the median of all members' clocks. It returns 0 if fewer
 // than three members are reachable.
-func (n *Node) ClockSkew() time.Duration { return n.peers.Skew() }
+func (n *Node) ClockSkew() time.Duration { return n.peers.ClockSkew() }
 
 // Tally returns a shard's counters. The shard must be one that Status lists.
 func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
@@ -151,12 +151,12 @@ func (n *Node) Status() Status {
 	id := n.storage.Identity()
 	s := Status{
 		Cluster: id.Cluster, ID: id.ID, Name: n.cfg.Name, Version: n.cfg.Version, Ready: n.Ready(),
-		Uptime: n.cfg.Clock.Monotonic() - n.openedAt, Wall: n.cfg.Clock.Now(), Members: n.members(),
-		DiskFreeBytes: n.storage.Free(), DiskLow: n.storage.Low(), LastAppend: n.lastAppend(),
-		ClusterVersion: n.version.Get(), ClusterVersionMax: n.versionMax, AdminAddress: n.cfg.AdminAddress,
+		Uptime: n.cfg.Clock.Monotonic() - n.openedAt, WallTime: n.cfg.Clock.Now(), Members: n.members(),
+		DiskFreeBytes: n.storage.FreeBytes(), DiskLow: n.storage.DiskLow(), LastAppend: n.lastAppend(),
+		ClusterVersion: n.clusterVersion.Get(), ClusterVersionMax: n.clusterVersionMax, AdminAddress: n.cfg.AdminAddress,
 	}
 	n.mu.Lock()
-	s.Waiting = n.bootstrapWaitReason
+	s.BootstrapWaitReason = n.bootstrapWaitReason
 	n.mu.Unlock()
 	for _, shard := range n.shards() {
 		if g := shard.currentGroup(); g != nil {
@@ -170,12 +170,12 @@ func (n *Node) Status() Status {
 
 func (n *Node) members() (all []MemberStatus) {
 	for _, p := range n.peers.All() {
-		if p.Left {
+		if p.LeftCluster {
 			continue
 		}
 		all = append(all, MemberStatus{
 			ID: p.ID, Name: p.Name, RaftAddress: p.Address, ClientAddress: p.ClientAddress,
-			Reachable: p.Reachable(n.cfg.Timing.PeerPoll), WallOffset: p.Offset, Draining: p.Draining, Zone: p.Zone,
+			Reachable: p.Reachable(n.cfg.Timing.PeerPoll), WallOffset: p.ClockOffset, Draining: p.Draining, Zone: p.Zone,
 		})
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return strings.Compare(a.RaftAddress, b.RaftAddress) })
@@ -191,7 +191,7 @@ func (n *Node) Routes() Routes {
 		if g := s.currentGroup(); g != nil {
 			route.Term = g.raft.CurrentTerm()
 			// view fails only for a halted shard, whose clock is then reported as zero.
-			_, _ = g.applier.view(func(m machine) { route.Clock = m.Clock() })
+			_, _ = g.applier.withMachine(func(m machine) { route.Clock = m.Clock() })
 			route.Leader, route.LeaderAddress = g.leader()
 		}
 		r.Shards = append(r.Shards, route)
@@ -202,7 +202,7 @@ func (n *Node) Routes() Routes {
 // leader returns the id and client address of the group's leader, if it is known.
 func (g *group) leader() (id, clientAddress string) {
 	_, leader := g.raft.LeaderWithID()
-	if leader == "" || string(leader) == g.id && g.proposer.isFencedByDiskStall() {
+	if leader == "" || string(leader) == g.nodeID && g.proposer.isFencedByDiskStall() {
 		return "", ""
 	}
 	peer, _ := g.peers.ByID(leader)
@@ -221,14 +221,14 @@ func (g *group) status() ShardStatus {
 	case state == raft.Leader && g.proposer.isFencedByDiskStall():
 		s.Role = "stalled"
 	}
-	at, err := g.applier.view(func(m machine) {
-		s.Remembered = m.dedupUsage().used
+	at, err := g.applier.withMachine(func(m machine) {
+		s.DedupEntries = m.dedupUsage().used
 		if seats, ok := m.(salesMachine); ok {
 			s.Holds = seats.Stats().Holds
 		}
 	})
 	if err != nil {
-		s.Role, s.Halted = "halted", err.Error()
+		s.Role, s.HaltReason = "halted", err.Error()
 	}
 	s.AppliedIndex, s.Clock = at.Index, at.Clock
 	for _, server := range g.servers() {
@@ -241,15 +241,15 @@ func (g *group) status() ShardStatus {
 			s.Learners = append(s.Learners, string(server.ID))
 		}
 	}
-	s.QueuedCommands, s.Snapshotting = g.proposer.queued(), g.snapshotting.Load()
-	g.applier.schedule.report(&s)
+	s.QueuedCommands, s.Snapshotting = g.proposer.queuedCommands(), g.snapshotting.Load()
+	g.applier.snapshotSchedule.fillStatus(&s)
 	counts := g.tally.Counts()
 	s.Answered, s.Refused = counts.CommitMicros.Count, counts.Refused
 	s.CommitTime = time.Duration(counts.CommitMicros.Sum) * time.Microsecond
 	return s
 }
 
-func (t *snapshotSchedule) report(s *ShardStatus) {
+func (t *snapshotSchedule) fillStatus(s *ShardStatus) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.Entries, s.Commands, s.SnapshotIndex = t.total.entries, t.total.commands, t.snapshotIndex

@@ -54,7 +54,7 @@ func startStoredMember(t *testing.T, file string) {
 	verifyArchives(t, dir)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(24 * time.Hour)
-		c := newNodes(t, 1, node.Config{Headroom: 1 << 20})
+		c := newNodes(t, 1, node.Config{HeadroomBytes: 1 << 20})
 		// Command ids are derived from c.random. Start high, so that new ids differ from those in the fixture.
 		c.random = 1 << 32
 		c.openFolder(dir)
@@ -138,7 +138,7 @@ func verifyArchives(t *testing.T, dir string) {
 func writeMember(t *testing.T) {
 	dir := t.TempDir()
 	// A tiny ArchiveBytes makes the archive write checkpoints (copies of the whole state) even in this small sale.
-	c := newNodes(t, 1, node.Config{Headroom: 1 << 20, ArchiveBytes: 800})
+	c := newNodes(t, 1, node.Config{HeadroomBytes: 1 << 20, ArchiveBytes: 800})
 	c.openFolder(dir)
 	c.awaitReady()
 	event, shard := c.event("stored", 100, command.Rules{ManyOpenHolds: true})

@@ -17,12 +17,12 @@ import (
 // loadVersion reads the cluster version of the data folder, and refuses a folder that this build cannot use.
 func (n *Node) loadVersion() error {
 	id := n.storage.Identity()
-	v := cmp.Or(id.Version, upgrade.Unrecorded)
-	if id.Cluster != "" && (v < upgrade.Previous || v > n.versionMax) {
+	v := cmp.Or(id.ClusterVersion, upgrade.Unrecorded)
+	if id.Cluster != "" && (v < upgrade.Previous || v > n.clusterVersionMax) {
 		return fmt.Errorf("the data folder has cluster version %d, but this build knows only %d to %d; nothing was changed: "+
-			"see docs/upgrades.md", v, upgrade.Previous, n.versionMax)
+			"see docs/upgrades.md", v, upgrade.Previous, n.clusterVersionMax)
 	}
-	n.version.Raise(v)
+	n.clusterVersion.Raise(v)
 	return nil
 }
 
@@ -33,17 +33,17 @@ func adoptVersion(v *upgrade.Version, m machine) {
 	}
 }
 
-// followVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that version
+// followClusterVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that version
 // and saves it to disk.
-func (n *Node) followVersion(ctx context.Context) {
+func (n *Node) followClusterVersion(ctx context.Context) {
 	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
 		own := n.storage.Identity()
 		for _, peer := range n.peers.All() {
-			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch && peer.ClusterVersion <= n.versionMax {
-				n.version.Raise(peer.ClusterVersion)
+			if peer.Cluster == own.Cluster && peer.RestoreEpoch == own.RestoreEpoch && peer.ClusterVersion <= n.clusterVersionMax {
+				n.clusterVersion.Raise(peer.ClusterVersion)
 			}
 		}
-		if err := n.saveVersion(n.version.Get()); err != nil {
+		if err := n.saveVersion(n.clusterVersion.Get()); err != nil {
 			n.diskFailed(err)
 			return
 		}
@@ -51,13 +51,13 @@ func (n *Node) followVersion(ctx context.Context) {
 }
 
 func (n *Node) saveVersion(v uint8) error {
-	if v <= cmp.Or(n.storage.Identity().Version, upgrade.Unrecorded) {
+	if v <= cmp.Or(n.storage.Identity().ClusterVersion, upgrade.Unrecorded) {
 		return nil
 	}
-	if err := n.storage.Save(func(id *storage.Identity) { id.Version = max(id.Version, v) }); err != nil {
+	if err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) }); err != nil {
 		return err
 	}
-	n.version.Raise(v)
+	n.clusterVersion.Raise(v)
 	n.log.Info("the cluster version was raised: earlier builds cannot use this data any more", "version", v)
 	return nil
 }
@@ -66,7 +66,7 @@ func (n *Node) saveVersion(v uint8) error {
 // second. The call is idempotent, but cannot be undone. It returns an error of kind holdfast.Invalid if any member of
 // any shard is unreachable or does not support the new version.
 func (n *Node) FinalizeUpgrade() error {
-	if n.version.Get() == n.versionMax {
+	if n.clusterVersion.Get() == n.clusterVersionMax {
 		return nil
 	}
 	// The loop below checks each shard's members. If a shard has no leader, this node's list of them may be stale.
@@ -83,19 +83,19 @@ func (n *Node) FinalizeUpgrade() error {
 			if !peer.Reachable(n.cfg.Timing.PeerPoll) {
 				return invalid("members", "%s does not answer; nothing was changed: start it or remove it", server.ID)
 			}
-			if peer.ClusterVersionMax < n.versionMax {
+			if peer.ClusterVersionMax < n.clusterVersionMax {
 				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it", server.ID,
-					n.versionMax)
+					n.clusterVersionMax)
 			}
 		}
 	}
-	return n.saveVersion(n.versionMax)
+	return n.saveVersion(n.clusterVersionMax)
 }
 
 // logStore chooses the storage engine for Raft logs. Below cluster version 3 the default is Bolt, so that a rollback to
 // an older build, which can read only Bolt, stays possible.
 func (n *Node) logStore() disk.LogStore {
-	if id := n.storage.Identity(); id.Cluster != "" && id.Version < 3 {
+	if id := n.storage.Identity(); id.Cluster != "" && id.ClusterVersion < 3 {
 		return cmp.Or(n.cfg.LogStore, disk.Bolt)
 	}
 	return cmp.Or(n.cfg.LogStore, disk.WAL)

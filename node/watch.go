@@ -43,13 +43,13 @@ type watcher struct {
 	event holdfast.EventID
 	send  func(Changes) error
 
-	next        uint64            // position in the change feed of the next change to read
-	revision    holdfast.Revision // last revision that the watcher has
-	minRevision holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
-	sale        holdfast.SaleState
-	changes     Changes                    // collected for the next message
-	slots       map[holdfast.SeatIndex]int // index of each seat in changes.Seats
-	chunk       [512]fsm.Change
+	next           uint64            // position in the change feed of the next change to read
+	revision       holdfast.Revision // last revision that the watcher has
+	minRevision    holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
+	sale           holdfast.SaleState
+	message        Changes                    // collected for the next message
+	indexInMessage map[holdfast.SeatIndex]int // index of each seat in changes.Seats
+	readBuffer     [512]fsm.Change
 }
 
 // start positions the watcher in the change feed at the requested revision, waiting if this replica has not reached it
@@ -59,9 +59,9 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 		return w.sendFullState(ctx)
 	}
 	w.revision = from - 1
-	for deadline := time.Now().Add(watchTimeout); ; {
+	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		behind, found := false, false
-		_, err := w.group.applier.view(func(m machine) {
+		_, err := w.group.applier.withMachine(func(m machine) {
 			seats, ok := m.(salesMachine)
 			if !ok {
 				return
@@ -108,7 +108,7 @@ func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bo
 }
 
 func (w *watcher) movedError() (moved error) {
-	_, err := w.group.applier.view(func(m machine) { moved = movedError(m, w.event) })
+	_, err := w.group.applier.withMachine(func(m machine) { moved = movedError(m, w.event) })
 	return cmp.Or(err, moved)
 }
 
@@ -120,11 +120,11 @@ func (w *watcher) unknownEventError() error {
 // client never sees the state go backwards. A replica can be behind for a moment when Raft installs an older snapshot
 // and then applies the later entries again.
 func (w *watcher) sendFullState(ctx context.Context) error {
-	for deadline := time.Now().Add(watchTimeout); ; {
+	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		var state *fsm.StateView
 		var queue *fsm.QueueView
 		found := false
-		at, err := w.group.applier.viewExclusive(func(m machine) {
+		at, err := w.group.applier.withMachineExclusive(func(m machine) {
 			seats, ok := m.(salesMachine)
 			if !ok {
 				return
@@ -154,17 +154,17 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 
 // catchUp sends all new changes. It returns a channel that is closed when more changes arrive.
 func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err error) {
-	w.changes.Seats, w.changes.SeatStates = w.changes.Seats[:0], w.changes.SeatStates[:0]
-	clear(w.slots)
+	w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
+	clear(w.indexInMessage)
 	whole, was := true, w.revision
 	for n := -1; n != 0; w.next += uint64(n) {
 		var ok bool
-		if n, changed, ok, err = w.group.feed.since(w.next, w.chunk[:]); err != nil {
+		if n, changed, ok, err = w.group.feed.since(w.next, w.readBuffer[:]); err != nil {
 			return nil, err
 		}
 		whole = whole && ok
-		for i := range w.chunk[:n] {
-			whole = w.addChange(&w.chunk[i]) && whole
+		for i := range w.readBuffer[:n] {
+			whole = w.addChange(&w.readBuffer[i]) && whole
 		}
 	}
 	if !whole || w.revision < w.minRevision {
@@ -192,25 +192,25 @@ func (w *watcher) addChange(change *fsm.Change) bool {
 
 // setSeat adds a seat's state to the next message, replacing any earlier state of that seat in the message.
 func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
-	c := &w.changes
-	if i, ok := w.slots[seat]; ok {
+	c := &w.message
+	if i, ok := w.indexInMessage[seat]; ok {
 		if faultinject.Active(faultinject.FeedGap) {
 			return
 		}
 		c.SeatStates[i] = state
 		return
 	}
-	if w.slots == nil {
-		w.slots = map[holdfast.SeatIndex]int{}
+	if w.indexInMessage == nil {
+		w.indexInMessage = map[holdfast.SeatIndex]int{}
 	}
-	w.slots[seat] = len(c.Seats)
+	w.indexInMessage[seat] = len(c.Seats)
 	c.Seats, c.SeatStates = append(c.Seats, seat), append(c.SeatStates, state)
 }
 
 // sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
 func (w *watcher) sendChanges() error {
 	var queue *fsm.QueueView
-	at, err := w.group.applier.view(func(m machine) {
+	at, err := w.group.applier.withMachine(func(m machine) {
 		if seats, ok := m.(salesMachine); ok {
 			queue = w.queueView(seats)
 		}
@@ -218,7 +218,7 @@ func (w *watcher) sendChanges() error {
 	if err != nil {
 		return err
 	}
-	c := &w.changes
+	c := &w.message
 	return w.send(Changes{Position: w.group.withStaleness(at), Revision: w.revision, Sale: w.sale, Queue: queue,
 		Seats: slices.Clone(c.Seats), SeatStates: slices.Clone(c.SeatStates)})
 }
@@ -242,7 +242,7 @@ func (w *watcher) wait(ctx context.Context, changed <-chan struct{}) error {
 	case <-changed:
 		return nil
 	case <-mark.C:
-		w.changes.Seats, w.changes.SeatStates = w.changes.Seats[:0], w.changes.SeatStates[:0]
+		w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
 		return w.sendChanges()
 	case <-ctx.Done():
 		return ctx.Err()

@@ -71,7 +71,7 @@ func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Ba
 	if c.tracer != nil && len(b.GetTraces()) > 0 {
 		answer, received := done, time.Now()
 		done = func(r node.Reply) {
-			c.tracer.Committed(b.GetTraces(), tracing.Commit{Received: received, Replicate: r.Replicate, Apply: r.Apply, At: r.LogPosition, Err: r.Err})
+			c.tracer.Committed(b.GetTraces(), tracing.Commit{Received: received, Replicate: r.ReplicateTime, Apply: r.ApplyTime, At: r.LogPosition, Err: r.Err})
 			answer(r)
 		}
 	}

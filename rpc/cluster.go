@@ -43,15 +43,15 @@ func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.Statu
 }
 
 func statusMessage(n node.Status) *api.StatusResponse {
-	answer := &api.StatusResponse{Cluster: n.Cluster, Waiting: n.Waiting, Id: n.ID, Name: n.Name, Version: n.Version,
-		UptimeMs: n.Uptime.Milliseconds(), Ready: n.Ready, WallMs: n.Wall.UnixMilli(), Members: memberList(n.Members),
+	answer := &api.StatusResponse{Cluster: n.Cluster, Waiting: n.BootstrapWaitReason, Id: n.ID, Name: n.Name, Version: n.Version,
+		UptimeMs: n.Uptime.Milliseconds(), Ready: n.Ready, WallMs: n.WallTime.UnixMilli(), Members: memberList(n.Members),
 		DiskFreeBytes: n.DiskFreeBytes, DiskLow: n.DiskLow, LastAppendUs: n.LastAppend.Microseconds(), ZoneData: timezone.Release(),
 		ClusterVersion: uint32(n.ClusterVersion), ClusterVersionMax: uint32(n.ClusterVersionMax), AdminAddress: n.AdminAddress}
 	for _, g := range n.Shards {
 		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(g.Shard), Role: g.Role, Leader: g.Leader, Term: g.Term,
 			LastIndex: g.LastIndex, CommitIndex: g.CommitIndex, AppliedIndex: g.AppliedIndex, SnapshotIndex: g.SnapshotIndex, Snapshotting: g.Snapshotting, HealthyVoters: g.HealthyVoters,
 			LastContactMs: contactMs(g.LastContact), ClockUs: uint64(g.Clock), Voters: g.Voters, Learners: g.Learners,
-			Holds: uint64(g.Holds), Remembered: uint64(g.Remembered), Halted: g.Halted, QueuedCommands: uint64(g.QueuedCommands),
+			Holds: uint64(g.Holds), Remembered: uint64(g.DedupEntries), Halted: g.HaltReason, QueuedCommands: uint64(g.QueuedCommands),
 			Syncs: g.Syncs, Entries: g.Entries, Commands: g.Commands,
 			Answered: g.Answered, Refused: g.Refused, CommitTimeUs: g.CommitTime.Microseconds()})
 	}
@@ -102,7 +102,7 @@ func (s *clusterService) Transfer(ctx context.Context, q *api.TransferRequest) (
 	if q.GetTo() == "" || len(q.GetTo()) > holdfast.NameBytesMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "transfer", Field: "to", Message: "the target member's name is required"}
 	}
-	if err := s.node.Transfer(ctx, holdfast.ShardID(q.GetShard()), q.GetTo()); err != nil {
+	if err := s.node.TransferLeadership(ctx, holdfast.ShardID(q.GetShard()), q.GetTo()); err != nil {
 		return nil, err
 	}
 	return &api.TransferResponse{}, nil

@@ -49,9 +49,9 @@ func testMembers(t *testing.T, w *wire) {
 }
 
 func statusOf(m *api.StatusResponse) node.Status {
-	n := node.Status{Cluster: m.GetCluster(), Waiting: m.GetWaiting(), ID: m.GetId(), Name: m.GetName(),
+	n := node.Status{Cluster: m.GetCluster(), BootstrapWaitReason: m.GetWaiting(), ID: m.GetId(), Name: m.GetName(),
 		Version: m.GetVersion(), Uptime: time.Duration(m.GetUptimeMs()) * time.Millisecond, Ready: m.GetReady(),
-		Wall: time.UnixMilli(m.GetWallMs()), Members: membersOf(m.GetMembers()), DiskFreeBytes: m.GetDiskFreeBytes(),
+		WallTime: time.UnixMilli(m.GetWallMs()), Members: membersOf(m.GetMembers()), DiskFreeBytes: m.GetDiskFreeBytes(),
 		DiskLow: m.GetDiskLow(), LastAppend: time.Duration(m.GetLastAppendUs()) * time.Microsecond,
 		ClusterVersion: uint8(m.GetClusterVersion()), ClusterVersionMax: uint8(m.GetClusterVersionMax()), AdminAddress: m.GetAdminAddress()}
 	for _, s := range m.GetShards() {
@@ -59,8 +59,8 @@ func statusOf(m *api.StatusResponse) node.Status {
 			Term: s.Term, LastIndex: s.LastIndex, CommitIndex: s.CommitIndex, AppliedIndex: s.AppliedIndex,
 			SnapshotIndex: s.SnapshotIndex, Snapshotting: s.Snapshotting,
 			LastContact: time.Duration(s.LastContactMs) * time.Millisecond, Clock: holdfast.Clock(s.ClockUs),
-			Voters: s.Voters, Learners: s.Learners, HealthyVoters: s.HealthyVoters, Holds: int(s.Holds), Remembered: int(s.Remembered),
-			Halted: s.Halted, QueuedCommands: int(s.QueuedCommands), Syncs: s.Syncs, Entries: s.Entries,
+			Voters: s.Voters, Learners: s.Learners, HealthyVoters: s.HealthyVoters, Holds: int(s.Holds), DedupEntries: int(s.Remembered),
+			HaltReason: s.Halted, QueuedCommands: int(s.QueuedCommands), Syncs: s.Syncs, Entries: s.Entries,
 			Commands: s.Commands, Answered: s.Answered, Refused: s.Refused, CommitTime: time.Duration(s.CommitTimeUs) * time.Microsecond})
 	}
 	return n
@@ -80,10 +80,10 @@ func membersOf(members []*api.Member) (all []node.MemberStatus) {
 func testWorkers(t *testing.T, w *wire) {
 	type lease struct {
 		Q     client.LeaseRequest
-		Given node.Leased
+		Given node.LeasedEffects
 	}
 	type leased struct {
-		Query outbox.Query
+		Query outbox.LeaseRequest
 		Wait  time.Duration
 		Lease client.Lease
 	}
@@ -96,19 +96,19 @@ func testWorkers(t *testing.T, w *wire) {
 			}
 			return got, err
 		}, func(f lease) leased {
-			want := leased{Query: outbox.Query{Worker: f.Q.Worker, Number: f.Q.Number, Account: f.Q.Account,
-				Mode: f.Q.Mode, Max: f.Q.Max, InProgress: f.Q.InProgress}, Wait: f.Q.Wait,
+			want := leased{Query: outbox.LeaseRequest{Worker: f.Q.Worker, Sequence: f.Q.Number, Account: f.Q.Account,
+				Mode: f.Q.Mode, NewLeasesMax: f.Q.Max, InProgress: f.Q.InProgress}, Wait: f.Q.Wait,
 				Lease: client.Lease{ClusterIdentity: client.ClusterIdentity{Cluster: f.Given.Cluster,
 					RestoreEpoch: f.Given.RestoreEpoch}, Effects: effectsOf(f.Q.Shard, f.Given.Effects),
 					ValidFor: f.Given.ValidFor, LogPosition: logPositionOf(f.Given.LogPosition)}}
 			for _, kind := range f.Q.Kinds {
-				want.Query.Kinds |= 1 << kind
+				want.Query.KindsMask |= 1 << kind
 			}
 			return want
 		})
 	type grant struct {
 		Q     client.GrantRequest
-		Given outbox.Granted
+		Given outbox.PermitGrant
 	}
 	type granted struct {
 		Ask   outbox.PermitRequest
@@ -124,7 +124,7 @@ func testWorkers(t *testing.T, w *wire) {
 			return granted{outbox.PermitRequest{Account: f.Q.Account, Limits: payment.RateLimits{ReadsPerSecond: f.Q.ReadsPerSecond,
 				WritesPerSecond: f.Q.WritesPerSecond, Burst: f.Q.Burst},
 				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Unused: payment.Permits{f.Q.Unused[0], f.Q.Unused[1]},
-				Limited: f.Q.Limited},
+				RateLimited: f.Q.Limited},
 				client.Grant{Permits: f.Given.Permits[:], ValidFor: f.Given.ValidFor, RetryAfter: f.Given.RetryAfter}}
 		})
 }

@@ -344,8 +344,8 @@ func testQueueReads(t *testing.T, w *wire) {
 			}
 			q := w.question().(*api.LatencyReport)
 			r := convert.LatencyReport(q)
-			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.Holds), Hold: r.Hold, Checkouts: uint32(r.Checkouts),
-				Checkout: r.Checkout, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.OrdersPerSecondMax * 60))}, nil
+			return client.LatencyReport{Event: f.Event, Frontend: q.GetFrontend(), Holds: uint32(r.HoldCount), Hold: r.HoldLatency, Checkouts: uint32(r.CheckoutCount),
+				Checkout: r.CheckoutLatency, FastestHold: r.FastestHold, OrdersPerMinute: uint32(math.Round(r.OrdersPerSecondMax * 60))}, nil
 		}, func(f client.LatencyReport) client.LatencyReport { return f })
 	type record struct {
 		Event  client.EventRef

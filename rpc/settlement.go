@@ -31,14 +31,14 @@ func (s *settlement) Lease(ctx context.Context, q *api.LeaseRequest) (*api.Lease
 	defer cancel()
 	stop := context.AfterFunc(s.closing, cancel)
 	defer stop()
-	given, err := s.node.Lease(waiting, holdfast.ShardID(q.GetShard()), ask)
+	given, err := s.node.LeaseEffects(waiting, holdfast.ShardID(q.GetShard()), ask)
 	if err != nil {
 		return nil, err
 	}
 	return leaseMessage(given), nil
 }
 
-func leaseMessage(given node.Leased) *api.LeaseResponse {
+func leaseMessage(given node.LeasedEffects) *api.LeaseResponse {
 	return &api.LeaseResponse{LogPosition: convert.LogPosition(given.LogPosition), Effects: convert.Effects(given.Effects), LeaseMs: uint32(given.ValidFor.Milliseconds()),
 		Cluster: given.Cluster, RestoreEpoch: uint64(given.RestoreEpoch)}
 }
@@ -48,7 +48,7 @@ func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantRe
 	if err != nil {
 		return nil, err
 	}
-	given, err := s.node.Grant(ask)
+	given, err := s.node.GrantPermits(ask)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func (m *member) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResp
 			moved = s.moved
 			restoreEpoch, _ := machine.RestoreEpoch()
 			return &api.LeaseResponse{LogPosition: logPosition, Cluster: clusterName, RestoreEpoch: uint64(restoreEpoch), LeaseMs: uint32(outbox.LeaseTTL.Milliseconds()),
-				Effects: convert.Effects(s.leases.Due(machine, time.Since(m.cluster.began), ask))}, nil
+				Effects: convert.Effects(s.leases.LeaseDueEffects(machine, time.Since(m.cluster.began), ask))}, nil
 		})
 		if err != nil || len(answer.GetEffects()) > 0 || q.GetMax() == 0 {
 			return answer, err

@@ -163,8 +163,8 @@ func (a *app) offlineConfig(cmd *cobra.Command, f *node.Config) (err error) {
 }
 
 type recoveredOutput struct {
-	Recovered bool             `json:"recovered"`
-	Shards    []node.Recovered `json:"shards"`
+	Recovered bool                  `json:"recovered"`
+	Shards    []node.RecoveredShard `json:"shards"`
 }
 
 func (o recoveredOutput) Table(w io.Writer) {

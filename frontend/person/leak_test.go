@@ -69,7 +69,7 @@ func newWorld(t *testing.T) *world {
 		must(t, err)
 		name := fmt.Sprintf("n%d", i+1)
 		n, err := node.New(node.Config{Name: name, Dir: filepath.Join(w.dir, name), RaftAddress: peer, ClientAddress: listener.Addr().String(), Peers: peers,
-			BootstrapExpect: 3, Network: network.Host(name), Logger: log, Headroom: 1 << 20, SnapshotEntries: 20})
+			BootstrapExpect: 3, Network: network.Host(name), Logger: log, HeadroomBytes: 1 << 20, SnapshotEntries: 20})
 		must(t, err)
 		must(t, n.Open(t.Context()))
 		server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Logger: log})

@@ -43,7 +43,7 @@ type member struct {
 	down            bool
 	monotonicOffset time.Duration // offset of the member's monotonic clock from the simulation time
 	wallOffset      time.Duration
-	holdClock       holdclock.Clock
+	holdClock       holdclock.Stopwatch
 	leases          outbox.Leases  // effects that this member has handed to workers
 	budgets         outbox.Budgets // divides the provider's rate limit among the workers
 	leader          string         // the leader, as far as this member knows
@@ -185,11 +185,11 @@ func (s *shard) proposeBatch() {
 	}
 	m := s.members[s.leader]
 	now := m.now(s.sim)
-	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.holdClock.Since(now) >= tickInterval
+	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.holdClock.Uncounted(now) >= tickInterval
 	if len(s.queue) == 0 && !idle {
 		return
 	}
-	e := &entry{term: s.term, at: s.sim.now, wallMs: s.wallMs(s.leader), clockStep: m.holdClock.Next(now)}
+	e := &entry{term: s.term, at: s.sim.now, wallMs: s.wallMs(s.leader), clockStep: m.holdClock.NextDelta(now)}
 	n := min(len(s.queue), batchMax)
 	for _, t := range s.queue[:n] {
 		e.tries = append(e.tries, t)
@@ -208,7 +208,7 @@ func (s *shard) tick(epoch uint64) {
 	s.proposeBatch()
 	wait := tickInterval
 	if m := s.members[s.leader]; s.serving {
-		wait = max(tickInterval-m.holdClock.Since(m.now(s.sim)), 10*time.Millisecond)
+		wait = max(tickInterval-m.holdClock.Uncounted(m.now(s.sim)), 10*time.Millisecond)
 	}
 	s.sim.after(wait, func() { s.tick(epoch) })
 }
@@ -338,7 +338,7 @@ func (s *shard) loseLeader(dies bool, after time.Duration) {
 	if dies {
 		oldLeader.down = true
 		s.sim.after(seconds(random, 1, 4), func() {
-			oldLeader.down, oldLeader.holdClock, oldLeader.monotonicOffset = false, holdclock.Clock{}, time.Duration(1+random.IntN(1000))*time.Second
+			oldLeader.down, oldLeader.holdClock, oldLeader.monotonicOffset = false, holdclock.Stopwatch{}, time.Duration(1+random.IntN(1000))*time.Second
 		})
 	}
 	// Commit a random prefix of the in-flight entries, as if it had reached a majority. The rest are committed later or

@@ -101,8 +101,8 @@ func (wk *worker) poll() {
 	wk.pollNumber++
 	m := s.members[s.leader]
 	kinds := uint32(1<<holdfast.EffectCheckStatus | 1<<holdfast.EffectCapture | 1<<holdfast.EffectVoid | 1<<holdfast.EffectRefund)
-	given := m.leases.Due(s.machine, m.monotonicOffset+sim.now, outbox.Query{Worker: wk.name, Number: wk.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
-		Kinds: kinds, Max: inFlightEffectsMax - len(wk.inFlightEffects), InProgress: wk.inFlightEffects})
+	given := m.leases.LeaseDueEffects(s.machine, m.monotonicOffset+sim.now, outbox.LeaseRequest{Worker: wk.name, Sequence: wk.pollNumber, Account: accountID, Mode: holdfast.ModeTest,
+		KindsMask: kinds, NewLeasesMax: inFlightEffectsMax - len(wk.inFlightEffects), InProgress: wk.inFlightEffects})
 	sim.checker.checkLeases(sim, m)
 	if len(given) == 0 || sim.faultHits(LostAnswers, wk.random) {
 		return
@@ -186,7 +186,7 @@ func (wk *worker) awaitPermit(co *coroutine, class payment.PriorityClass) error 
 		want[class] = 1
 		if s := sim.shard; s.leader >= 0 && s.serving {
 			m := s.members[s.leader]
-			given = m.budgets.Grant(m.monotonicOffset+sim.now, outbox.PermitRequest{Account: accountID, Limits: providerLimits, Want: want, Limited: wk.rateLimited}).Permits
+			given = m.budgets.Grant(m.monotonicOffset+sim.now, outbox.PermitRequest{Account: accountID, Limits: providerLimits, Want: want, RateLimited: wk.rateLimited}).Permits
 			wk.rateLimited = false
 		} else if sim.now-began > spareBudgetAfter {
 			wk.spareBudget.Refill(sim.now - wk.spareBudgetAt)

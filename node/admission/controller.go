@@ -12,27 +12,27 @@ import (
 // A waiting visitor is "called" when their turn comes. They then have a limited time, the call window, to "arrive",
 // that is, to open a shopping session. Letters such as C and φ refer to the formulas in docs/admission.md.
 type Inputs struct {
-	Waiting  int // visitors in the queue who have not been called
-	Called   int // visitors whose turn has come and who still have time to open a session (C)
-	Recent   int // the subset of Called whose turn came only recently; see RecentCallDivisor
-	Active   int // open shopping sessions (A)
-	Browsing int // open sessions that have no hold yet (A₀)
+	Waiting        int // visitors in the queue who have not been called
+	Called         int // visitors whose turn has come and who still have time to open a session (C)
+	CalledRecently int // the subset of Called whose turn came only recently; see RecentCallDivisor
+	Sessions       int // open shopping sessions (A)
+	Browsing       int // open sessions that have no hold yet (A₀)
 
-	Free     int // tickets that are available now (F)
-	Capacity int // total number of tickets of the event
+	FreeUnits int // tickets that are available now (F)
+	Capacity  int // total number of tickets of the event
 
-	CalledTotal  uint64 // visitors whose turn has come since the queue opened
-	ArrivedTotal uint64 // sessions opened since the queue opened
-	ArrivalMs    uint64 // time that visitors took to open a session after their turn came, summed
-	HeldTotal    uint64 // sessions that got a hold
-	UnitsTotal   uint64 // tickets in the holds counted by HeldTotal
-	SoldTotal    uint64 // sessions that ended with an order
+	CalledTotal    uint64 // visitors whose turn has come since the queue opened
+	ArrivedTotal   uint64 // sessions opened since the queue opened
+	ArrivalMsTotal uint64 // time that visitors took to open a session after their turn came, summed
+	HeldTotal      uint64 // sessions that got a hold
+	UnitsTotal     uint64 // tickets in the holds counted by HeldTotal
+	SoldTotal      uint64 // sessions that ended with an order
 
-	Busy               float64       // the shard's utilization since the last step, from 0 to 1; see Gauge
+	Utilization        float64       // the shard's utilization since the last step, from 0 to 1; see Gauge
 	Ceiling            int           // the organizer's limit of open sessions
-	RateMax            float64       // the organizer's limit of admitted visitors per second; 0: none
+	CallsPerSecondMax  float64       // the organizer's limit of admitted visitors per second; 0: none
 	OrdersPerSecondMax float64       // orders per second that the payment provider accepts; 0: no limit
-	Window             time.Duration // how long a visitor has to open a session once their turn has come
+	CallWindow         time.Duration // how long a visitor has to open a session once their turn has come
 
 	// 90th-percentile latencies at the frontends over the last second; 0 if there were no such requests.
 	HoldLatency, CheckoutLatency time.Duration
@@ -47,34 +47,34 @@ const RecentCallDivisor = 8
 // Tuning constants of the controller. "The target" is the desired number of visitors who are choosing seats
 // (Controller.Target). "The ceiling" is the organizer's limit on open sessions. See also docs/admission.md.
 const (
-	busyAim       = 0.5  // desired utilization of the shard
-	busySaturated = 0.95 // at or above this utilization, no visitor is admitted
-	growMax       = 1.15 // the target grows by at most a factor of √growMax per second
+	utilizationGoal      = 0.5  // desired utilization of the shard
+	utilizationSaturated = 0.95 // at or above this utilization, no visitor is admitted
+	growMax              = 1.15 // the target grows by at most a factor of √growMax per second
 	// The target shrinks by at most a factor of √shrinkMax per second, or shrinkMax if requests are slow.
-	shrinkMax      = 0.7
-	usedShare      = 0.8 // the target grows only if the number of browsing visitors reaches this share of it
-	pendingLoadMax = 2   // the predicted load is at most this multiple of the current one
-	slewShare      = 0.1 // the number of browsing visitors may grow by this share of the target per second
+	shrinkMax           = 0.7
+	growAboveShare      = 0.8 // the target grows only if the number of browsing visitors reaches this share of it
+	predictionFactorMax = 2   // the predicted load is at most this multiple of the current one
+	slewShare           = 0.1 // the number of browsing visitors may grow by this share of the target per second
 
-	overcommit     = 1.2  // admit 20% more visitors than the remaining tickets can serve
-	overcommitLast = 1.0  // replaces overcommit when the event is nearly sold out
-	lastShare      = 0.01 // "nearly sold out" means that at most this share of the tickets is free
+	overcommit            = 1.2  // admit 20% more visitors than the remaining tickets can serve
+	overcommitNearSellOut = 1.0  // replaces overcommit when the event is nearly sold out
+	nearSellOutShare      = 0.01 // "nearly sold out" means that at most this share of the tickets is free
 
-	startTarget = 40      // initial target, capped at startShare of the ceiling
-	startShare  = 0.25    // the quick initial ramp-up ends when the target reaches this share of the ceiling
-	startGain   = 8       // during the ramp-up, each hold raises the target by at most this many visitors
-	startLead   = 4       // the ramp-up keeps the target within (1 + startLead) times the browsing visitors
-	floorTarget = 4       // lowest target when requests are slow
-	floorShare  = 1. / 32 // high shard utilization stops lowering the target at this share of the ceiling
+	initialTarget = 40      // initial target, capped at startShare of the ceiling
+	rampUpShare   = 0.25    // the quick initial ramp-up ends when the target reaches this share of the ceiling
+	rampUpGain    = 8       // during the ramp-up, each hold raises the target by at most this many visitors
+	rampUpLead    = 4       // the ramp-up keeps the target within (1 + startLead) times the browsing visitors
+	targetMin     = 4       // lowest target when requests are slow
+	floorShare    = 1. / 32 // high shard utilization stops lowering the target at this share of the ceiling
 
 	fillSeconds = 4. // seconds over which the number of browsing visitors is brought to the target
 	// headroomSeconds is the time over which the number of open sessions is raised to the organizer's limit. It is long
 	// because visitors who are admitted together also leave together, which would make the load oscillate.
-	headroomSeconds = 30.
-	rateSeconds     = 10. // smoothing time constant for rates
-	busySeconds     = 4.  // smoothing time constant for utilization
-	ratioSeconds    = 90. // smoothing time constant for the estimates
-	stepSecondsMax  = 2.  // cap on the elapsed time of one step
+	headroomSeconds    = 30.
+	rateSeconds        = 10. // smoothing time constant for rates
+	utilizationSeconds = 4.  // smoothing time constant for utilization
+	estimateSeconds    = 90. // smoothing time constant for the estimates
+	stepSecondsMax     = 2.  // cap on the elapsed time of one step
 )
 
 // The priors are the initial values of Estimates, before any visitor has been observed. Each prior is averaged with the
@@ -91,93 +91,93 @@ const (
 // Controller decides how many visitors to admit from the waiting room. The zero value is ready to use for a waiting
 // room that has just opened.
 type Controller struct {
-	Target  float64 // desired number of visitors who are choosing seats; 0 before the first step
-	Pending float64 // estimated number of visitors whose turn has come but who have not yet had time to react
-	Carry   float64 // fraction left over when the last step rounded down to whole visitors
+	Target       float64 // desired number of visitors who are choosing seats; 0 before the first step
+	PendingCalls float64 // estimated number of visitors whose turn has come but who have not yet had time to react
+	Carry        float64 // fraction left over when the last step rounded down to whole visitors
 
-	Busy    float64 // the shard's utilization, smoothed
-	Inflow  float64 // opened sessions per second, smoothed
-	Leaving float64 // sessions per second that stopped looking for seats, smoothed
-	Ending  float64 // ended sessions per second, smoothed
-	Work    float64 // commands per second divided by the commands of an average session, smoothed
+	Utilization     float64 // the shard's utilization, smoothed
+	ArrivalRate     float64 // opened sessions per second, smoothed
+	BrowsingEndRate float64 // sessions per second that stopped looking for seats, smoothed
+	SessionEndRate  float64 // ended sessions per second, smoothed
+	WorkRate        float64 // commands per second divided by the commands of an average session, smoothed
 
-	Hold, Checkout Latency
-	Slowness       float64 // latency divided by its goal, for holds or checkouts, whichever is worse
+	HoldLatency, CheckoutLatency LatencyTracker
+	Slowness                     float64 // latency divided by its goal, for holds or checkouts, whichever is worse
 
 	// The following fields are running sums in which older observations gradually lose weight. Arrived/Due estimates
 	// the share of visitors who open a session when their turn comes.
-	Arrived, Due   float64
-	ArrivalSeconds float64 // ArrivalSeconds/Arrived estimates the time that visitors take to open a session
-	Units, Holds   float64 // Units/Holds estimates the tickets per hold
-	Held, Opened   float64 // Held/Opened estimates the holds per session
-	Orders, Closed float64 // Orders/Closed estimates the orders per session
+	ArrivedSum, DueSum                       float64
+	ArrivalSecondsSum                        float64 // ArrivalSeconds/Arrived estimates the time that visitors take to open a session
+	UnitsSum, HoldsSum                       float64 // Units/Holds estimates the tickets per hold
+	SessionsWithHoldSum, FinishedBrowsingSum float64 // Held/Opened estimates the holds per session
+	OrdersSum, EndedSessionsSum              float64 // Orders/Closed estimates the orders per session
 
-	Last   Inputs // previous step's inputs, used to compute the growth of the totals
-	Primed bool   // true once Last is valid
+	LastInputs    Inputs // previous step's inputs, used to compute the growth of the totals
+	HasLastInputs bool   // true once Last is valid
 }
 
 // Estimates describe the behaviour of visitors. The symbols in parentheses are those of docs/admission.md.
 type Estimates struct {
-	ShowUp   float64 // share of visitors who open a session when their turn comes (ŝ)
-	Units    float64 // tickets per hold (û)
-	Holds    float64 // holds per session (ĥ)
-	Orders   float64 // orders per session (ĉ)
-	Expected float64 // visitors whose turn has come and who are still expected to open a session (E)
-	Delay    float64 // mean seconds from a visitor's turn until they open a session (τ)
+	ShowUpRate       float64 // share of visitors who open a session when their turn comes (ŝ)
+	UnitsPerHold     float64 // tickets per hold (û)
+	HoldsPerSession  float64 // holds per session (ĥ)
+	OrdersPerSession float64 // orders per session (ĉ)
+	ExpectedArrivals float64 // visitors whose turn has come and who are still expected to open a session (E)
+	ArrivalSeconds   float64 // mean seconds from a visitor's turn until they open a session (τ)
 }
 
 // Estimates returns the current estimates of visitor behaviour, or default values if no visitor has been observed yet.
 func (m *Controller) Estimates() Estimates {
 	e := Estimates{
-		ShowUp: ratio(m.Arrived, m.Due, showUpPrior, showUpWeight, 0.05, 1),
-		Units:  ratio(m.Units, m.Holds, unitsPrior, unitsWeight, 1, 64),
-		Holds:  ratio(m.Held, m.Opened, holdsPrior, holdsWeight, 0.05, 1),
-		Orders: ratio(m.Orders, m.Closed, ordersPrior, ordersWeight, 0.05, 1),
+		ShowUpRate:       estimateRatio(m.ArrivedSum, m.DueSum, showUpPrior, showUpWeight, 0.05, 1),
+		UnitsPerHold:     estimateRatio(m.UnitsSum, m.HoldsSum, unitsPrior, unitsWeight, 1, 64),
+		HoldsPerSession:  estimateRatio(m.SessionsWithHoldSum, m.FinishedBrowsingSum, holdsPrior, holdsWeight, 0.05, 1),
+		OrdersPerSession: estimateRatio(m.OrdersSum, m.EndedSessionsSum, ordersPrior, ordersWeight, 0.05, 1),
 	}
-	e.Expected = e.ShowUp * m.Pending
-	window := max(m.Last.Window.Seconds(), 1)
-	e.Delay = ratio(m.ArrivalSeconds, m.Arrived, window*arrivalPrior, arrivalWeight, 0.5, window/4)
+	e.ExpectedArrivals = e.ShowUpRate * m.PendingCalls
+	window := max(m.LastInputs.CallWindow.Seconds(), 1)
+	e.ArrivalSeconds = estimateRatio(m.ArrivalSecondsSum, m.ArrivedSum, window*arrivalPrior, arrivalWeight, 0.5, window/4)
 	return e
 }
 
-func ratio(part, whole, prior, weight, low, high float64) float64 {
+func estimateRatio(part, whole, prior, weight, low, high float64) float64 {
 	return min(max((part+prior*weight)/(whole+weight), low), high)
 }
 
 // Handover is the controller state that is replicated, so that a new leader can continue where the old one stopped.
 type Handover struct {
-	Target  float64       // the last value of Controller.Target; 0 if no controller has run yet
-	Busy    float64       // the shard's utilization, from 0 to 1
-	Session time.Duration // mean duration of a session; 0: none has ended
+	Target          float64       // the last value of Controller.Target; 0 if no controller has run yet
+	Utilization     float64       // the shard's utilization, from 0 to 1
+	MeanSessionTime time.Duration // mean duration of a session; 0: none has ended
 }
 
 // Resume builds the controller for a newly elected leader, so that it admits visitors at about the same rate as the
 // previous leader did.
 func Resume(f Inputs, left Handover) Controller {
-	m := Controller{Last: f, Primed: true, Target: left.Target, Busy: left.Busy}
+	m := Controller{LastInputs: f, HasLastInputs: true, Target: left.Target, Utilization: left.Utilization}
 	if f.CalledTotal == 0 {
 		return m
 	}
 	// Initialize the estimates from the totals of the sale so far. Scale the totals down to at most resumeWeight
 	// visitors, so that new observations can still change the estimates.
-	gone, arrived := float64(f.CalledTotal)-float64(f.Recent), float64(f.ArrivedTotal)
+	gone, arrived := float64(f.CalledTotal)-float64(f.CalledRecently), float64(f.ArrivedTotal)
 	scale := min(1, resumeWeight/max(gone, arrived, 1))
-	m.Arrived, m.Due, m.ArrivalSeconds = arrived*scale, max(gone, arrived)*scale, float64(f.ArrivalMs)/1000*scale
-	m.Units, m.Holds = float64(f.UnitsTotal)*scale, float64(f.HeldTotal)*scale
-	m.Held, m.Opened = float64(f.HeldTotal)*scale, arrived*scale
-	m.Orders, m.Closed = float64(f.SoldTotal)*scale, max(arrived-float64(f.Active), float64(f.SoldTotal))*scale
+	m.ArrivedSum, m.DueSum, m.ArrivalSecondsSum = arrived*scale, max(gone, arrived)*scale, float64(f.ArrivalMsTotal)/1000*scale
+	m.UnitsSum, m.HoldsSum = float64(f.UnitsTotal)*scale, float64(f.HeldTotal)*scale
+	m.SessionsWithHoldSum, m.FinishedBrowsingSum = float64(f.HeldTotal)*scale, arrived*scale
+	m.OrdersSum, m.EndedSessionsSum = float64(f.SoldTotal)*scale, max(arrived-float64(f.Sessions), float64(f.SoldTotal))*scale
 
 	// Pending is not replicated, so estimate it. Dividing f.Recent by the mean time that a visitor is counted in it
 	// (the variable stay) gives the admission rate. That rate times the mean delay until a visitor opens a session
 	// gives the number of visitors still on their way.
 	e := m.Estimates()
-	window := max(f.Window.Seconds(), 1) / RecentCallDivisor
-	stay := e.ShowUp*e.Delay*(1-math.Exp(-window/e.Delay)) + (1-e.ShowUp)*window
-	m.Pending = float64(f.Recent) / max(stay, 1e-3) * e.Delay
+	window := max(f.CallWindow.Seconds(), 1) / RecentCallDivisor
+	stay := e.ShowUpRate*e.ArrivalSeconds*(1-math.Exp(-window/e.ArrivalSeconds)) + (1-e.ShowUpRate)*window
+	m.PendingCalls = float64(f.CalledRecently) / max(stay, 1e-3) * e.ArrivalSeconds
 	// By Little's law, sessions end at a rate of the open sessions divided by their mean duration.
-	if left.Session > 0 {
-		m.Ending = float64(f.Active) / max(left.Session.Seconds(), 1)
-		m.Leaving, m.Inflow, m.Work = m.Ending, m.Ending, m.Ending
+	if left.MeanSessionTime > 0 {
+		m.SessionEndRate = float64(f.Sessions) / max(left.MeanSessionTime.Seconds(), 1)
+		m.BrowsingEndRate, m.ArrivalRate, m.WorkRate = m.SessionEndRate, m.SessionEndRate, m.SessionEndRate
 	}
 	return m
 }
@@ -192,57 +192,57 @@ func (m *Controller) Step(f Inputs, elapsed time.Duration) (count int, why holdf
 	dt := min(max(elapsed.Seconds(), 0), stepSecondsMax)
 	m.updateEstimates(&f, dt)
 	e := m.Estimates()
-	first := max(1, min(startTarget, startShare*float64(f.Ceiling)))
+	first := max(1, min(initialTarget, rampUpShare*float64(f.Ceiling)))
 	if m.Target == 0 {
 		m.Target = first
 	}
-	early, few := m.Target >= first && f.ArrivedTotal <= startTarget, m.Target <= 2*floorTarget && f.Browsing <= 8*floorTarget
-	m.Slowness = max(m.Hold.slowness(f.HoldLatency, holdAim(f.FastestHold), early, few, dt),
-		m.Checkout.slowness(f.CheckoutLatency, checkoutAim, early, few, dt))
+	early, few := m.Target >= first && f.ArrivedTotal <= initialTarget, m.Target <= 2*targetMin && f.Browsing <= 8*targetMin
+	m.Slowness = max(m.HoldLatency.slowness(f.HoldLatency, holdLatencyGoal(f.FastestHold), early, few, dt),
+		m.CheckoutLatency.slowness(f.CheckoutLatency, checkoutGoal, early, few, dt))
 	m.adjustTarget(&f, e, dt)
 	count, why = m.limitCalls(&f, e, dt)
-	m.Last, m.Primed = f, true
+	m.LastInputs, m.HasLastInputs = f, true
 	return count, why
 }
 
 func (m *Controller) updateEstimates(f *Inputs, dt float64) {
-	if !m.Primed {
-		m.Last = *f
+	if !m.HasLastInputs {
+		m.LastInputs = *f
 	}
 	// Add the visitors whom the shard actually admitted, which may be fewer than the last Step asked for.
-	m.Pending += growth(f.CalledTotal, m.Last.CalledTotal)
-	due := m.Pending * (1 - math.Exp(-dt/m.Estimates().Delay))
-	m.Pending -= due
-	arrived, held := growth(f.ArrivedTotal, m.Last.ArrivedTotal), growth(f.HeldTotal, m.Last.HeldTotal)
-	units, sold := growth(f.UnitsTotal, m.Last.UnitsTotal), growth(f.SoldTotal, m.Last.SoldTotal)
-	left := max(0, arrived-float64(f.Browsing-m.Last.Browsing)) // visitors who found seats or gave up
-	ended := max(0, arrived-float64(f.Active-m.Last.Active))
+	m.PendingCalls += growth(f.CalledTotal, m.LastInputs.CalledTotal)
+	due := m.PendingCalls * (1 - math.Exp(-dt/m.Estimates().ArrivalSeconds))
+	m.PendingCalls -= due
+	arrived, held := growth(f.ArrivedTotal, m.LastInputs.ArrivedTotal), growth(f.HeldTotal, m.LastInputs.HeldTotal)
+	units, sold := growth(f.UnitsTotal, m.LastInputs.UnitsTotal), growth(f.SoldTotal, m.LastInputs.SoldTotal)
+	left := max(0, arrived-float64(f.Browsing-m.LastInputs.Browsing)) // visitors who found seats or gave up
+	ended := max(0, arrived-float64(f.Sessions-m.LastInputs.Sessions))
 
-	keep := math.Exp(-dt / ratioSeconds)
+	keep := math.Exp(-dt / estimateSeconds)
 	fade := func(sum *float64, add float64) { *sum = *sum*keep + add }
-	fade(&m.Arrived, arrived)
-	fade(&m.Due, due)
-	fade(&m.ArrivalSeconds, growth(f.ArrivalMs, m.Last.ArrivalMs)/1000)
-	fade(&m.Units, units)
-	fade(&m.Holds, held)
-	fade(&m.Held, held)
-	fade(&m.Opened, left) // count only visitors who have finished browsing; the others may still get a hold
-	fade(&m.Orders, sold)
-	fade(&m.Closed, ended)
-	m.Due = max(m.Due, m.Arrived) // keeps the show-up rate, Arrived/Due, at or below 1
+	fade(&m.ArrivedSum, arrived)
+	fade(&m.DueSum, due)
+	fade(&m.ArrivalSecondsSum, growth(f.ArrivalMsTotal, m.LastInputs.ArrivalMsTotal)/1000)
+	fade(&m.UnitsSum, units)
+	fade(&m.HoldsSum, held)
+	fade(&m.SessionsWithHoldSum, held)
+	fade(&m.FinishedBrowsingSum, left) // count only visitors who have finished browsing; the others may still get a hold
+	fade(&m.OrdersSum, sold)
+	fade(&m.EndedSessionsSum, ended)
+	m.DueSum = max(m.DueSum, m.ArrivedSum) // keeps the show-up rate, Arrived/Due, at or below 1
 
 	if dt == 0 {
 		return
 	}
 	e := m.Estimates()
 	blend := func(rate *float64, now, seconds float64) { *rate += (now - *rate) * (1 - math.Exp(-dt/seconds)) }
-	blend(&m.Busy, f.Busy, busySeconds)
-	blend(&m.Inflow, arrived/dt, rateSeconds)
-	blend(&m.Leaving, left/dt, rateSeconds)
-	blend(&m.Ending, ended/dt, rateSeconds)
+	blend(&m.Utilization, f.Utilization, utilizationSeconds)
+	blend(&m.ArrivalRate, arrived/dt, rateSeconds)
+	blend(&m.BrowsingEndRate, left/dt, rateSeconds)
+	blend(&m.SessionEndRate, ended/dt, rateSeconds)
 	// Convert the command rate to sessions per second. Opening a session takes one command, a hold takes one, and a
 	// purchase takes two.
-	blend(&m.Work, (arrived+held+2*sold)/dt/(1+e.Holds+2*e.Orders), rateSeconds)
+	blend(&m.WorkRate, (arrived+held+2*sold)/dt/(1+e.HoldsPerSession+2*e.OrdersPerSession), rateSeconds)
 }
 
 func growth(now, before uint64) float64 {
@@ -252,28 +252,28 @@ func growth(now, before uint64) float64 {
 	return float64(now - before)
 }
 
-// Load predicts the shard's utilization, including the load that newly admitted visitors have yet to cause.
-func (m *Controller) Load() float64 {
-	if m.Busy <= 0 || m.Work <= 0 {
-		return m.Busy
+// PredictedUtilization predicts the shard's utilization, including the load that newly admitted visitors have yet to cause.
+func (m *Controller) PredictedUtilization() float64 {
+	if m.Utilization <= 0 || m.WorkRate <= 0 {
+		return m.Utilization
 	}
-	return m.Busy * min(max(1, m.Inflow/m.Work), pendingLoadMax)
+	return m.Utilization * min(max(1, m.ArrivalRate/m.WorkRate), predictionFactorMax)
 }
 
 // adjustTarget updates m.Target, the desired number of browsing visitors. It lowers the target if requests are slow or
 // the shard is predicted to be too busy. Otherwise it raises the target, provided that the actual number is close to
 // it.
 func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
-	ceiling, browsing, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.Expected, 0.
+	ceiling, browsing, busy := max(1, float64(f.Ceiling)), float64(f.Browsing)+e.ExpectedArrivals, 0.
 	if m.Target > floorShare*ceiling {
-		busy = m.Load() / busyAim
+		busy = m.PredictedUtilization() / utilizationGoal
 	}
 	// Ramp up quickly, like TCP slow start: each new hold raises the target. The increase shrinks as latency or
 	// utilization approaches its goal. The worst recent latency counts as well as the median, because a new leader has
 	// too few reports for a median.
-	headroom := math.Pow(max(1-max(m.Slowness, m.Hold.worst(holdAim(f.FastestHold)), busy), 0), 2)
-	started := m.Target + startGain*headroom*growth(f.HeldTotal, m.Last.HeldTotal)
-	m.Target = max(m.Target, min(started, startShare*ceiling, browsing*(1+startLead*headroom)))
+	headroom := math.Pow(max(1-max(m.Slowness, m.HoldLatency.worst(holdLatencyGoal(f.FastestHold)), busy), 0), 2)
+	started := m.Target + rampUpGain*headroom*growth(f.HeldTotal, m.LastInputs.HeldTotal)
+	m.Target = max(m.Target, min(started, rampUpShare*ceiling, browsing*(1+rampUpLead*headroom)))
 
 	g := min(max(math.Pow(max(busy, 1e-3), -0.25), math.Sqrt(shrinkMax)), math.Sqrt(growMax))
 	if m.Slowness > 1 {
@@ -281,8 +281,8 @@ func (m *Controller) adjustTarget(f *Inputs, e Estimates, dt float64) {
 	} else {
 		g = min(g, 1+(growMax-1)*math.Pow(1-m.Slowness, 2))
 	}
-	if g < 1 || browsing >= usedShare*m.Target {
-		m.Target = min(max(m.Target*math.Pow(g, dt), floorTarget), ceiling)
+	if g < 1 || browsing >= growAboveShare*m.Target {
+		m.Target = min(max(m.Target*math.Pow(g, dt), targetMin), ceiling)
 	}
 }
 
@@ -295,14 +295,14 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	case f.Waiting <= 0:
 		m.Carry = 0
 		return 0, holdfast.LimitedByQueue
-	case f.Free <= 0:
+	case f.FreeUnits <= 0:
 		m.Carry = 0
 		return 0, holdfast.LimitedByStock
-	case f.Busy >= busySaturated && m.Busy >= busySaturated:
+	case f.Utilization >= utilizationSaturated && m.Utilization >= utilizationSaturated:
 		m.Carry = 0
 		return 0, holdfast.LimitedBySaturated
 	}
-	browsing := float64(f.Browsing) + e.Expected
+	browsing := float64(f.Browsing) + e.ExpectedArrivals
 	allowed, why := math.Inf(1), holdfast.LimitedByTarget
 	bound := func(people float64, by holdfast.LimitedBy) {
 		if people < allowed {
@@ -310,22 +310,22 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		}
 	}
 	// Admit a replacement for each visitor who finishes browsing, but fewer while requests are slow.
-	replaced := m.Leaving / max(m.Slowness, 1)
-	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUp, holdfast.LimitedByTarget)
+	replaced := m.BrowsingEndRate / max(m.Slowness, 1)
+	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUpRate, holdfast.LimitedByTarget)
 	// Limit how fast the number of browsing visitors grows. The limit is higher if visitors finish browsing quickly.
-	slew := max(slewShare, m.Leaving/float64(f.Browsing+1))
-	bound((replaced+slew*m.Target)*dt/e.ShowUp, holdfast.LimitedBySlew)
-	headroom := float64(f.Ceiling) - float64(f.Active) - e.Expected
-	bound(min(headroom, (m.Ending+headroom/headroomSeconds)*dt)/e.ShowUp, holdfast.LimitedByCeiling)
-	bound((stockRule(f, e)-browsing)/e.ShowUp, holdfast.LimitedByStock)
+	slew := max(slewShare, m.BrowsingEndRate/float64(f.Browsing+1))
+	bound((replaced+slew*m.Target)*dt/e.ShowUpRate, holdfast.LimitedBySlew)
+	headroom := float64(f.Ceiling) - float64(f.Sessions) - e.ExpectedArrivals
+	bound(min(headroom, (m.SessionEndRate+headroom/headroomSeconds)*dt)/e.ShowUpRate, holdfast.LimitedByCeiling)
+	bound((stockLimit(f, e)-browsing)/e.ShowUpRate, holdfast.LimitedByStock)
 	if f.OrdersPerSecondMax > 0 {
-		bound(f.OrdersPerSecondMax*dt/(e.ShowUp*e.Orders), holdfast.LimitedByProvider)
+		bound(f.OrdersPerSecondMax*dt/(e.ShowUpRate*e.OrdersPerSession), holdfast.LimitedByProvider)
 	}
-	if f.RateMax > 0 {
-		bound(f.RateMax*dt, holdfast.LimitedByRate)
+	if f.CallsPerSecondMax > 0 {
+		bound(f.CallsPerSecondMax*dt, holdfast.LimitedByRate)
 	}
-	if browsing < 0.5 && f.Active < f.Ceiling {
-		allowed = max(allowed, 1/e.ShowUp) // tickets are available but no visitor is browsing, so admit at least one
+	if browsing < 0.5 && f.Sessions < f.Ceiling {
+		allowed = max(allowed, 1/e.ShowUpRate) // tickets are available but no visitor is browsing, so admit at least one
 	}
 	m.Carry += max(allowed, 0)
 	count := int(m.Carry)
@@ -336,15 +336,15 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	return count, why
 }
 
-// stockRule returns how many visitors may browse at once without too many of them finding nothing. It divides the
+// stockLimit returns how many visitors may browse at once without too many of them finding nothing. It divides the
 // available tickets by the average size of a hold, and multiplies the result by an overcommit factor.
-func stockRule(f *Inputs, e Estimates) float64 {
+func stockLimit(f *Inputs, e Estimates) float64 {
 	phi := overcommit
-	if float64(f.Free) <= lastShare*float64(f.Capacity) {
-		phi = overcommitLast
+	if float64(f.FreeUnits) <= nearSellOutShare*float64(f.Capacity) {
+		phi = overcommitNearSellOut
 	}
-	return phi * float64(f.Free) / e.Units
+	return phi * float64(f.FreeUnits) / e.UnitsPerHold
 }
 
-// StockRule returns how many visitors may browse at once, given the number of tickets that are still available.
-func (m *Controller) StockRule(f *Inputs) float64 { return stockRule(f, m.Estimates()) }
+// StockLimit returns how many visitors may browse at once, given the number of tickets that are still available.
+func (m *Controller) StockLimit(f *Inputs) float64 { return stockLimit(f, m.Estimates()) }

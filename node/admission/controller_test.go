@@ -11,9 +11,9 @@ import (
 // busyQueue returns controller inputs that are typical for the middle of a sale.
 func busyQueue() Inputs {
 	return Inputs{
-		Waiting: 10000, Called: 80, Active: 900, Browsing: 300, Free: 5000, Capacity: 20000,
-		CalledTotal: 5000, ArrivedTotal: 4400, ArrivalMs: 4_400_000, HeldTotal: 4000, UnitsTotal: 8000, SoldTotal: 3000,
-		Busy: 0.2, Ceiling: 2000, Window: 2 * time.Minute,
+		Waiting: 10000, Called: 80, Sessions: 900, Browsing: 300, FreeUnits: 5000, Capacity: 20000,
+		CalledTotal: 5000, ArrivedTotal: 4400, ArrivalMsTotal: 4_400_000, HeldTotal: 4000, UnitsTotal: 8000, SoldTotal: 3000,
+		Utilization: 0.2, Ceiling: 2000, CallWindow: 2 * time.Minute,
 	}
 }
 
@@ -23,11 +23,11 @@ func busyQueue() Inputs {
 func pace(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
-		arrived, found, paid := count*9/10, f.Browsing/30, (f.Active-f.Browsing)/60
+		arrived, found, paid := count*9/10, f.Browsing/30, (f.Sessions-f.Browsing)/60
 		f.CalledTotal, f.ArrivedTotal, f.HeldTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(arrived), f.HeldTotal+uint64(found)
-		f.ArrivalMs += uint64(1000 * arrived)
+		f.ArrivalMsTotal += uint64(1000 * arrived)
 		f.UnitsTotal, f.SoldTotal = f.UnitsTotal+uint64(2*found), f.SoldTotal+uint64(paid)
-		f.Browsing, f.Active = f.Browsing+arrived-found, f.Active+arrived-paid
+		f.Browsing, f.Sessions = f.Browsing+arrived-found, f.Sessions+arrived-paid
 		if i >= seconds-10 {
 			called += count
 		}
@@ -46,8 +46,8 @@ func settled(f Inputs) (Controller, Inputs) {
 // If no visitor is browsing, each step must start roughly one new session, even though the target is tiny and 70% of
 // the admitted visitors never show up.
 func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
-	f := Inputs{Waiting: 10000, Free: 1000, Capacity: 1000, Busy: 0.9, Ceiling: 40, Window: 4 * time.Second}
-	m := Resume(f, Handover{Target: 1, Busy: 0.9})
+	f := Inputs{Waiting: 10000, FreeUnits: 1000, Capacity: 1000, Utilization: 0.9, Ceiling: 40, CallWindow: 4 * time.Second}
+	m := Resume(f, Handover{Target: 1, Utilization: 0.9})
 	const seconds = 60
 	arrived, owed := 0, 0.0
 	for range seconds {
@@ -55,7 +55,7 @@ func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 		owed += 0.3 * float64(count) // 30% of the admitted visitors show up, and they leave within the same second
 		come := int(owed)
 		owed -= float64(come)
-		f.CalledTotal, f.ArrivedTotal, f.ArrivalMs = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMs+uint64(500*come)
+		f.CalledTotal, f.ArrivedTotal, f.ArrivalMsTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMsTotal+uint64(500*come)
 		arrived += come
 	}
 	if arrived < seconds*2/3 {
@@ -80,12 +80,12 @@ func TestAdmissionCountAndLimitingFactor(t *testing.T) {
 		{"the organizer paused", func(f *Inputs) { f.Paused = true }, holdfast.LimitedByPause, 0, 0},
 		{"no visitor waits", func(f *Inputs) { f.Waiting = 0 }, holdfast.LimitedByQueue, 0, 0},
 		{"two wait", func(f *Inputs) { f.Waiting, f.Browsing = 2, 0 }, holdfast.LimitedByQueue, 2, 2},
-		{"nothing is free", func(f *Inputs) { f.Free = 0 }, holdfast.LimitedByStock, 0, 0},
-		{"enough visitors look for the remaining stock", func(f *Inputs) { f.Free = 100 }, holdfast.LimitedByStock, 0, 0},
-		{"the ceiling is reached", func(f *Inputs) { f.Active = 2000; f.Browsing = 250 }, holdfast.LimitedByCeiling, 0, 0},
-		{"limit of one admission per second", func(f *Inputs) { f.RateMax = 1; f.Browsing = 250 }, holdfast.LimitedByRate, 1, 1},
+		{"nothing is free", func(f *Inputs) { f.FreeUnits = 0 }, holdfast.LimitedByStock, 0, 0},
+		{"enough visitors look for the remaining stock", func(f *Inputs) { f.FreeUnits = 100 }, holdfast.LimitedByStock, 0, 0},
+		{"the ceiling is reached", func(f *Inputs) { f.Sessions = 2000; f.Browsing = 250 }, holdfast.LimitedByCeiling, 0, 0},
+		{"limit of one admission per second", func(f *Inputs) { f.CallsPerSecondMax = 1; f.Browsing = 250 }, holdfast.LimitedByRate, 1, 1},
 		{"payment provider accepts two orders per second", func(f *Inputs) { f.OrdersPerSecondMax = 2; f.Browsing = 250 }, holdfast.LimitedByProvider, 1, 4},
-		{"the last unit, and no visitor looks for seats", func(f *Inputs) { f.Free, f.Browsing, f.Called = 1, 0, 0 }, holdfast.LimitedByStock, 0, 2},
+		{"the last unit, and no visitor looks for seats", func(f *Inputs) { f.FreeUnits, f.Browsing, f.Called = 1, 0, 0 }, holdfast.LimitedByStock, 0, 2},
 	} {
 		count, why := step(m, f, c.change)
 		if why != c.why && c.what != "a queue in the middle of a sale" || count < c.low || count > c.top {
@@ -95,7 +95,7 @@ func TestAdmissionCountAndLimitingFactor(t *testing.T) {
 }
 
 func TestVisitorIsCalledWhenSeatsAreFreeAndShopIsEmpty(t *testing.T) {
-	f := Inputs{Waiting: 50, Free: 1, Capacity: 1000, Ceiling: 100, Window: 2 * time.Minute, CalledTotal: 900, ArrivedTotal: 800, ArrivalMs: 4_000_000}
+	f := Inputs{Waiting: 50, FreeUnits: 1, Capacity: 1000, Ceiling: 100, CallWindow: 2 * time.Minute, CalledTotal: 900, ArrivedTotal: 800, ArrivalMsTotal: 4_000_000}
 	m := Resume(f, Handover{})
 	called := 0
 	for range 10 {
@@ -110,14 +110,14 @@ func TestVisitorIsCalledWhenSeatsAreFreeAndShopIsEmpty(t *testing.T) {
 func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 	m, f := settled(busyQueue())
 	target := m.Target
-	f.Busy = 1
+	f.Utilization = 1
 	if called := pace(&m, &f, 20); called != 0 || m.Target > 0.7*target {
 		t.Errorf("%d visitors were called, and the target went from %.0f to %.0f", called, target, m.Target)
 	}
 	if _, why := m.Step(f, time.Second); why != holdfast.LimitedBySaturated {
 		t.Errorf("admission is limited by %s, want saturation", why)
 	}
-	f.Busy = 0.1
+	f.Utilization = 0.1
 	if called := pace(&m, &f, 40); called == 0 {
 		t.Error("no visitor was called after the write path had recovered")
 	}
@@ -128,8 +128,8 @@ func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 	m, f := settled(busyQueue())
 	before := pace(&m, &f, 10)
-	f.Called, f.Recent = 80, 20
-	next := Resume(f, Handover{Target: m.Target, Busy: f.Busy, Session: 80 * time.Second})
+	f.Called, f.CalledRecently = 80, 20
+	next := Resume(f, Handover{Target: m.Target, Utilization: f.Utilization, MeanSessionTime: 80 * time.Second})
 	first, _ := next.Step(f, time.Second)
 	if after := pace(&next, &f, 10); first > before/5 || after < before/2 || after > before*3/2 {
 		t.Errorf("%d visitors were called in the last ten seconds of the old leader, %d in the first second of the next one and %d in its first ten", before, first, after)
@@ -137,9 +137,9 @@ func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 }
 
 func TestNewQueueStartsAtInitialTarget(t *testing.T) {
-	f := Inputs{Waiting: 1000, Free: 500, Capacity: 500, Ceiling: 100, Window: time.Minute}
+	f := Inputs{Waiting: 1000, FreeUnits: 500, Capacity: 500, Ceiling: 100, CallWindow: time.Minute}
 	m := Resume(f, Handover{})
-	if count, _ := m.Step(f, time.Second); count < 1 || count > 10 || m.Target != startShare*100 {
+	if count, _ := m.Step(f, time.Second); count < 1 || count > 10 || m.Target != rampUpShare*100 {
 		t.Errorf("%d visitors were called with a target of %.0f", count, m.Target)
 	}
 }
@@ -151,8 +151,8 @@ func FuzzStep(f *testing.F) {
 		if math.IsNaN(busy) || math.IsInf(rate, 0) || math.IsNaN(rate) {
 			return
 		}
-		facts := Inputs{Waiting: int(waiting), Called: int(called), Active: int(active), Browsing: int(browsing), Free: int(free), Capacity: int(free) + 100,
-			Busy: min(max(busy, 0), 1), Ceiling: int(ceiling), RateMax: max(rate, 0), Window: 2 * time.Minute, CalledTotal: uint64(called), ArrivedTotal: uint64(active)}
+		facts := Inputs{Waiting: int(waiting), Called: int(called), Sessions: int(active), Browsing: int(browsing), FreeUnits: int(free), Capacity: int(free) + 100,
+			Utilization: min(max(busy, 0), 1), Ceiling: int(ceiling), CallsPerSecondMax: max(rate, 0), CallWindow: 2 * time.Minute, CalledTotal: uint64(called), ArrivedTotal: uint64(active)}
 		m := Resume(facts, Handover{})
 		for range 5 {
 			count, why := m.Step(facts, time.Duration(elapsed))
@@ -168,7 +168,7 @@ func FuzzStep(f *testing.F) {
 }
 
 func TestGauge(t *testing.T) {
-	g := Gauge{Command: 10 * time.Microsecond}
+	g := Gauge{CommandCost: 10 * time.Microsecond}
 	for range 5 {
 		if u := g.Read(time.Second, 100, 2*time.Millisecond); u > 0.01 {
 			t.Errorf("an idle write path reports a load of %.2f", u)

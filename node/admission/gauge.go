@@ -15,11 +15,11 @@ import (
 //   - Commands per second times b. This detects rising load early.
 //   - 1 - a/T, using the measured latency T. This detects a shard that is slower than expected.
 type Gauge struct {
-	// Command is the time that each additional command adds to a log entry's latency (b in the formula above).
-	Command time.Duration
-	// Base is the latency without load (a in the formula above). It tracks the lowest mean latency seen, and drifts up
+	// CommandCost is the time that each additional command adds to a log entry's latency (b in the formula above).
+	CommandCost time.Duration
+	// BaseLatency is the latency without load (a in the formula above). It tracks the lowest mean latency seen, and drifts up
 	// by 1% every ten seconds so that it adapts if the disks or the network become slower.
-	Base time.Duration
+	BaseLatency time.Duration
 }
 
 // Gauge.Base, the latency that counts as "no load", is kept between baseMin and baseMax. Latency below 6 ms is too
@@ -37,17 +37,17 @@ func (g *Gauge) Read(elapsed time.Duration, commands int, turnaround time.Durati
 	if elapsed <= 0 {
 		return 0
 	}
-	if g.Base == 0 {
-		g.Base = baseMax
+	if g.BaseLatency == 0 {
+		g.BaseLatency = baseMax
 	}
-	g.Base = time.Duration(float64(g.Base) * math.Exp(baseRise*elapsed.Seconds()))
+	g.BaseLatency = time.Duration(float64(g.BaseLatency) * math.Exp(baseRise*elapsed.Seconds()))
 	if turnaround > 0 {
-		g.Base = min(g.Base, turnaround)
+		g.BaseLatency = min(g.BaseLatency, turnaround)
 	}
-	g.Base = min(max(g.Base, baseMin), baseMax)
-	u := float64(commands) / elapsed.Seconds() * g.Command.Seconds()
-	if turnaround > g.Base {
-		u = max(u, 1-float64(g.Base)/float64(turnaround))
+	g.BaseLatency = min(max(g.BaseLatency, baseMin), baseMax)
+	u := float64(commands) / elapsed.Seconds() * g.CommandCost.Seconds()
+	if turnaround > g.BaseLatency {
+		u = max(u, 1-float64(g.BaseLatency)/float64(turnaround))
 	}
 	return min(u, 1)
 }

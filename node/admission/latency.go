@@ -11,10 +11,10 @@ import (
 
 // Report is what one frontend measured for one event in the last second.
 type Report struct {
-	Holds, Checkouts   int           // number of answered requests of each kind
-	Hold, Checkout     time.Duration // 90th-percentile latencies; Checkout includes the payment provider's time
-	FastestHold        time.Duration // lowest latency of a successful hold since the sale began; 0: not known
-	OrdersPerSecondMax float64       // orders per second allowed by the provider's rate limit; 0: unknown
+	HoldCount, CheckoutCount     int           // number of answered requests of each kind
+	HoldLatency, CheckoutLatency time.Duration // 90th-percentile latencies; Checkout includes the payment provider's time
+	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
+	OrdersPerSecondMax           float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
 // Reports has the latest report of each frontend for each event. The zero value is ready to use. It is not safe for
@@ -32,7 +32,7 @@ type timedReport struct {
 }
 
 const (
-	reportLife = 3 * time.Second
+	reportTTL  = 3 * time.Second
 	reportsMax = 4096 // limit on stored reports; once it is reached, new senders are ignored
 )
 
@@ -52,43 +52,43 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report) {
 	var hold, checkout float64
 	for from, one := range r.latest {
-		if now-one.at > reportLife {
+		if now-one.at > reportTTL {
 			delete(r.latest, from)
 		} else if from.event == event {
-			all.Holds, hold = all.Holds+one.Holds, hold+float64(one.Hold)*float64(one.Holds)
-			all.Checkouts, checkout = all.Checkouts+one.Checkouts, checkout+float64(one.Checkout)*float64(one.Checkouts)
+			all.HoldCount, hold = all.HoldCount+one.HoldCount, hold+float64(one.HoldLatency)*float64(one.HoldCount)
+			all.CheckoutCount, checkout = all.CheckoutCount+one.CheckoutCount, checkout+float64(one.CheckoutLatency)*float64(one.CheckoutCount)
 			all.FastestHold = max(all.FastestHold, one.FastestHold)
 			all.OrdersPerSecondMax = LowerLimit(all.OrdersPerSecondMax, one.OrdersPerSecondMax)
 		}
 	}
-	all.Hold, all.Checkout = time.Duration(hold/float64(max(all.Holds, 1))), time.Duration(checkout/float64(max(all.Checkouts, 1)))
+	all.HoldLatency, all.CheckoutLatency = time.Duration(hold/float64(max(all.HoldCount, 1))), time.Duration(checkout/float64(max(all.CheckoutCount, 1)))
 	return all
 }
 
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// holdAim returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times the
+// holdLatencyGoal returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times the
 // fastest hold seen, within fixed bounds, so that a slow network or disk is not mistaken for overload. The bounds are
 // low because frontends cannot measure how long a request waited for the CPU: under load, the 99th percentile that
 // buyers see is about five times the measured value.
-func holdAim(fastest time.Duration) float64 {
+func holdLatencyGoal(fastest time.Duration) float64 {
 	if fastest == 0 {
-		return holdAimMax
+		return holdGoalMax
 	}
-	return min(max(4*fastest.Seconds(), holdAimMin), holdAimMax)
+	return min(max(4*fastest.Seconds(), holdGoalMin), holdGoalMax)
 }
 
 // Targets for the 90th-percentile latency of holds and checkouts, in seconds.
 const (
-	holdAimMin  = 0.010
-	holdAimMax  = 0.025
-	checkoutAim = 1.5
-	baseSeconds = 10. // smoothing time constant for Latency.Base
+	holdGoalMin  = 0.010
+	holdGoalMax  = 0.025
+	checkoutGoal = 1.5
+	baseSeconds  = 10. // smoothing time constant for Latency.Base
 )
 
-// Latency tracks the latency of one kind of request, in seconds.
-type Latency struct {
+// LatencyTracker tracks the latency of one kind of request, in seconds.
+type LatencyTracker struct {
 	Recent [3]float64 // the last three reported latencies; taking their median filters out a single spike
 	// Base is the latency under light load. It reflects delays that admitting fewer visitors cannot fix, such as a slow
 	// network or provider. A new leader has to measure it again.
@@ -100,7 +100,7 @@ type Latency struct {
 //
 // It also measures l.Base while the load is light. The caller sets "early" at the start of the sale, and "few" while
 // very few visitors are being admitted.
-func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
+func (l *LatencyTracker) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}
 	median := max(min(a, b), min(max(a, b), c))
@@ -113,4 +113,6 @@ func (l *Latency) slowness(report time.Duration, aim float64, early, few bool, d
 }
 
 // worst returns the highest of the last three reported latencies, divided by the latency goal.
-func (l *Latency) worst(aim float64) float64 { return slices.Max(l.Recent[:]) / max(aim, 2*l.Base) }
+func (l *LatencyTracker) worst(aim float64) float64 {
+	return slices.Max(l.Recent[:]) / max(aim, 2*l.Base)
+}

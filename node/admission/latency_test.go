@@ -7,7 +7,7 @@ import (
 )
 
 func TestAdmissionStartsSmallWhateverTheCeiling(t *testing.T) {
-	f := Inputs{Waiting: 1e6, Free: 90_000, Capacity: 90_000, Ceiling: 50_000, Window: 2 * time.Minute}
+	f := Inputs{Waiting: 1e6, FreeUnits: 90_000, Capacity: 90_000, Ceiling: 50_000, CallWindow: 2 * time.Minute}
 	m := Resume(f, Handover{})
 	if first := pace(&m, &f, 3); first > 40 {
 		t.Errorf("%d visitors were called in three seconds", first)
@@ -66,13 +66,13 @@ func TestNewLeaderDoesNotRepeatTheSlowStart(t *testing.T) {
 
 func TestReportsAreMergedAndExpire(t *testing.T) {
 	var r Reports
-	r.Add(0, 1, "a", Report{Holds: 30, Hold: 10, OrdersPerSecondMax: 25})
-	r.Add(time.Second, 1, "b", Report{Holds: 10, Hold: 50, Checkouts: 1, Checkout: 7})
-	r.Add(0, 2, "a", Report{Holds: 1, Hold: 9000, OrdersPerSecondMax: 1})
-	if got := r.Merged(time.Second, 1); got != (Report{Holds: 40, Hold: 20, Checkouts: 1, Checkout: 7, OrdersPerSecondMax: 25}) {
+	r.Add(0, 1, "a", Report{HoldCount: 30, HoldLatency: 10, OrdersPerSecondMax: 25})
+	r.Add(time.Second, 1, "b", Report{HoldCount: 10, HoldLatency: 50, CheckoutCount: 1, CheckoutLatency: 7})
+	r.Add(0, 2, "a", Report{HoldCount: 1, HoldLatency: 9000, OrdersPerSecondMax: 1})
+	if got := r.Merged(time.Second, 1); got != (Report{HoldCount: 40, HoldLatency: 20, CheckoutCount: 1, CheckoutLatency: 7, OrdersPerSecondMax: 25}) {
 		t.Errorf("%+v", got)
 	}
-	if got := r.Merged(reportLife+1, 1); got.Hold != 50 || got.OrdersPerSecondMax != 0 {
+	if got := r.Merged(reportTTL+1, 1); got.HoldLatency != 50 || got.OrdersPerSecondMax != 0 {
 		t.Errorf("%+v", got)
 	}
 	for i := range 2 * reportsMax {

@@ -8,12 +8,12 @@ import (
 )
 
 func TestStepsAddUpToTheTimeThatPassed(t *testing.T) {
-	var s Clock
+	var s Stopwatch
 	s.Start(time.Hour)
 	sum, now := time.Duration(0), time.Hour
 	for i := range 1000 {
 		now += time.Duration(i) * 777 * time.Nanosecond
-		sum += time.Duration(s.Next(now)) * time.Microsecond
+		sum += time.Duration(s.NextDelta(now)) * time.Microsecond
 	}
 	if lost := now - time.Hour - sum; lost < 0 || lost >= time.Microsecond {
 		t.Errorf("of %v %v were given out", now-time.Hour, sum)
@@ -21,15 +21,15 @@ func TestStepsAddUpToTheTimeThatPassed(t *testing.T) {
 }
 
 func TestASilencePauses(t *testing.T) {
-	var s Clock
+	var s Stopwatch
 	s.Start(0)
-	if step := s.Next(time.Minute); step != uint32(holdfast.ClockDeltaMax/time.Microsecond) {
+	if step := s.NextDelta(time.Minute); step != uint32(holdfast.ClockDeltaMax/time.Microsecond) {
 		t.Errorf("a minute's silence gives %d µs", step)
 	}
-	if step := s.Next(time.Minute + time.Millisecond); step != 1000 {
+	if step := s.NextDelta(time.Minute + time.Millisecond); step != 1000 {
 		t.Errorf("the millisecond after it gives %d µs", step)
 	}
-	if step := s.Next(time.Second); step != 0 || s.Since(time.Second) != 0 {
+	if step := s.NextDelta(time.Second); step != 0 || s.Uncounted(time.Second) != 0 {
 		t.Errorf("a clock that went back gives %d µs", step)
 	}
 }

@@ -142,7 +142,7 @@ func (out scrape) histogram(m metric, h *tally.Histogram, first, last int, perUn
 
 func (out scrape) replica(shard string, s node.ShardStatus, t *tally.Shard) {
 	out.flag(leader, s.Role == "leader", shard)
-	out.flag(halted, s.Halted != "", shard)
+	out.flag(halted, s.HaltReason != "", shard)
 	if s.Role == "leader" {
 		out.add(tolerance, float64(max(len(s.HealthyVoters)-len(s.Voters)/2-1, 0)), shard)
 	}
@@ -150,10 +150,10 @@ func (out scrape) replica(shard string, s node.ShardStatus, t *tally.Shard) {
 	out.add(lag, float64(max(s.CommitIndex, s.AppliedIndex)-s.AppliedIndex), shard)
 	out.add(queued, float64(s.QueuedCommands), shard)
 	counts := t.Counts()
-	out.add(elected, float64(counts.Leaderships), shard)
+	out.add(elected, float64(counts.ElectionsWon), shard)
 	out.histogram(commit, &counts.CommitMicros, 8, 23, 1e6, shard)
-	out.histogram(synced, &counts.SyncMicros, 6, 23, 1e6, shard)
-	out.histogram(batch, &counts.BatchSize, 0, 14, 1, shard)
+	out.histogram(synced, &counts.AppendMicros, 6, 23, 1e6, shard)
+	out.histogram(batch, &counts.CommandsPerEntry, 0, 14, 1, shard)
 	for _, kind := range []holdfast.Kind{holdfast.Overloaded, holdfast.NotLeader, holdfast.Unavailable, holdfast.Halted} {
 		out.add(rejected, float64(counts.Rejected[kind]), shard, kind.String())
 	}

@@ -18,16 +18,16 @@ type Budgets struct{ accounts map[string]*account }
 const (
 	// AccountsMax is the maximum number of provider accounts with a budget. Requests for further accounts must wait.
 	AccountsMax = 64
-	// GrantTTL is the time within which a permit must be used.
-	GrantTTL = 2 * time.Second
-	// grantRetry is the retry delay if nothing was granted.
-	grantRetry = 50 * time.Millisecond
+	// PermitTTL is the time within which a permit must be used.
+	PermitTTL = 2 * time.Second
+	// grantRetryDelay is the retry delay if nothing was granted.
+	grantRetryDelay = 50 * time.Millisecond
 	// limitsValidFor is how long a rate limit stays in force after a caller last reported it. If callers report
 	// different limits for an account, the lowest one in force applies. An account that is idle for this long may be
 	// removed.
 	limitsValidFor = 30 * time.Second
-	// rateDefault is the limit in calls per second if none is set. It matches the default of payment.Limits.
-	rateDefault = 80
+	// callsPerSecondDefault is the limit in calls per second if none is set. It matches the default of payment.Limits.
+	callsPerSecondDefault = 80
 )
 
 type account struct {
@@ -39,35 +39,35 @@ type account struct {
 
 // PermitRequest requests permits for calls to a payment provider.
 type PermitRequest struct {
-	Account string             // account at the provider
-	Limits  payment.RateLimits // rate limits of the account
-	Want    payment.Permits
-	Unused  payment.Permits // permits of earlier grants that were not used
-	Limited bool            // the provider has refused a call because of its rate limit
+	Account     string             // account at the provider
+	Limits      payment.RateLimits // rate limits of the account
+	Want        payment.Permits
+	Unused      payment.Permits // permits of earlier grants that were not used
+	RateLimited bool            // the provider has refused a call because of its rate limit
 }
 
-// Granted is the answer to a PermitRequest.
-type Granted struct {
+// PermitGrant is the answer to a PermitRequest.
+type PermitGrant struct {
 	Permits    payment.Permits
 	ValidFor   time.Duration // how long the permits are valid
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
 // Grant grants permits, the most urgent payment.Class first.
-func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
+func (b *Budgets) Grant(now time.Duration, q PermitRequest) PermitGrant {
 	a := b.account(now, q.Account, q.Limits)
 	if a == nil {
-		return Granted{RetryAfter: time.Second}
+		return PermitGrant{RetryAfter: time.Second}
 	}
 	a.budget.Refill(now - a.refilledAt)
 	a.refilledAt = now
 	a.budget.GiveBack(q.Unused)
-	if q.Limited {
+	if q.RateLimited {
 		a.budget.ReportRateLimited()
 	}
-	g := Granted{Permits: a.budget.Grant(q.Want), ValidFor: GrantTTL}
+	g := PermitGrant{Permits: a.budget.Grant(q.Want), ValidFor: PermitTTL}
 	if g.Permits == (payment.Permits{}) && q.Want != (payment.Permits{}) {
-		g.ValidFor, g.RetryAfter = 0, grantRetry
+		g.ValidFor, g.RetryAfter = 0, grantRetryDelay
 	}
 	return g
 }
@@ -75,7 +75,7 @@ func (b *Budgets) Grant(now time.Duration, q PermitRequest) Granted {
 // account returns the named account's budget, creating it if necessary. It returns nil if that would exceed
 // AccountsMax.
 func (b *Budgets) account(now time.Duration, name string, limits payment.RateLimits) *account {
-	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, rateDefault), cmp.Or(limits.WritesPerSecond, rateDefault)
+	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(limits.ReadsPerSecond, callsPerSecondDefault), cmp.Or(limits.WritesPerSecond, callsPerSecondDefault)
 	a := b.accounts[name]
 	if a == nil && len(b.accounts) >= AccountsMax {
 		maps.DeleteFunc(b.accounts, func(_ string, old *account) bool { return now-old.refilledAt > limitsValidFor })

@@ -65,7 +65,7 @@ func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.PriorityCapture: 40}}); got != 40 {
 		t.Errorf("of 40 returned permits %d were granted again", got)
 	}
-	if got := ask(2*time.Second, PermitRequest{Limited: true}); got != 0 {
+	if got := ask(2*time.Second, PermitRequest{RateLimited: true}); got != 0 {
 		t.Errorf("%d captures were granted after the provider had refused", got)
 	}
 }

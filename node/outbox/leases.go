@@ -16,9 +16,9 @@ import (
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Leases struct {
-	held    map[holdfast.EffectID]lease
-	workers map[string]latestQuery
-	swept   time.Duration // when expired leases were last removed
+	byEffect map[holdfast.EffectID]lease
+	workers  map[string]lastRequest
+	sweptAt  time.Duration // when expired leases were last removed
 }
 
 type lease struct {
@@ -26,21 +26,21 @@ type lease struct {
 	until  time.Duration
 }
 
-type latestQuery struct {
-	number  uint64
-	at      time.Duration
-	account holdfast.PaymentAccount
+type lastRequest struct {
+	sequence uint64
+	at       time.Duration
+	account  holdfast.PaymentAccount
 }
 
-// Query is a settlement worker's request to lease effects of a shard.
-type Query struct {
-	Worker     string // the worker's unique name
-	Number     uint64 // increases with each query of a worker
-	Account    string // the account that the worker can use; effects for other accounts or modes are skipped
-	Mode       holdfast.PaymentMode
-	Kinds      uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
-	Max        int                 // maximum number of new leases; 0 only releases finished effects
-	InProgress []holdfast.EffectID // effects that the worker is still executing; it has finished all others
+// LeaseRequest is a settlement worker's request to lease effects of a shard.
+type LeaseRequest struct {
+	Worker       string // the worker's unique name
+	Sequence     uint64 // increases with each query of a worker
+	Account      string // the account that the worker can use; effects for other accounts or modes are skipped
+	Mode         holdfast.PaymentMode
+	KindsMask    uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
+	NewLeasesMax int                 // maximum number of new leases; 0 only releases finished effects
+	InProgress   []holdfast.EffectID // effects that the worker is still executing; it has finished all others
 }
 
 const (
@@ -61,38 +61,38 @@ const (
 // Available returns how many new leases can be granted now, up to the requested number.
 func (l *Leases) Available(now time.Duration, want int) int {
 	l.sweep(now)
-	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.held)), 0)
+	return max(min(want, LeasesPerCallMax, LeasesMax-len(l.byEffect)), 0)
 }
 
 // Acquire leases an effect to the worker. It returns false if the effect already has an unexpired lease.
 func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string) bool {
-	if was, ok := l.held[id]; ok && now < was.until {
+	if was, ok := l.byEffect[id]; ok && now < was.until {
 		return false
 	}
-	if l.held == nil {
-		l.held = map[holdfast.EffectID]lease{}
+	if l.byEffect == nil {
+		l.byEffect = map[holdfast.EffectID]lease{}
 	}
-	l.held[id] = lease{worker, now + LeaseTTL}
+	l.byEffect[id] = lease{worker, now + LeaseTTL}
 	return true
 }
 
 // ReleaseFinished ends all of the worker's leases, except those on the listed effects, which it is still executing.
 func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
-	maps.DeleteFunc(l.held, func(id holdfast.EffectID, was lease) bool {
+	maps.DeleteFunc(l.byEffect, func(id holdfast.EffectID, was lease) bool {
 		return was.worker == worker && !slices.Contains(have, id)
 	})
 }
 
-// latest records q as its worker's most recent query. It returns false if a newer query from that worker has already
+// recordRequest records q as its worker's most recent query. It returns false if a newer query from that worker has already
 // arrived, or if there are too many workers.
-func (l *Leases) latest(now time.Duration, q Query) bool {
-	if last, ok := l.workers[q.Worker]; ok && q.Number < last.number || !ok && len(l.workers) >= workersMax {
+func (l *Leases) recordRequest(now time.Duration, q LeaseRequest) bool {
+	if last, ok := l.workers[q.Worker]; ok && q.Sequence < last.sequence || !ok && len(l.workers) >= workersMax {
 		return false
 	}
 	if l.workers == nil {
-		l.workers = map[string]latestQuery{}
+		l.workers = map[string]lastRequest{}
 	}
-	l.workers[q.Worker] = latestQuery{q.Number, now, holdfast.PaymentAccount{Name: q.Account, Mode: q.Mode}}
+	l.workers[q.Worker] = lastRequest{q.Sequence, now, holdfast.PaymentAccount{Name: q.Account, Mode: q.Mode}}
 	return true
 }
 
@@ -113,16 +113,16 @@ func (l *Leases) Accounts(now time.Duration) (all []holdfast.PaymentAccount) {
 func (l *Leases) Clear() { *l = Leases{} }
 
 // Count returns the number of leased effects.
-func (l *Leases) Count() int { return len(l.held) }
+func (l *Leases) Count() int { return len(l.byEffect) }
 
 // sweep removes expired leases, at most once a second, so that they no longer count toward LeasesMax.
 func (l *Leases) sweep(now time.Duration) {
-	if now-l.swept < time.Second {
+	if now-l.sweptAt < time.Second {
 		return
 	}
-	l.swept = now
-	maps.DeleteFunc(l.held, func(_ holdfast.EffectID, was lease) bool { return now >= was.until })
-	maps.DeleteFunc(l.workers, func(_ string, last latestQuery) bool { return now-last.at > 2*LeaseTTL })
+	l.sweptAt = now
+	maps.DeleteFunc(l.byEffect, func(_ holdfast.EffectID, was lease) bool { return now >= was.until })
+	maps.DeleteFunc(l.workers, func(_ string, last lastRequest) bool { return now-last.at > 2*LeaseTTL })
 }
 
 // searchMax limits how many pending effects one call of Due examines, because the shard is blocked meanwhile. Effects
@@ -130,22 +130,22 @@ func (l *Leases) sweep(now time.Duration) {
 // other accounts.
 const searchMax = 4 * LeasesMax
 
-// Due leases the most urgent effects (such as captures and refunds) to the worker that sent q, and returns them. It
+// LeaseDueEffects leases the most urgent effects (such as captures and refunds) to the worker that sent q, and returns them. It
 // first ends that worker's leases on effects missing from q.InProgress. If a newer query from the same worker has
 // already arrived, q is out of date and is ignored.
-func (l *Leases) Due(m *fsm.Machine, now time.Duration, q Query) (given []fsm.EffectView) {
-	if !l.latest(now, q) {
+func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, q LeaseRequest) (given []fsm.EffectView) {
+	if !l.recordRequest(now, q) {
 		return nil
 	}
 	l.ReleaseFinished(q.Worker, q.InProgress)
-	room := l.Available(now, q.Max)
+	room := l.Available(now, q.NewLeasesMax)
 	if room == 0 {
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
 		// Any worker may take an effect with mode 0, which is a mail for an event without payments.
 		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0
-		if q.Kinds&(1<<e.Kind) != 0 && mine && l.Acquire(now, e.ID, q.Worker) {
+		if q.KindsMask&(1<<e.Kind) != 0 && mine && l.Acquire(now, e.ID, q.Worker) {
 			given = append(given, e)
 		}
 		return len(given) < room

@@ -56,14 +56,14 @@ func TestLeasesAreBounded(t *testing.T) {
 
 func TestOutdatedQueryChangesNothing(t *testing.T) {
 	var l Leases
-	if !l.latest(0, Query{Worker: "a", Number: 5}) || l.latest(0, Query{Worker: "a", Number: 4}) || !l.latest(0, Query{Worker: "b", Number: 1}) {
+	if !l.recordRequest(0, LeaseRequest{Worker: "a", Sequence: 5}) || l.recordRequest(0, LeaseRequest{Worker: "a", Sequence: 4}) || !l.recordRequest(0, LeaseRequest{Worker: "b", Sequence: 1}) {
 		t.Error("an older request was accepted after a newer one")
 	}
-	if l.sweep(3 * LeaseTTL); !l.latest(3*LeaseTTL, Query{Worker: "a", Number: 1}) {
+	if l.sweep(3 * LeaseTTL); !l.recordRequest(3*LeaseTTL, LeaseRequest{Worker: "a", Sequence: 1}) {
 		t.Error("a worker without requests for a long time is still remembered")
 	}
 	for i := range 2 * workersMax {
-		l.latest(3*LeaseTTL, Query{Worker: fmt.Sprint(i)})
+		l.recordRequest(3*LeaseTTL, LeaseRequest{Worker: fmt.Sprint(i)})
 	}
 	if len(l.workers) != workersMax {
 		t.Errorf("%d workers are remembered", len(l.workers))

@@ -28,13 +28,13 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// Version is the cluster version: see package upgrade. Zero is read as upgrade.Unrecorded.
-	Version uint8 `json:"version,omitempty"`
-	// Left is true if an operator has removed the node from the cluster.
-	Left bool `json:"left,omitempty"`
-	// Stores lists the shards whose Raft logs this node has created, so that a lost log is reported as an error instead
+	// ClusterVersion is the cluster version: see package upgrade. Zero is read as upgrade.Unrecorded.
+	ClusterVersion uint8 `json:"version,omitempty"`
+	// LeftCluster is true if an operator has removed the node from the cluster.
+	LeftCluster bool `json:"left,omitempty"`
+	// ShardsWithLog lists the shards whose Raft logs this node has created, so that a lost log is reported as an error instead
 	// of being recreated empty.
-	Stores []holdfast.ShardID `json:"stores,omitempty"`
+	ShardsWithLog []holdfast.ShardID `json:"stores,omitempty"`
 }
 
 // Member is one server of a Raft configuration.
@@ -56,9 +56,9 @@ func loadIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
 	}
 	switch {
 	case id.Shards != shards:
-		return Identity{}, mismatch("shards", "the data of this node has %d shards, but the configuration has %d", id.Shards, shards)
+		return Identity{}, configMismatchError("shards", "the data of this node has %d shards, but the configuration has %d", id.Shards, shards)
 	case NodeName(id.ID) != name:
-		return Identity{}, mismatch("name", "the data folder belongs to the node %s, but the configuration names the node %s", id.ID, name)
+		return Identity{}, configMismatchError("name", "the data folder belongs to the node %s, but the configuration names the node %s", id.ID, name)
 	}
 	return id, nil
 }
@@ -73,20 +73,20 @@ func readIdentity(dir disk.Dir) (id Identity, err error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	if err := json.Unmarshal(data, &id); err != nil || len(id.ID) < len(randomPart)+2 {
+	if err := json.Unmarshal(data, &id); err != nil || len(id.ID) < len(idSuffixPlaceholder)+2 {
 		return Identity{}, fmt.Errorf("%s is damaged: move the data folder away and start the node again, so that it joins as a new member: %w", identityFile, err)
 	}
 	return id, nil
 }
 
-// randomPart is a placeholder with the length of a node id's random suffix.
-const randomPart = "00000000"
+// idSuffixPlaceholder is a placeholder with the length of a node id's random suffix.
+const idSuffixPlaceholder = "00000000"
 
 // NodeName returns the name part of a node id.
-func NodeName(id string) string { return id[:max(0, len(id)-len(randomPart)-1)] }
+func NodeName(id string) string { return id[:max(0, len(id)-len(idSuffixPlaceholder)-1)] }
 
 func createIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
-	random := make([]byte, len(randomPart)/2)
+	random := make([]byte, len(idSuffixPlaceholder)/2)
 	rand.Read(random)
 	if faultinject.Active(faultinject.WipedVoter) {
 		clear(random)
@@ -103,6 +103,6 @@ func saveIdentity(dir disk.Dir, id Identity) error {
 	return disk.ReplaceFile(dir, identityFile, append(data, '\n'))
 }
 
-func mismatch(field, format string, args ...any) error {
+func configMismatchError(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "open storage", Field: field, Message: fmt.Sprintf(format, args...)}
 }

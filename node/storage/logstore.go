@@ -15,17 +15,17 @@ import (
 // logStore wraps the log of a shard. It stops the node at the first error, verifies the checksums of entries that are
 // read, and truncates in small steps.
 type logStore struct {
-	inner    disk.RaftStore
-	failStop *disk.FailStop
-	commits  atomic.Uint64 // number of durable changes since the log was opened
+	inner       disk.RaftStore
+	failStop    *disk.FailStop
+	changeCount atomic.Uint64 // number of durable changes since the log was opened
 
-	throttled func() bool // reports whether to pause while deleting old entries
-	watchdog  watchdog
+	shouldThrottle func() bool // reports whether to pause while deleting old entries
+	watchdog       watchdog
 }
 
-// deleteBatch is the number of entries that one transaction removes. bbolt has a single writer: removing a few thousand
+// deleteStepEntries is the number of entries that one transaction removes. bbolt has a single writer: removing a few thousand
 // entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
-const deleteBatch = 64
+const deleteStepEntries = 64
 
 func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.inner.FirstIndex) }
 func (s *logStore) LastIndex() (uint64, error)  { return s.index(s.inner.LastIndex) }
@@ -75,11 +75,11 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	if err != nil {
 		return err
 	}
-	pace := disk.NewThrottle(s.throttled)
+	pace := disk.NewThrottle(s.shouldThrottle)
 	for tail := last >= end; first <= last; {
-		from, to := first, min(last, first+deleteBatch-1)
+		from, to := first, min(last, first+deleteStepEntries-1)
 		if tail {
-			from, to = max(first, last-min(last, deleteBatch-1)), last
+			from, to = max(first, last-min(last, deleteStepEntries-1)), last
 			last = from - 1
 		} else {
 			first = to + 1
@@ -100,7 +100,7 @@ func (s *logStore) commit(what string, f func() error) error {
 		if err := f(); err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
-		s.commits.Add(1)
+		s.changeCount.Add(1)
 		return nil
 	})
 }

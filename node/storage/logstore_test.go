@@ -30,7 +30,7 @@ func openFailing(t testing.TB, disk disk.Disk) (s *storage.Store, stopped chan e
 	t.Helper()
 	stopped = make(chan error, 2)
 	s, err := storage.Open(storage.Config{
-		Disk: disk, Name: "n1", Shards: 1, Headroom: 1 << 20, Log: slog.New(slog.DiscardHandler),
+		Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 20, Log: slog.New(slog.DiscardHandler),
 		Fatal: func(err error) { stopped <- err },
 	})
 	must(t, err)
@@ -59,7 +59,7 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 		"read the term":     func() error { _, err := one.Stable.GetUint64([]byte("CurrentTerm")); return err },
 		"vote":              func() error { return one.Stable.SetUint64([]byte("LastVoteTerm"), 3) },
 		"write a file":      func() error { _, err := one.Snapshots.Create(1, 1, 1, raft.Configuration{}, 1, nil); return err },
-		"save the identity": func() error { return s.Save(func(*storage.Identity) {}) },
+		"save the identity": func() error { return s.UpdateIdentity(func(*storage.Identity) {}) },
 	} {
 		if err := try(); !errors.Is(err, syscall.EIO) {
 			t.Errorf("%s: %v, want the first error", name, err)

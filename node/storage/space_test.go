@@ -20,15 +20,15 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		const headroom = 40 << 20
 		disk := sim.NewDisk(1, 100<<20)
 		s, err := storage.Open(storage.Config{
-			Disk: disk.Mount(), Name: "n1", Shards: 1, Headroom: headroom, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
+			Disk: disk.Mount(), Name: "n1", Shards: 1, HeadroomBytes: headroom, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
 		})
 		must(t, err)
 		one := openShard(t, s, 1)
 		expect := func(low bool, free uint64) {
 			t.Helper()
 			time.Sleep(2300 * time.Millisecond) // wait for the monitor to check the free space twice
-			if s.Low() != low || s.Free()>>20 != free {
-				t.Errorf("low is %v with %d MiB free, want %v with %d", s.Low(), s.Free()>>20, low, free)
+			if s.DiskLow() != low || s.FreeBytes()>>20 != free {
+				t.Errorf("low is %v with %d MiB free, want %v with %d", s.DiskLow(), s.FreeBytes()>>20, low, free)
 			}
 		}
 		expect(false, 89) // the ballast file, an emergency reserve, takes 10 of the 100 MiB
@@ -67,7 +67,7 @@ func TestExistingBallastIsFoundAtStart(t *testing.T) {
 		disk := sim.NewDisk(1, 1<<30)
 		open := func() *storage.Store {
 			s, err := storage.Open(storage.Config{
-				Disk: disk.Mount(), Name: "n1", Shards: 1, Headroom: 40 << 20, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
+				Disk: disk.Mount(), Name: "n1", Shards: 1, HeadroomBytes: 40 << 20, Log: slog.New(slog.DiscardHandler), Fatal: func(error) {},
 			})
 			must(t, err)
 			return s
@@ -78,7 +78,7 @@ func TestExistingBallastIsFoundAtStart(t *testing.T) {
 		s = open()
 		one := openShard(t, s, 1)
 		must(t, one.Stable.SetUint64([]byte("CurrentTerm"), 2))
-		if !s.Low() {
+		if !s.DiskLow() {
 			t.Error("the node does not report low space")
 		}
 		closeAll(t, one, s)

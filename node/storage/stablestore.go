@@ -115,7 +115,7 @@ func (s *Shard) RaftStableStore(opened *atomic.Bool) raft.StableStore {
 type failFastStableStore struct {
 	raft.StableStore
 	// Until raftOpened is set, a failed write returns its error instead of ending the goroutine.
-	raftOpened *atomic.Bool
+	raftStarted *atomic.Bool
 }
 
 func (e failFastStableStore) Set(key, value []byte) error {
@@ -126,7 +126,7 @@ func (e failFastStableStore) SetUint64(key []byte, value uint64) error {
 }
 
 func (e failFastStableStore) exitOnError(err error) error {
-	if err != nil && e.raftOpened.Load() {
+	if err != nil && e.raftStarted.Load() {
 		runtime.Goexit()
 	}
 	return err

@@ -20,14 +20,14 @@ import (
 // Store manages everything that a node keeps on disk. It never holds a mutex during disk I/O, because that could hang
 // tests: simulated disks sleep in virtual time, which stands still while any goroutine waits for a mutex.
 type Store struct {
-	disk     disk.Disk
-	top      disk.Dir
-	log      *slog.Logger
-	archive  archive.Limits
-	failStop *disk.FailStop
-	space    *disk.SpaceMonitor
+	disk          disk.Disk
+	rootDir       disk.Dir
+	log           *slog.Logger
+	archiveLimits archive.Limits
+	failStop      *disk.FailStop
+	space         *disk.SpaceMonitor
 
-	saving chan struct{} // semaphore held while the identity is being saved
+	saveToken chan struct{} // semaphore held while the identity is being saved
 
 	mu       sync.Mutex
 	identity Identity // in-memory copy of node.json
@@ -35,12 +35,12 @@ type Store struct {
 
 // Config configures a Store.
 type Config struct {
-	Disk     disk.Disk
-	Name     string
-	Shards   int
-	Headroom uint64         // free bytes below which new holds are refused
-	Archive  archive.Limits // zero value: the defaults
-	Log      *slog.Logger
+	Disk          disk.Disk
+	Name          string
+	Shards        int
+	HeadroomBytes uint64         // free bytes below which new holds are refused
+	Archive       archive.Limits // zero value: the defaults
+	Log           *slog.Logger
 	// Fatal is called once, in its own goroutine, at the first write error. From then on every store returns that
 	// error. The process should end, because it is unknown which data is on disk.
 	Fatal func(error)
@@ -63,15 +63,15 @@ func Open(cfg Config) (*Store, error) {
 	if err := top.Sync(); err != nil {
 		return nil, fmt.Errorf("sync the node's folder: %w", err)
 	}
-	h, err := disk.MonitorSpace(cfg.Disk, cfg.Headroom, cfg.Log)
+	h, err := disk.MonitorSpace(cfg.Disk, cfg.HeadroomBytes, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
 	s := &Store{
-		disk: cfg.Disk, top: top, log: cfg.Log, archive: cfg.Archive, failStop: l, space: h, identity: id,
-		saving: make(chan struct{}, 1),
+		disk: cfg.Disk, rootDir: top, log: cfg.Log, archiveLimits: cfg.Archive, failStop: l, space: h, identity: id,
+		saveToken: make(chan struct{}, 1),
 	}
-	s.saving <- struct{}{}
+	s.saveToken <- struct{}{}
 	return s, nil
 }
 
@@ -82,14 +82,14 @@ func (s *Store) Identity() Identity {
 	return s.identity.clone()
 }
 
-// Save applies change to the node's identity and writes the result to disk. The callback must not keep the pointer or
+// UpdateIdentity applies change to the node's identity and writes the result to disk. The callback must not keep the pointer or
 // call methods of s.
-func (s *Store) Save(change func(*Identity)) error {
-	<-s.saving
-	defer func() { s.saving <- struct{}{} }()
+func (s *Store) UpdateIdentity(change func(*Identity)) error {
+	<-s.saveToken
+	defer func() { s.saveToken <- struct{}{} }()
 	next := s.Identity()
 	change(&next)
-	if err := saveIdentity(s.top, next); err != nil {
+	if err := saveIdentity(s.rootDir, next); err != nil {
 		return fmt.Errorf("save %s: %w", identityFile, err)
 	}
 	s.mu.Lock()
@@ -98,9 +98,9 @@ func (s *Store) Save(change func(*Identity)) error {
 	return nil
 }
 
-// Low reports whether the free space is so small that new holds should be refused. Free returns the free bytes.
-func (s *Store) Low() bool    { return s.space.IsLow() }
-func (s *Store) Free() uint64 { return s.space.FreeBytes() }
+// DiskLow reports whether the free space is so small that new holds should be refused. Free returns the free bytes.
+func (s *Store) DiskLow() bool     { return s.space.IsLow() }
+func (s *Store) FreeBytes() uint64 { return s.space.FreeBytes() }
 
 // Failed returns the error that stopped the stores of this node, or nil.
 func (s *Store) Failed() error { return s.failStop.Failed() }
@@ -118,8 +118,8 @@ type Shard struct {
 	Snapshots raft.SnapshotStore
 	Archive   *archive.Archive
 
-	log  *logStore
-	raft disk.RaftStore
+	log       *logStore
+	raftStore disk.RaftStore
 }
 
 // ownerKey is the key under which a Raft store records the id of the node that owns it.
@@ -127,7 +127,7 @@ var ownerKey = []byte("Owner")
 
 // OpenShard opens the stores of one shard, and creates them the first time.
 func (s *Store) OpenShard(shard holdfast.ShardID) (*Shard, error) {
-	under, err := s.openRaft(shard)
+	under, err := s.openRaftStore(shard)
 	if err != nil {
 		return nil, fmt.Errorf("store of shard %d: %w", shard, err)
 	}
@@ -155,23 +155,23 @@ func (s *Store) openFiles(shard holdfast.ShardID, under disk.RaftStore) (*Shard,
 	if err != nil {
 		return nil, err
 	}
-	archive, err := archive.Open(archiveFiles, shard, s.Identity().Shards, s.archive)
+	archive, err := archive.Open(archiveFiles, shard, s.Identity().Shards, s.archiveLimits)
 	if err != nil {
 		return nil, err
 	}
-	guarded := &logStore{inner: under, failStop: s.failStop, throttled: func() bool { return false }}
+	guarded := &logStore{inner: under, failStop: s.failStop, shouldThrottle: func() bool { return false }}
 	return &Shard{
 		Log: newLogCache(guarded), Stable: &stableStore{inner: under, log: guarded}, Snapshots: snapshots, Archive: archive,
-		log: guarded, raft: under,
+		log: guarded, raftStore: under,
 	}, nil
 }
 
-// openRaft opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log, records
+// openRaftStore opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log, records
 // the owner in it, and then lists it in node.json. A crash can therefore leave an unlisted log, but only an empty one.
 // An unlisted log with entries must have been copied from elsewhere.
-func (s *Store) openRaft(shard holdfast.ShardID) (disk.RaftStore, error) {
+func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	id := s.Identity()
-	known := slices.Contains(id.Stores, shard)
+	known := slices.Contains(id.ShardsWithLog, shard)
 	under, err := s.disk.Raft(disk.ShardDir(shard), !known)
 	switch {
 	case known && errors.Is(err, fs.ErrNotExist):
@@ -183,7 +183,7 @@ func (s *Store) openRaft(shard holdfast.ShardID) (disk.RaftStore, error) {
 		return nil, errors.Join(err, under.Close())
 	}
 	if !known {
-		err = s.Save(func(id *Identity) { id.Stores = append(id.Stores, shard) })
+		err = s.UpdateIdentity(func(id *Identity) { id.ShardsWithLog = append(id.ShardsWithLog, shard) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, under.Close())
@@ -215,13 +215,15 @@ func checkOwner(under disk.RaftStore, owner string, known bool) error {
 }
 
 // Syncs returns the number of disk syncs for the log since it was opened. Failed changes are not counted.
-func (s *Shard) Syncs() uint64 { return s.log.commits.Load() * uint64(s.raft.SyncsPerChange()) }
+func (s *Shard) Syncs() uint64 {
+	return s.log.changeCount.Load() * uint64(s.raftStore.SyncsPerChange())
+}
 
 // Close closes the stores. Raft must have been shut down first.
-func (s *Shard) Close() error { return errors.Join(s.Archive.Close(), s.raft.Close()) }
+func (s *Shard) Close() error { return errors.Join(s.Archive.Close(), s.raftStore.Close()) }
 
 func (id Identity) clone() Identity {
-	id.Founders, id.Stores = slices.Clone(id.Founders), slices.Clone(id.Stores)
+	id.Founders, id.ShardsWithLog = slices.Clone(id.Founders), slices.Clone(id.ShardsWithLog)
 	return id
 }
 
@@ -231,10 +233,10 @@ func (s *Store) Disk() disk.Disk { return s.disk }
 // FailStop returns the guard that stops the node at the first write error.
 func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 
-// Watch installs a watchdog for log appends, and must be called before Raft starts. While the throttled callback
+// SetWatchdog installs a watchdog for log appends, and must be called before Raft starts. While the throttled callback
 // returns true, old entries are deleted slowly to leave the disk free for appends.
-func (s *Shard) Watch(w AppendWatchdog, throttled func() bool) {
-	s.log.watchdog.AppendWatchdog, s.log.throttled = w, throttled
+func (s *Shard) SetWatchdog(w AppendWatchdog, throttled func() bool) {
+	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, throttled
 }
 
 // LastAppend returns when the last append to the log began and ended. If a running append has already taken longer, it

@@ -33,7 +33,7 @@ func open(t testing.TB, c disktest.Computer, name string) *storage.Store {
 func tryOpen(t testing.TB, c disktest.Computer, name string) (*storage.Store, error) {
 	disk := c.Mount(t)
 	s, err := storage.Open(storage.Config{
-		Disk: disk, Name: name, Shards: 2, Headroom: 1 << 20, Log: slog.New(slog.DiscardHandler),
+		Disk: disk, Name: name, Shards: 2, HeadroomBytes: 1 << 20, Log: slog.New(slog.DiscardHandler),
 		Fatal: func(err error) { t.Errorf("the node would have stopped: %v", err) },
 	})
 	if err != nil {
@@ -56,7 +56,7 @@ func TestIdentitySurvivesRestart(t *testing.T) {
 		if !strings.HasPrefix(first.ID, "n1-") || len(first.ID) != len("n1-00000000") {
 			t.Fatalf("id %q", first.ID)
 		}
-		must(t, s.Save(func(id *storage.Identity) {
+		must(t, s.UpdateIdentity(func(id *storage.Identity) {
 			id.Cluster, id.Founders = "hf-1", []storage.Member{{ID: first.ID, Address: "n1:1"}}
 		}))
 		saved := s.Identity()
@@ -231,7 +231,7 @@ func TestFileNamesAreStable(t *testing.T) {
 	dir := t.TempDir()
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
-	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 2, Headroom: 1 << 20, Log: slog.New(slog.DiscardHandler)})
+	s, err := storage.Open(storage.Config{Disk: disk, Name: "n1", Shards: 2, HeadroomBytes: 1 << 20, Log: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	closeAll(t, openShard(t, s, 0), s)
 	var got []string

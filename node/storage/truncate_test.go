@@ -30,13 +30,13 @@ func TestTruncatingTheHeadIsThrottled(t *testing.T) {
 	}{
 		{"head, without a time limit", true, 10_000, steps * (1 + 3) * time.Millisecond},
 		{"head, with little time", false, 10_000, steps * time.Millisecond},
-		{"tail, for which Raft waits", true, steps * deleteBatch, steps * time.Millisecond},
+		{"tail, for which Raft waits", true, steps * deleteStepEntries, steps * time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &logStore{inner: slowLog{last: c.last}, failStop: &disk.FailStop{}, throttled: func() bool { return c.unhurried }}
+				s := &logStore{inner: slowLog{last: c.last}, failStop: &disk.FailStop{}, shouldThrottle: func() bool { return c.unhurried }}
 				began := time.Now()
-				if err := s.DeleteRange(1, steps*deleteBatch); err != nil {
+				if err := s.DeleteRange(1, steps*deleteStepEntries); err != nil {
 					t.Fatal(err)
 				}
 				if took := time.Since(began); took != c.took {

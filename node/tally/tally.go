@@ -32,12 +32,12 @@ func (h *Histogram) add(value int64, times int) {
 
 // Counts are the totals of one replica since the node was started.
 type Counts struct {
-	CommitMicros Histogram                // per command: time from entering the leader's queue to the reply
-	BatchSize    Histogram                // commands per log entry, recorded while this node leads
-	SyncMicros   Histogram                // duration of each log append
-	Refused      uint64                   // commands with an outcome other than OK
-	Leaderships  uint64                   // times that this node became the leader
-	Rejected     map[holdfast.Kind]uint64 // commands rejected before reaching the log, by error kind
+	CommitMicros     Histogram                // per command: time from entering the leader's queue to the reply
+	CommandsPerEntry Histogram                // commands per log entry, recorded while this node leads
+	AppendMicros     Histogram                // duration of each log append
+	Refused          uint64                   // commands with an outcome other than OK
+	ElectionsWon     uint64                   // times that this node became the leader
+	Rejected         map[holdfast.Kind]uint64 // commands rejected before reaching the log, by error kind
 }
 
 // Shard has the counts of one replica. The zero value is ready to use. It is safe for concurrent use.
@@ -47,21 +47,21 @@ type Shard struct {
 	outcomes [256]*[256]uint64 // counts, indexed by command kind and then by outcome
 }
 
-// outcomeAt is the byte offset of the outcome in an encoded result.
-const outcomeAt = 2
+// outcomeOffset is the byte offset of the outcome in an encoded result.
+const outcomeOffset = 2
 
-// Answered records the latency, the number of commands and each command's outcome for a log entry that this leader has
+// RecordAnswers records the latency, the number of commands and each command's outcome for a log entry that this leader has
 // answered. The entry must be well-formed.
-func (s *Shard) Answered(entry []byte, out *command.Output, took time.Duration) {
+func (s *Shard) RecordAnswers(entry []byte, out *command.Output, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.CommitMicros.add(took.Microseconds(), len(out.Ends))
-	s.counts.BatchSize.add(int64(len(out.Ends)), 1)
+	s.counts.CommandsPerEntry.add(int64(len(out.Ends)), 1)
 	rest, result := command.CommandsOf(entry), uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
-		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[result+outcomeAt])
+		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[result+outcomeOffset])
 		if s.outcomes[kind] == nil {
 			s.outcomes[kind] = new([256]uint64)
 		}
@@ -72,8 +72,8 @@ func (s *Shard) Answered(entry []byte, out *command.Output, took time.Duration) 
 	}
 }
 
-// Log writes one debug-level line for each command of a valid entry.
-func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.Output) {
+// LogCommands writes one debug-level line for each command of a valid entry.
+func LogCommands(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.Output) {
 	if !log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
@@ -82,7 +82,7 @@ func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.O
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
 		args := []any{"shard", uint32(at.Shard), "index", at.Index, "event", command.EventOf(cmd).String(),
-			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[result+outcomeAt]).String()}
+			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[result+outcomeOffset]).String()}
 		if hold := command.HoldOf(cmd); !hold.IsZero() {
 			args = append(args, "hold", hold.String())
 		}
@@ -91,22 +91,22 @@ func Log(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.O
 	}
 }
 
-// Synced records the duration of one append to the Raft log.
-func (s *Shard) Synced(took time.Duration) {
+// RecordAppend records the duration of one append to the Raft log.
+func (s *Shard) RecordAppend(took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.SyncMicros.add(took.Microseconds(), 1)
+	s.counts.AppendMicros.add(took.Microseconds(), 1)
 }
 
-// Elected records that this node became the leader.
-func (s *Shard) Elected() {
+// RecordElectionWon records that this node became the leader.
+func (s *Shard) RecordElectionWon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.Leaderships++
+	s.counts.ElectionsWon++
 }
 
-// Rejected counts commands that were rejected with an error of the given kind before they reached the log.
-func (s *Shard) Rejected(kind holdfast.Kind, commands int) {
+// RecordRejected counts commands that were rejected with an error of the given kind before they reached the log.
+func (s *Shard) RecordRejected(kind holdfast.Kind, commands int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.counts.Rejected == nil {
@@ -124,15 +124,15 @@ func (s *Shard) Counts() Counts {
 	return c
 }
 
-// Outcome counts how often one kind of command had one outcome.
-type Outcome struct {
+// OutcomeCount counts how often one kind of command had one outcome.
+type OutcomeCount struct {
 	Kind    command.Kind
 	Outcome holdfast.Outcome
 	Count   uint64
 }
 
 // Outcomes returns a count for each pair of command kind and outcome that has occurred.
-func (s *Shard) Outcomes() (all []Outcome) {
+func (s *Shard) Outcomes() (all []OutcomeCount) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for kind, row := range s.outcomes {
@@ -141,7 +141,7 @@ func (s *Shard) Outcomes() (all []Outcome) {
 		}
 		for outcome, n := range row {
 			if n > 0 {
-				all = append(all, Outcome{command.Kind(kind), holdfast.Outcome(outcome), n})
+				all = append(all, OutcomeCount{command.Kind(kind), holdfast.Outcome(outcome), n})
 			}
 		}
 	}

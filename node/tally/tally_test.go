@@ -27,9 +27,9 @@ func entry(n int) ([]byte, *command.Output) {
 func TestCountsByKindAndOutcomeWithoutAllocating(t *testing.T) {
 	var s tally.Shard
 	b, out := entry(2)
-	s.Answered(b, out, 1024*time.Microsecond)
-	s.Answered(b, out, 1025*time.Microsecond)
-	want := []tally.Outcome{
+	s.RecordAnswers(b, out, 1024*time.Microsecond)
+	s.RecordAnswers(b, out, 1025*time.Microsecond)
+	want := []tally.OutcomeCount{
 		{Kind: command.KindHold, Outcome: holdfast.OK, Count: 4},
 		{Kind: command.KindHold, Outcome: holdfast.SeatHeld, Count: 4},
 		{Kind: command.KindRelease, Outcome: holdfast.OK, Count: 4},
@@ -38,13 +38,13 @@ func TestCountsByKindAndOutcomeWithoutAllocating(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if c := s.Counts(); c.Refused != 4 || c.CommitMicros.Buckets[10] != 6 || c.CommitMicros.Buckets[11] != 6 ||
-		c.BatchSize.Sum != 12 {
+		c.CommandsPerEntry.Sum != 12 {
 		t.Errorf("%+v", c)
 	}
 	log := slog.New(slog.DiscardHandler)
 	if n := testing.AllocsPerRun(10, func() {
-		s.Answered(b, out, time.Millisecond)
-		tally.Log(log, holdfast.LogPosition{}, b, out)
+		s.RecordAnswers(b, out, time.Millisecond)
+		tally.LogCommands(log, holdfast.LogPosition{}, b, out)
 	}); n != 0 {
 		t.Errorf("%v allocations", n)
 	}
@@ -54,7 +54,7 @@ func BenchmarkAnswered(b *testing.B) {
 	var s tally.Shard
 	packed, out := entry(1000)
 	for b.Loop() {
-		s.Answered(packed, out, time.Millisecond)
+		s.RecordAnswers(packed, out, time.Millisecond)
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(out.Ends)), "ns/command")
 }

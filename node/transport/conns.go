@@ -11,19 +11,19 @@ import (
 // library's transport leaves its connections open, each with a goroutine blocked on it.
 type connSet struct {
 	mu     sync.Mutex
-	open   map[*ownedConn]struct{}
+	open   map[*trackedConn]struct{}
 	closed bool
 }
 
-// ownedConn removes itself from its set when it is closed.
-type ownedConn struct {
+// trackedConn removes itself from its set when it is closed.
+type trackedConn struct {
 	net.Conn
 	set *connSet
 }
 
 // Read returns io.EOF instead of net.ErrClosed. Otherwise the Raft library would log a failure at every normal
 // shutdown.
-func (c *ownedConn) Read(b []byte) (int, error) {
+func (c *trackedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if errors.Is(err, net.ErrClosed) {
 		err = io.EOF
@@ -31,7 +31,7 @@ func (c *ownedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (c *ownedConn) Close() error {
+func (c *trackedConn) Close() error {
 	c.set.mu.Lock()
 	delete(c.set.open, c)
 	c.set.mu.Unlock()
@@ -54,9 +54,9 @@ func (s *connSet) add(conn net.Conn, max, perPeer int) (net.Conn, bool) {
 		return nil, false
 	}
 	if s.open == nil {
-		s.open = map[*ownedConn]struct{}{}
+		s.open = map[*trackedConn]struct{}{}
 	}
-	owned := &ownedConn{conn, s}
+	owned := &trackedConn{conn, s}
 	s.open[owned] = struct{}{}
 	return owned, true
 }

@@ -16,9 +16,9 @@ type FollowerAcks struct {
 
 // FollowerAck describes the latest acknowledgements of one follower.
 type FollowerAck struct {
-	Sent       time.Time     // when the last append with entries was sent
+	SentAt     time.Time     // when the last append with entries was sent
 	Took       time.Duration // time until that append was acknowledged
-	LastAck    time.Time     // when the last append was acknowledged, with or without entries
+	LastAckAt  time.Time     // when the last append was acknowledged, with or without entries
 	MatchIndex uint64        // the follower's last log index as of LastAck
 }
 
@@ -37,8 +37,8 @@ func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.Appen
 	}
 	one := a.last[id]
 	one.MatchIndex = max(one.MatchIndex, resp.LastLog)
-	if one.LastAck = time.Now(); len(args.Entries) > 0 {
-		one.Sent, one.Took = sent, one.LastAck.Sub(sent)
+	if one.LastAckAt = time.Now(); len(args.Entries) > 0 {
+		one.SentAt, one.Took = sent, one.LastAckAt.Sub(sent)
 	}
 	a.last[id] = one
 }

@@ -13,7 +13,7 @@ var must, closeAll, entry = disktest.Must, disktest.CloseAll, disktest.Entry
 // heartbeat and commit are the Raft timeouts that a cluster uses by default.
 const heartbeat, commit = 300 * time.Millisecond, 100 * time.Millisecond
 
-var timing = transport.Timing{PeerPoll: time.Second, RPC: 2 * time.Second, Election: heartbeat, SkewMax: 500 * time.Millisecond}
+var timing = transport.Timing{PeerPoll: time.Second, RPCTimeout: 2 * time.Second, ElectionTimeout: heartbeat, SkewMax: 500 * time.Millisecond}
 
 // testClock reads the time from package time, which is virtual inside synctest.Test.
 type testClock struct{}

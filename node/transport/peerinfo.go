@@ -12,24 +12,24 @@ import (
 
 // PeerInfo describes a node's identity and status. Nodes exchange it once a second.
 type PeerInfo struct {
-	ID            string                `json:"id"`
-	Name          string                `json:"name"`
-	Cluster       string                `json:"cluster"` // empty until the node has joined a cluster
-	Address       string                `json:"address"` // where other nodes connect
-	ClientAddress string                `json:"client_address"`
-	Version       string                `json:"version"`
-	Zone          string                `json:"zone,omitempty"`
-	Shards        int                   `json:"shards"`
-	Expect        int                   `json:"expect"` // number of members needed to create the cluster
-	Peers         []string              `json:"peers"`
-	Members       []string              `json:"members,omitempty"` // addresses of the peers that recently responded
-	WallMicros    int64                 `json:"wall_us"`           // the node's wall clock when it answered
-	DiskLow       bool                  `json:"disk_low,omitempty"`
-	Draining      bool                  `json:"draining,omitempty"` // about to be stopped by an operator, so it should not lead
-	Left          bool                  `json:"left,omitempty"`     // an operator has removed the node from the cluster
-	RestoreEpoch  holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// KeysMissing is true until the node has copied the encryption keys of personal data from its peers.
-	KeysMissing bool `json:"keys_missing,omitempty"`
+	ID              string                `json:"id"`
+	Name            string                `json:"name"`
+	Cluster         string                `json:"cluster"` // empty until the node has joined a cluster
+	Address         string                `json:"address"` // where other nodes connect
+	ClientAddress   string                `json:"client_address"`
+	BuildVersion    string                `json:"version"`
+	Zone            string                `json:"zone,omitempty"`
+	Shards          int                   `json:"shards"`
+	BootstrapExpect int                   `json:"expect"` // number of members needed to create the cluster
+	ConfiguredPeers []string              `json:"peers"`
+	ReachablePeers  []string              `json:"members,omitempty"` // addresses of the peers that recently responded
+	WallMicros      int64                 `json:"wall_us"`           // the node's wall clock when it answered
+	DiskLow         bool                  `json:"disk_low,omitempty"`
+	Draining        bool                  `json:"draining,omitempty"` // about to be stopped by an operator, so it should not lead
+	LeftCluster     bool                  `json:"left,omitempty"`     // an operator has removed the node from the cluster
+	RestoreEpoch    holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
+	// PersonKeysMissing is true until the node has copied the encryption keys of personal data from its peers.
+	PersonKeysMissing bool `json:"keys_missing,omitempty"`
 
 	ClusterVersion    uint8 `json:"cluster_version,omitempty"`     // version in use; see package upgrade
 	ClusterVersionMax uint8 `json:"cluster_version_max,omitempty"` // newest version that the node's build supports

@@ -14,14 +14,14 @@ import (
 
 // Peer is what this node knows about the node at one address.
 type Peer struct {
-	PeerInfo               // the peer's latest answer to a poll; only Address is set until it answers
-	Known    bool          // the peer has answered since this node started
-	Age      time.Duration // time since the last answer
-	Offset   time.Duration // the peer's wall clock minus the local one, accurate to half of a round trip
+	PeerInfo                  // the peer's latest answer to a poll; only Address is set until it answers
+	HasAnswered bool          // the peer has answered since this node started
+	SinceAnswer time.Duration // time since the last answer
+	ClockOffset time.Duration // the peer's wall clock minus the local one, accurate to half of a round trip
 }
 
 // Reachable reports whether the peer answered one of the last four polls. poll is the time between polls.
-func (p Peer) Reachable(poll time.Duration) bool { return p.Known && p.Age < 4*poll }
+func (p Peer) Reachable(poll time.Duration) bool { return p.HasAnswered && p.SinceAnswer < 4*poll }
 
 // Peers tracks the other nodes by requesting their PeerInfo every Timing.PeerPoll. It is safe for concurrent use.
 type Peers struct {
@@ -44,7 +44,7 @@ type Peers struct {
 type peerEntry struct {
 	Peer
 	answeredAt time.Duration // Clock.Monotonic at the peer's last answer
-	learned    bool          // discovered at run time rather than listed in the configuration
+	discovered bool          // discovered at run time rather than listed in the configuration
 }
 
 const (
@@ -71,7 +71,7 @@ func (p *Peers) add(address string, learned bool) {
 	if _, known := p.table[address]; known || address == p.self().Address || p.closed || len(p.table) >= peersMax {
 		return
 	}
-	p.table[address] = &peerEntry{Peer: Peer{PeerInfo: PeerInfo{Address: address}}, answeredAt: p.clock.Monotonic(), learned: learned}
+	p.table[address] = &peerEntry{Peer: Peer{PeerInfo: PeerInfo{Address: address}}, answeredAt: p.clock.Monotonic(), discovered: learned}
 	p.running.Go(func() { p.poll(address) })
 }
 
@@ -128,7 +128,7 @@ func (p *Peers) evict(address string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	e := p.table[address]
-	if !e.learned || p.clock.Monotonic()-e.answeredAt < evictAfter {
+	if !e.discovered || p.clock.Monotonic()-e.answeredAt < evictAfter {
 		return false
 	}
 	delete(p.table, address)
@@ -142,22 +142,22 @@ func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Dura
 	if was.ID != h.ID || was.Cluster != h.Cluster {
 		p.log.Info("found a peer", "address", address, "peer", h.ID, "cluster", h.Cluster)
 	}
-	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), learned: was.learned, Peer: Peer{PeerInfo: h, Known: true, Offset: h.wall().Sub(sent.Add(rtt / 2))}}
+	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), discovered: was.discovered, Peer: Peer{PeerInfo: h, HasAnswered: true, ClockOffset: h.wall().Sub(sent.Add(rtt / 2))}}
 	if h.Cluster != "" && h.Cluster == p.self().Cluster {
 		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
-		for _, other := range h.Members {
+		for _, other := range h.ReachablePeers {
 			p.add(other, true)
 		}
 	}
 }
 
-// Answering returns the addresses of the peers that responded recently.
-func (p *Peers) Answering() (addresses []string) {
+// ReachableAddresses returns the addresses of the peers that responded recently.
+func (p *Peers) ReachableAddresses() (addresses []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	for address, e := range p.table {
-		if e.Known && now-e.answeredAt < 4*p.timing.PeerPoll {
+		if e.HasAnswered && now-e.answeredAt < 4*p.timing.PeerPoll {
 			addresses = append(addresses, address)
 		}
 	}
@@ -166,7 +166,7 @@ func (p *Peers) Answering() (addresses []string) {
 
 // All returns this node, followed by its peers sorted by address.
 func (p *Peers) All() []Peer {
-	all, now := []Peer{{PeerInfo: p.self(), Known: true}}, p.clock.Monotonic()
+	all, now := []Peer{{PeerInfo: p.self(), HasAnswered: true}}, p.clock.Monotonic()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var others []Peer
@@ -175,8 +175,8 @@ func (p *Peers) All() []Peer {
 			continue
 		}
 		peer := s.Peer
-		if peer.Known {
-			peer.Age = now - s.answeredAt
+		if peer.HasAnswered {
+			peer.SinceAnswer = now - s.answeredAt
 		}
 		others = append(others, peer)
 	}
@@ -188,15 +188,15 @@ func (p *Peers) All() []Peer {
 // must hold p.mu.
 func (p *Peers) hasMoved(e *peerEntry) bool {
 	for _, other := range p.table {
-		if e.Known && other.Known && other.ID == e.ID && other.answeredAt > e.answeredAt {
+		if e.HasAnswered && other.HasAnswered && other.ID == e.ID && other.answeredAt > e.answeredAt {
 			return true
 		}
 	}
 	return false
 }
 
-// Locate returns the last known address of a server, or "".
-func (p *Peers) Locate(id raft.ServerID) string {
+// AddressOf returns the last known address of a server, or "".
+func (p *Peers) AddressOf(id raft.ServerID) string {
 	peer, _ := p.ByID(id)
 	return peer.Address
 }
@@ -205,11 +205,11 @@ func (p *Peers) Locate(id raft.ServerID) string {
 func (p *Peers) ByID(id raft.ServerID) (Peer, bool) {
 	if peer := p.findOther(id); peer != nil {
 		found := peer.Peer
-		found.Age = p.clock.Monotonic() - peer.answeredAt
+		found.SinceAnswer = p.clock.Monotonic() - peer.answeredAt
 		return found, true
 	}
 	if self := p.self(); self.ID == string(id) {
-		return Peer{PeerInfo: self, Known: true}, true
+		return Peer{PeerInfo: self, HasAnswered: true}, true
 	}
 	return Peer{}, false
 }
@@ -220,20 +220,20 @@ func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.table {
-		if s.Known && s.ID == string(id) && (found == nil || s.answeredAt > found.answeredAt || s.answeredAt == found.answeredAt && s.Address < found.Address) {
+		if s.HasAnswered && s.ID == string(id) && (found == nil || s.answeredAt > found.answeredAt || s.answeredAt == found.answeredAt && s.Address < found.Address) {
 			found = s
 		}
 	}
 	return found
 }
 
-// Skew returns how far the local wall clock is ahead of the median of all members that responded recently, this node
+// ClockSkew returns how far the local wall clock is ahead of the median of all members that responded recently, this node
 // included. It is 0 with fewer than three members, because then it is unknown which clock is wrong.
-func (p *Peers) Skew() time.Duration {
+func (p *Peers) ClockSkew() time.Duration {
 	var offsets []time.Duration
 	for _, peer := range p.All() { // includes this node, with an offset of 0
 		if peer.Reachable(p.timing.PeerPoll) {
-			offsets = append(offsets, peer.Offset)
+			offsets = append(offsets, peer.ClockOffset)
 		}
 	}
 	if len(offsets) < 3 {
@@ -246,7 +246,7 @@ func (p *Peers) Skew() time.Duration {
 // ClockSkewError returns an error if the local wall clock is too far from the other members' clocks. A node with a
 // wrong clock must not lead, because it would open sales early or late.
 func (p *Peers) ClockSkewError() error {
-	if skew := p.Skew(); skew.Abs() > p.timing.SkewMax {
+	if skew := p.ClockSkew(); skew.Abs() > p.timing.SkewMax {
 		return fmt.Errorf("this node's wall clock differs by %v from the other members' clocks, so it does not become leader: check its time synchronization", skew.Round(time.Millisecond))
 	}
 	return nil

@@ -39,7 +39,7 @@ func meet(t *testing.T, network *sim.Network, names ...string) []*acquaintance {
 	}
 	for i, name := range names {
 		a := &acquaintance{clock: &wrongClock{Clock: testClock{}}}
-		a.hello.Store(&transport.PeerInfo{ID: name + "-1", Name: name, Address: addresses[i], Peers: addresses, Expect: len(names), Shards: 1})
+		a.hello.Store(&transport.PeerInfo{ID: name + "-1", Name: name, Address: addresses[i], ConfiguredPeers: addresses, BootstrapExpect: len(names), Shards: 1})
 		self := func() transport.PeerInfo {
 			h := *a.hello.Load()
 			h.WallMicros = a.clock.Now().UnixMicro()
@@ -48,7 +48,7 @@ func meet(t *testing.T, network *sim.Network, names ...string) []*acquaintance {
 		var err error
 		a.mux, err = transport.Listen(transport.Config{
 			Network: network.Host(name), Address: addresses[i], ID: name + "-1", Timing: timing, Log: slog.New(slog.DiscardHandler),
-			Self: self, RefuseVote: func() error { return nil }, Locate: func(raft.ServerID) string { return "" },
+			OwnInfo: self, CheckMayCampaign: func() error { return nil }, AddressOf: func(raft.ServerID) string { return "" },
 		})
 		must(t, err)
 		a.peers = transport.NewPeers(self, addresses, a.mux, a.clock, timing, slog.New(slog.DiscardHandler))
@@ -66,22 +66,22 @@ func TestPeersKnowEachOther(t *testing.T) {
 		got := all[1].peers.All()
 		var names []string
 		for _, p := range got {
-			names = append(names, fmt.Sprint(p.Name, " ", p.Known, " ", p.Age < 2*time.Second))
+			names = append(names, fmt.Sprint(p.Name, " ", p.HasAnswered, " ", p.SinceAnswer < 2*time.Second))
 		}
 		if want := []string{"n2 true true", "n1 true true", "n3 true true"}; !slices.Equal(names, want) {
 			t.Errorf("n2 knows %q, want %q", names, want)
 		}
-		if at := all[0].peers.Locate("n3-1"); at != "n3:7000" {
+		if at := all[0].peers.AddressOf("n3-1"); at != "n3:7000" {
 			t.Errorf("n3-1 is at %q", at)
 		}
-		if at := all[0].peers.Locate("n3-2"); at != "" {
+		if at := all[0].peers.AddressOf("n3-2"); at != "" {
 			t.Errorf("an unknown ID is at %q", at)
 		}
 		network.Cut("n1", "n3")
 		time.Sleep(30 * time.Second)
 		for _, p := range all[0].peers.All() {
-			if p.Name == "n3" && p.Age < 28*time.Second {
-				t.Errorf("n1 heard from n3 %v ago", p.Age)
+			if p.Name == "n3" && p.SinceAnswer < 28*time.Second {
+				t.Errorf("n1 heard from n3 %v ago", p.SinceAnswer)
 			}
 		}
 		network.HealAll()
@@ -102,7 +102,7 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 			t.Helper()
 			time.Sleep(3 * time.Second)
 			for i, a := range all {
-				if got := a.peers.Skew(); (got - want[i]).Abs() > 50*time.Millisecond {
+				if got := a.peers.ClockSkew(); (got - want[i]).Abs() > 50*time.Millisecond {
 					t.Errorf("the skew of n%d is %v, want %v", i+1, got, want[i])
 				}
 				if skewErr := a.peers.ClockSkewError(); (skewErr != nil) != (want[i].Abs() > 500*time.Millisecond) {
@@ -118,7 +118,7 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 		// Leave n1 with a single peer. It then cannot tell whose clock is wrong, and must report no skew.
 		network.Cut("n3", "n1")
 		time.Sleep(10 * time.Second)
-		if skew := all[0].peers.Skew(); skew != 0 {
+		if skew := all[0].peers.ClockSkew(); skew != 0 {
 			t.Errorf("with one peer the skew is %v", skew)
 		}
 		network.HealAll()
@@ -134,7 +134,7 @@ func TestPeerWithAnotherAddressIsIgnored(t *testing.T) {
 		// Wait until any answer that the peer gave before it changed its address is out of date.
 		time.Sleep(10 * time.Second)
 		for _, p := range all[0].peers.All()[1:] {
-			if p.Known && p.Age < 5*time.Second {
+			if p.HasAnswered && p.SinceAnswer < 5*time.Second {
 				t.Errorf("the peer is known as %+v", p)
 			}
 		}

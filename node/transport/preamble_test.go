@@ -37,7 +37,7 @@ func FuzzPreamble(f *testing.F) {
 
 func FuzzPeerInfo(f *testing.F) {
 	var b bytes.Buffer
-	if err := writePeerInfo(&b, PeerInfo{ID: "n1-00000001", Peers: []string{"a:1"}}); err != nil {
+	if err := writePeerInfo(&b, PeerInfo{ID: "n1-00000001", ConfiguredPeers: []string{"a:1"}}); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())
@@ -52,8 +52,8 @@ type duplex struct {
 }
 
 func TestPeerInfoRoundTrip(t *testing.T) {
-	want := PeerInfo{ID: "n1-00000001", Name: "n1", Cluster: "hf-1", Address: "a:1", ClientAddress: "a:2", Version: "1", Shards: 2, Expect: 3, Peers: []string{"a:1", "b:1"}, WallMicros: 1}
-	caller := PeerInfo{ID: "n2-00000002", Left: true, Draining: true}
+	want := PeerInfo{ID: "n1-00000001", Name: "n1", Cluster: "hf-1", Address: "a:1", ClientAddress: "a:2", BuildVersion: "1", Shards: 2, BootstrapExpect: 3, ConfiguredPeers: []string{"a:1", "b:1"}, WallMicros: 1}
+	caller := PeerInfo{ID: "n2-00000002", LeftCluster: true, Draining: true}
 	var question, answer bytes.Buffer
 	if err := writePeerInfo(&question, caller); err != nil {
 		t.Fatal(err)

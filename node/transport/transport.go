@@ -28,10 +28,10 @@ const (
 
 // Timing is the part of the cluster's timing that concerns connections. All durations must be positive.
 type Timing struct {
-	PeerPoll time.Duration // interval between requests for a peer's info; also their timeout
-	RPC      time.Duration // timeout of an exchange between nodes
-	Election time.Duration // how long a candidate waits for votes
-	SkewMax  time.Duration // how far the local wall clock may be from the median of the members
+	PeerPoll        time.Duration // interval between requests for a peer's info; also their timeout
+	RPCTimeout      time.Duration // timeout of an exchange between nodes
+	ElectionTimeout time.Duration // how long a candidate waits for votes
+	SkewMax         time.Duration // how far the local wall clock may be from the median of the members
 }
 
 // Clock is the local clock, used to measure the peers' clock offsets and response times.
@@ -42,16 +42,16 @@ type Clock interface {
 
 // Config configures a Mux.
 type Config struct {
-	Network    Network
-	Address    string // listen address; also advertised to peers
-	ID         string // this node's id; connections for another id are refused
-	Timing     Timing
-	Log        *slog.Logger
-	Self       func() PeerInfo // returns what peers are told about this node
-	Learn      func(PeerInfo)  // called with the info of each node that asks for ours; may be nil
-	RefuseVote func() error    // if it returns an error, this node does not ask for votes or pre-votes
-	// Locate returns a peer's current address, or "" to use the address in Raft's configuration.
-	Locate func(id raft.ServerID) string
+	Network          Network
+	Address          string // listen address; also advertised to peers
+	ID               string // this node's id; connections for another id are refused
+	Timing           Timing
+	Log              *slog.Logger
+	OwnInfo          func() PeerInfo // returns what peers are told about this node
+	OnPeerInfo       func(PeerInfo)  // called with the info of each node that asks for ours; may be nil
+	CheckMayCampaign func() error    // if it returns an error, this node does not ask for votes or pre-votes
+	// AddressOf returns a peer's current address, or "" to use the address in Raft's configuration.
+	AddressOf func(id raft.ServerID) string
 	// ServeKeySync answers a peer's request to sync the encryption keys of personal data, and closes the connection. It
 	// may be nil.
 	ServeKeySync func(net.Conn, string) error
@@ -144,12 +144,12 @@ func (m *Mux) handshake(conn net.Conn) {
 			m.cfg.Log.Debug("could not answer a sync request for keys to personal data", "source", p.source, "error", err)
 		}
 	case layer == nil:
-		peer, err := answerPeerInfo(conn, m.cfg.Self)
+		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
 		conn.Close()
 		if err != nil {
 			m.cfg.Log.Debug("could not answer a request for peer info", "source", p.source, "error", err)
-		} else if m.cfg.Learn != nil {
-			m.cfg.Learn(peer)
+		} else if m.cfg.OnPeerInfo != nil {
+			m.cfg.OnPeerInfo(peer)
 		}
 	default:
 		conn.SetDeadline(time.Time{})
@@ -208,13 +208,13 @@ func (m *Mux) FetchPeerInfo(address string, clock Clock) (h PeerInfo, sent time.
 	}
 	defer conn.Close()
 	sent, began := clock.Now(), clock.Monotonic()
-	h, err = requestPeerInfo(conn, m.cfg.Self())
+	h, err = requestPeerInfo(conn, m.cfg.OwnInfo())
 	return h, sent, clock.Monotonic() - began, err
 }
 
 // DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
 func (m *Mux) DialKeySync(id, address string) (net.Conn, error) {
-	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPC)
+	return m.dial(address, preamble{purpose: purposePersonKeys, target: id, source: m.cfg.ID}, m.cfg.Timing.RPCTimeout)
 }
 
 // nodeAddr is the address that a node advertises to its peers.
@@ -317,13 +317,13 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.layers[shard] = l
 	m.mu.Unlock()
 	return &RaftTransport{cfg: &m.cfg, Muted: func() bool { return false }, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPC, Logger: log,
+		Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 	})}
 }
 
 // dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.
 func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddress) raft.ServerAddress {
-	if at := t.cfg.Locate(id); at != "" {
+	if at := t.cfg.AddressOf(id); at != "" {
 		configured = raft.ServerAddress(at)
 	}
 	return raft.ServerAddress(id) + "@" + configured
@@ -359,14 +359,14 @@ func (t *RaftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, a
 }
 
 func (t *RaftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if err := t.cfg.RefuseVote(); err != nil {
+	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
 	return t.retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, at), args, resp) })
 }
 
 func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if err := t.cfg.RefuseVote(); err != nil {
+	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
 	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, at), args, resp) })
@@ -378,7 +378,7 @@ func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, 
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {
-		if err = ask(); err == nil || time.Since(began) >= t.cfg.Timing.Election {
+		if err = ask(); err == nil || time.Since(began) >= t.cfg.Timing.ElectionTimeout {
 			return err
 		}
 	}

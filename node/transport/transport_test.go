@@ -100,15 +100,15 @@ func (m *member) start(shards ...holdfast.ShardID) {
 	m.t.Helper()
 	var err error
 	m.storage, err = storage.Open(storage.Config{
-		Disk: m.disk.Mount(), Name: m.name, Shards: 1, Headroom: 1 << 20, Log: slog.New(m.log), Fatal: func(error) {},
+		Disk: m.disk.Mount(), Name: m.name, Shards: 1, HeadroomBytes: 1 << 20, Log: slog.New(m.log), Fatal: func(error) {},
 	})
 	must(m.t, err)
 	m.mux, err = transport.Listen(transport.Config{
 		Network: m.network.Host(m.name), Address: m.address(), ID: string(m.id()), Timing: timing, Log: slog.New(m.log),
-		Self: func() transport.PeerInfo {
+		OwnInfo: func() transport.PeerInfo {
 			return transport.PeerInfo{ID: string(m.id()), Address: m.address(), WallMicros: time.Now().UnixMicro()}
 		},
-		RefuseVote: m.veto, Locate: func(raft.ServerID) string { return "" },
+		CheckMayCampaign: m.veto, AddressOf: func(raft.ServerID) string { return "" },
 	})
 	must(m.t, err)
 	m.groups = map[holdfast.ShardID]*group{}
@@ -125,7 +125,7 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 	must(m.t, err)
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.Logger = m.id(), raftlog.New(slog.New(m.log))
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout, cfg.CommitTimeout = heartbeat, timing.Election, heartbeat, commit
+	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout, cfg.CommitTimeout = heartbeat, timing.ElectionTimeout, heartbeat, commit
 	g.Raft, err = raft.NewRaft(cfg, g.fsm, g.stores.Log, g.stores.Stable, g.stores.Snapshots, m.mux.Transport(shard, cfg.Logger))
 	must(m.t, err)
 	m.groups[shard] = g
@@ -350,8 +350,8 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		open := func(name string) *transport.Mux {
 			m, err := transport.Listen(transport.Config{
 				Network: network.Host(name), Address: name + ":7000", ID: name + "-1", Timing: timing, Log: slog.New(slog.DiscardHandler),
-				Self:       func() transport.PeerInfo { return transport.PeerInfo{ID: name + "-1"} },
-				RefuseVote: func() error { return nil }, Locate: func(raft.ServerID) string { return "" },
+				OwnInfo:          func() transport.PeerInfo { return transport.PeerInfo{ID: name + "-1"} },
+				CheckMayCampaign: func() error { return nil }, AddressOf: func(raft.ServerID) string { return "" },
 			})
 			must(t, err)
 			return m
@@ -405,8 +405,8 @@ func TestUnknownConnectionsAreRefused(t *testing.T) {
 	log := newLogBook()
 	m, err := transport.Listen(transport.Config{
 		Network: transport.TCP(), Address: address, ID: "n1-1", Timing: timing, Log: slog.New(log),
-		Self:       func() transport.PeerInfo { return transport.PeerInfo{ID: "n1-1"} },
-		RefuseVote: func() error { return nil }, Locate: func(raft.ServerID) string { return "" },
+		OwnInfo:          func() transport.PeerInfo { return transport.PeerInfo{ID: "n1-1"} },
+		CheckMayCampaign: func() error { return nil }, AddressOf: func(raft.ServerID) string { return "" },
 	})
 	must(t, err)
 	here := m.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))

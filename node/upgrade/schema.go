@@ -15,13 +15,13 @@ import (
 //go:embed previous.txt
 var previousText string
 
-var previous = parseSchema(previousText)
+var previousSchema = parseSchema(previousText)
 
 // schema lists the command types, fields and enumeration values that one cluster version supports. Checking a command
 // against it uses reflection, which is slow but only needed during a rolling upgrade.
 type schema struct {
-	members map[string][]string // known field names or enumeration values, by type name
-	checks  sync.Map            // caches the result of s.compile for each reflect.Type
+	namesByType map[string][]string // known field names or enumeration values, by type name
+	checks      sync.Map            // caches the result of s.compile for each reflect.Type
 }
 
 // check reports whether the schema's cluster version supports a value of one Go type. A nil check means that all values
@@ -29,10 +29,10 @@ type schema struct {
 type check func(reflect.Value) bool
 
 func parseSchema(text string) *schema {
-	s := &schema{members: map[string][]string{}}
+	s := &schema{namesByType: map[string][]string{}}
 	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 0 {
-			s.members[words[0]] = words[1:]
+			s.namesByType[words[0]] = words[1:]
 		}
 	}
 	return s
@@ -69,7 +69,7 @@ func (s *schema) compile(t reflect.Type) check {
 			}
 		}
 	case reflect.Uint8:
-		if values, ok := s.members[t.String()]; ok {
+		if values, ok := s.namesByType[t.String()]; ok {
 			var known [256]bool
 			for i := range known {
 				known[i] = i == 0 || slices.Contains(values, strconv.Itoa(i))
@@ -84,7 +84,7 @@ func (s *schema) compileStruct(t reflect.Type) check {
 	fields := make([]check, t.NumField())
 	for i := range fields {
 		fields[i] = isEmpty
-		if f := t.Field(i); slices.Contains(s.members[t.String()], f.Name) {
+		if f := t.Field(i); slices.Contains(s.namesByType[t.String()], f.Name) {
 			fields[i] = s.compile(f.Type)
 		}
 	}

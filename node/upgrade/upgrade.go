@@ -55,7 +55,7 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 			return nil, nil, err
 		}
 		// Version Previous knows the field for idempotency keys, but not in commands that only prepare a request.
-		if previous.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).Prepares()) {
+		if previousSchema.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).Prepares()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)
@@ -65,9 +65,9 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	return allowed, withheld, nil
 }
 
-// Refuse rewrites the encoded results of a batch, so that each command that Withhold replaced gets the outcome
+// MarkUpgradePending rewrites the encoded results of a batch, so that each command that Withhold replaced gets the outcome
 // holdfast.UpgradePending. withheld is the list of indexes that Withhold returned.
-func Refuse(results []byte, withheld []int) (changed []byte, err error) {
+func MarkUpgradePending(results []byte, withheld []int) (changed []byte, err error) {
 	var r command.Result
 	for i := 0; len(withheld) > 0; i++ {
 		if results, err = command.DecodeResult(results, &r); err != nil {

@@ -91,7 +91,7 @@ func TestPreviousCommandsStillExist(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for name, members := range previous.members {
+	for name, members := range previousSchema.namesByType {
 		for _, member := range members {
 			if !slices.Contains(now[name], member) {
 				t.Errorf("%s has no %s any more: if it was renamed, rename it in previous.txt", name, member)
@@ -101,8 +101,8 @@ func TestPreviousCommandsStillExist(t *testing.T) {
 }
 
 func TestNewKindsFieldsAndValuesAreWithheld(t *testing.T) {
-	defer func(s *schema) { previous = s }(previous)
-	previous = parseSchema(previousText + `
+	defer func(s *schema) { previousSchema = s }(previousSchema)
+	previousSchema = parseSchema(previousText + `
 command.Kind 1 4 81
 command.Release Header Buyer Hold
 command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
@@ -131,7 +131,7 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 	if err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("withheld %v: %x, %v", withheld, got, err)
 	}
-	if got, err = Refuse(results, withheld); err != nil || !bytes.Equal(got, wantResults) {
+	if got, err = MarkUpgradePending(results, withheld); err != nil || !bytes.Equal(got, wantResults) {
 		t.Errorf("results %x, %v", got, err)
 	}
 }

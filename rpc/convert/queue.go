@@ -155,7 +155,7 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 
 // LatencyReport converts a frontend's latency measurements from the API message to the admission controller's type.
 func LatencyReport(q *api.LatencyReport) admission.Report {
-	return admission.Report{Holds: int(q.GetHolds()), Hold: time.Duration(q.GetHoldMs()) * time.Millisecond, Checkouts: int(q.GetCheckouts()),
-		Checkout: time.Duration(q.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(q.GetOrdersPerMinute()) / 60,
+	return admission.Report{HoldCount: int(q.GetHolds()), HoldLatency: time.Duration(q.GetHoldMs()) * time.Millisecond, CheckoutCount: int(q.GetCheckouts()),
+		CheckoutLatency: time.Duration(q.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(q.GetOrdersPerMinute()) / 60,
 		FastestHold: time.Duration(q.GetFastestHoldMs()) * time.Millisecond}
 }

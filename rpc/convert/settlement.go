@@ -135,14 +135,14 @@ func lineItems(lines []command.LineItem) (all []*api.LineItem) {
 }
 
 // LeaseQuery validates and decodes a worker's request for tasks from the outbox, such as captures and refunds.
-func LeaseQuery(q *api.LeaseRequest) (outbox.Query, error) {
+func LeaseQuery(q *api.LeaseRequest) (outbox.LeaseRequest, error) {
 	if n := len(q.GetWorker()); n == 0 || n > workerBytesMax {
-		return outbox.Query{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "worker", Message: fmt.Sprintf("the worker's name has %d bytes; 1 to %d are allowed", n, workerBytesMax)}
+		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "worker", Message: fmt.Sprintf("the worker's name has %d bytes; 1 to %d are allowed", n, workerBytesMax)}
 	}
 	if n := len(q.GetHave()); n > outbox.LeasesMax {
-		return outbox.Query{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "have", Message: fmt.Sprintf("%d leased effects; the maximum is %d", n, outbox.LeasesMax)}
+		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "have", Message: fmt.Sprintf("%d leased effects; the maximum is %d", n, outbox.LeasesMax)}
 	}
-	ask := outbox.Query{Worker: q.GetWorker(), Number: q.GetNumber(), Account: q.GetAccount(), Mode: holdfast.PaymentMode(q.GetMode()), Kinds: q.GetKinds(), Max: int(q.GetMax())}
+	ask := outbox.LeaseRequest{Worker: q.GetWorker(), Sequence: q.GetNumber(), Account: q.GetAccount(), Mode: holdfast.PaymentMode(q.GetMode()), KindsMask: q.GetKinds(), NewLeasesMax: int(q.GetMax())}
 	for _, id := range q.GetHave() {
 		ask.InProgress = append(ask.InProgress, holdfast.EffectID(id))
 	}
@@ -157,7 +157,7 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 	if n := len(q.GetAccount()); n > holdfast.NameBytesMax {
 		return outbox.PermitRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "account", Message: fmt.Sprintf("the account has %d bytes; the maximum is %d", n, holdfast.NameBytesMax)}
 	}
-	ask := outbox.PermitRequest{Account: q.GetAccount(), Limited: q.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: q.GetReadsPerSecond(),
+	ask := outbox.PermitRequest{Account: q.GetAccount(), RateLimited: q.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: q.GetReadsPerSecond(),
 		WritesPerSecond: q.GetWritesPerSecond(), Burst: time.Duration(q.GetBurstMs()) * time.Millisecond}}
 	copy(ask.Want[:], q.GetWant())
 	copy(ask.Unused[:], q.GetBack())
@@ -165,7 +165,7 @@ func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
 }
 
 // GrantAnswer builds the API response that tells a frontend how many calls it may make to the payment provider.
-func GrantAnswer(g outbox.Granted) *api.GrantResponse {
+func GrantAnswer(g outbox.PermitGrant) *api.GrantResponse {
 	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), AgainMs: millis(g.RetryAfter)}
 }
 

@@ -152,7 +152,7 @@ const requeueAfter = 200
 func Run(sc Scenario) Report {
 	r := &run{Scenario: sc, rng: rand.New(rand.NewPCG(sc.Seed, 0x51)), free: sc.Units}
 	r.limit = newMachineLimit()
-	r.shard = shard{run: r, gauge: admission.Gauge{Command: sc.AssumedLatency}}
+	r.shard = shard{run: r, gauge: admission.Gauge{CommandCost: sc.AssumedLatency}}
 	for range sc.WaitingAtStart {
 		r.queue = append(r.queue, r.joined)
 		r.joined++
@@ -219,10 +219,10 @@ func (r *run) leaderless() bool {
 
 func (r *run) inputs() admission.Inputs {
 	return admission.Inputs{
-		Waiting: len(r.queue) + len(r.requeued), Called: r.called, Recent: r.calledRecently(), ArrivalMs: r.arrivalMs, Active: r.active, Browsing: r.browsing,
-		Free: r.free, Capacity: r.Units,
+		Waiting: len(r.queue) + len(r.requeued), Called: r.called, CalledRecently: r.calledRecently(), ArrivalMsTotal: r.arrivalMs, Sessions: r.active, Browsing: r.browsing,
+		FreeUnits: r.free, Capacity: r.Units,
 		CalledTotal: r.calledTotal, ArrivedTotal: r.arrivedTotal, HeldTotal: r.heldTotal, UnitsTotal: r.unitsTotal, SoldTotal: r.soldTotal,
-		Busy: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, Window: r.TurnLength,
+		Utilization: r.shard.busy(), Ceiling: r.Ceiling, OrdersPerSecondMax: r.OrdersPerSecondMax, CallWindow: r.TurnLength,
 		HoldLatency: time.Duration(quantile(r.latenciesThisSecond, 0.9) * float64(time.Millisecond)),
 	}
 }
@@ -241,7 +241,7 @@ func (r *run) calledRecently() (n int) {
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	inputs := r.inputs()
-	s := Sample{Second: int(r.now), Busy: inputs.Busy, couldAdmit: inputs.Waiting > 0 && inputs.Free > 0}
+	s := Sample{Second: int(r.now), Busy: inputs.Utilization, couldAdmit: inputs.Waiting > 0 && inputs.FreeUnits > 0}
 	if f, ok := r.currentFault(); ok {
 		s.DuringFault = true
 		if f.LosesState {
@@ -249,8 +249,8 @@ func (r *run) tick() {
 		}
 	}
 	if !r.leaderless() {
-		if r.calledTotal > 0 && !r.controller.Primed {
-			r.controller = admission.Resume(inputs, admission.Handover{Target: r.target, Busy: inputs.Busy, Session: time.Duration(r.sessionMeanS * float64(time.Second))})
+		if r.calledTotal > 0 && !r.controller.HasLastInputs {
+			r.controller = admission.Resume(inputs, admission.Handover{Target: r.target, Utilization: inputs.Utilization, MeanSessionTime: time.Duration(r.sessionMeanS * float64(time.Second))})
 		}
 		step := r.step
 		if step == nil {
@@ -265,7 +265,7 @@ func (r *run) tick() {
 		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()
-	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.Expected+e.ShowUp*float64(s.Called), r.controller.StockRule(&inputs)
+	s.Target, s.Expected, s.StockLimit = r.controller.Target, e.ExpectedArrivals+e.ShowUpRate*float64(s.Called), r.controller.StockLimit(&inputs)
 	s.Active, s.Browsing, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.requeued)
 	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
 	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal

@@ -103,7 +103,7 @@ func TestNothingIsLeftUnused(t *testing.T) {
 // machine's own cap on admissions is not enough to pass those tests.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
 	full := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
-		return max(0, f.Ceiling-f.Active-f.Called), holdfast.LimitedByCeiling
+		return max(0, f.Ceiling-f.Sessions-f.Called), holdfast.LimitedByCeiling
 	}
 	even := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
 		return 40, holdfast.LimitedByRate
