@@ -164,8 +164,8 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 		of[u] = to
 	}
 	next := e.Layout.WithAllocations(of)
-	change := &command.CorrectEvent{Header: command.Header{Event: e.ID}, Expect: e.Version, Spec: next, KeepTaken: true}
-	_, err = c.submitToShard(ctx, op, e.EventRef, change)
+	change := &command.CorrectEvent{Expect: e.Version, Spec: next, KeepTaken: true}
+	_, err = c.submit(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
 		states, _ := c.Seats(ctx, e.EventRef)
@@ -193,18 +193,17 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 
 	// Ask the event directory to assign an id and a shard to the event. If an event with this name already exists, the
 	// directory returns that event's id and shard instead.
-	answer, err := c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: spec})
-	if err != nil && (answer.Outcome != holdfast.EventConflict || answer.Event == 0) {
+	assigned, err := c.submitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: spec})
+	if err != nil && (assigned.Outcome != holdfast.EventConflict || assigned.Event == 0) {
 		return Applied{}, err
 	}
-	event := EventRef{Name: spec.Name, ID: answer.Event, Shard: answer.Shard}
+	event := EventRef{Name: spec.Name, ID: assigned.Event, Shard: assigned.Shard}
 	c.cacheEvents(event)
 
 	// Create the event on its shard. This changes nothing if the shard's leader has already noticed the new event in
 	// the directory and created it.
-	put := &command.PutEvent{Header: command.Header{Event: event.ID}, Spec: spec}
-	answer, err = c.submitToShard(ctx, op, event, put)
-	if answer.Outcome == holdfast.EventChanged {
+	result, err := c.submit(ctx, op, event, &command.PutEvent{Spec: spec})
+	if result.Outcome == holdfast.EventChanged {
 		// The event already exists, so update its current version.
 		var current Event
 		if current, err = c.Event(ctx, event); err != nil {
@@ -214,22 +213,22 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		if refusal := current.checkDetails(op, &next); refusal != nil {
 			return Applied{}, refusal
 		}
-		answer, err = c.correctEvent(ctx, op, &current, next)
-		if answer.Outcome == holdfast.EventConflict && current.isUntouched() {
+		result, err = c.correctEvent(ctx, op, &current, next)
+		if result.Outcome == holdfast.EventConflict && current.isUntouched() {
 			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store
 			// failed payments that refer to the old seat indexes. Retry with a spec that keeps those indexes.
-			answer, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
+			result, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
 		}
 	}
 	if err != nil {
 		return Applied{}, err
 	}
-	return Applied{EventRef: event, Version: answer.Version, LogPosition: answer.logPosition}, nil
+	return Applied{EventRef: result.event, Version: result.Version, LogPosition: result.LogPosition}, nil
 }
 
 // correctEvent replaces the event's spec with `next`. It fails if the event is no longer at current.Version.
-func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (commandAnswer, error) {
-	answer, err := c.submitToShard(ctx, op, current.EventRef, &command.CorrectEvent{Header: command.Header{Event: current.ID}, Expect: current.Version, Spec: next})
+func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (eventResult, error) {
+	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{Expect: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. This is the default reason, used if examine finds no other.
@@ -239,7 +238,7 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable
 		}
 	}
-	return answer, err
+	return result, err
 }
 
 // conflict checks whether the event's spec can be replaced with `next` without renumbering its seats. If not, it
@@ -368,7 +367,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 		}
 	}
 	defer c.evictEvent(current.EventRef)
-	_, err = c.submitToShard(ctx, op, EventRef{}, &command.AssignEvent{Spec: next})
+	_, err = c.submitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: next})
 	return err
 }
 

@@ -133,18 +133,27 @@ type Hold struct {
 	LogPosition    holdfast.LogPosition
 }
 
+// TimeLeft returns the time to show in the buyer's countdown. It equals Remaining until the time to pay is over. Then it
+// is 0, although the seats stay held for a grace period, so that a payment in progress can finish.
+func (h *Hold) TimeLeft() time.Duration {
+	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
+		return 0
+	}
+	return h.Remaining
+}
+
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
 // returns a *Refusal that suggests alternatives.
-func (c *Client) Hold(ctx context.Context, q HoldRequest) (Hold, error) {
-	answer, err := c.submit(ctx, "hold", q.Event, &command.Hold{Header: header(q.CommandID, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
+func (c *Client) Hold(ctx context.Context, req HoldRequest) (Hold, error) {
+	result, err := c.submit(ctx, "hold", req.Event, &command.Hold{Header: header(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
-func (c *Client) Swap(ctx context.Context, q SwapRequest) (Hold, error) {
-	answer, err := c.submit(ctx, "swap", q.Event,
-		&command.Swap{Header: header(q.CommandID, q.IdempotencyKey, command.KindSwap, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Allocation: q.Allocation, Selections: q.Selections, Code: q.Code})
-	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
+func (c *Client) Swap(ctx context.Context, req SwapRequest) (Hold, error) {
+	result, err := c.submit(ctx, "swap", req.Event,
+		&command.Swap{Header: header(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // PriceTypesRequest chooses the price types of some seats of an open hold.
@@ -159,31 +168,31 @@ type PriceTypesRequest struct {
 
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
-func (c *Client) SetPriceTypes(ctx context.Context, q PriceTypesRequest) (Hold, error) {
-	answer, err := c.submit(ctx, "set price types", q.Event,
-		&command.SetPriceTypes{Header: header(q.CommandID, q.IdempotencyKey, command.KindSetPriceTypes, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Seats: q.Seats})
-	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
+func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (Hold, error) {
+	result, err := c.submit(ctx, "set price types", req.Event,
+		&command.SetPriceTypes{Header: header(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
+	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
-func (c *Client) Extend(ctx context.Context, q HoldRef) (Hold, error) {
-	answer, err := c.submit(ctx, "extend", q.Event, &command.Extend{Header: header(q.CommandID, q.IdempotencyKey, command.KindExtend, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold})
-	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldHeld)
+func (c *Client) Extend(ctx context.Context, req HoldRef) (Hold, error) {
+	result, err := c.submit(ctx, "extend", req.Event, &command.Extend{Header: header(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
+	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
-func (c *Client) Release(ctx context.Context, q HoldRef) error {
-	_, err := c.submit(ctx, "release", q.Event, &command.Release{Header: header(q.CommandID, q.IdempotencyKey, command.KindRelease, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, CoolDown: q.CoolDown})
+func (c *Client) Release(ctx context.Context, req HoldRef) error {
+	_, err := c.submit(ctx, "release", req.Event, &command.Release{Header: header(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
 	return err
 }
 
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
-func (c *Client) BeginPayment(ctx context.Context, q PaymentRequest) (Hold, error) {
-	answer, err := c.submit(ctx, "begin payment", q.Event,
-		&command.BeginPayment{Header: header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt, Amount: q.Amount,
-			Capture: q.Capture, Promo: q.Promo, Contact: q.Contact})
-	return c.holdAnswer(ctx, &answer, err, q.Buyer, holdfast.HoldPaying)
+func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
+	result, err := c.submit(ctx, "begin payment", req.Event,
+		&command.BeginPayment{Header: header(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
+			Capture: req.Capture, Promo: req.Promo, Contact: req.Contact})
+	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 
 // unixMilli returns Unix milliseconds; 0 for the zero time.
@@ -196,43 +205,43 @@ func unixMilli(t time.Time) int64 {
 
 // CancelPayment cancels a hold's payment attempt, so that its seats can be changed or released. If the payment goes
 // through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
-func (c *Client) CancelPayment(ctx context.Context, q HoldRef) (Hold, error) {
-	answer, err := c.submit(ctx, "cancel payment", q.Event, &command.CancelPayment{Header: command.Header{ID: q.CommandID}, Buyer: q.Buyer, Hold: q.Hold})
-	return answer.hold(q.Buyer, holdfast.HoldHeld), err
+func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
+	result, err := c.submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
+	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
 // CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
-// command that follows under q.IdempotencyKey. If the shard has already decided that command, the call changes nothing
+// command that follows under req.IdempotencyKey. If the shard has already decided that command, the call changes nothing
 // and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
-func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, q HoldRef) (Hold, error) {
-	answer, err := c.prepare(ctx, "cancel payment", next, q, &command.CancelPayment{Buyer: q.Buyer, Hold: q.Hold})
-	return answer.hold(q.Buyer, holdfast.HoldHeld), err
+func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
+	result, err := c.prepare(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
+	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
 // prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
 // upgrade is finalized, the cluster cannot check and execute in one step, so prepare then takes two.
-func (c *Client) prepare(ctx context.Context, op string, next command.Kind, q HoldRef, cmd command.Command) (commandAnswer, error) {
-	*cmd.Head() = header(q.CommandID, q.IdempotencyKey, next, q.Buyer, q.Hold)
-	answer, err := c.submit(ctx, op, q.Event, cmd)
+func (c *Client) prepare(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
+	*cmd.Head() = header(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
+	result, err := c.submit(ctx, op, req.Event, cmd)
 	if !errors.Is(err, holdfast.UpgradePending) {
-		return answer, err
+		return result, err
 	}
-	if used, err := c.KeyUsed(ctx, next, q); err != nil || used {
-		return commandAnswer{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
+	if used, err := c.KeyUsed(ctx, next, req); err != nil || used {
+		return eventResult{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
 	}
-	*cmd.Head() = command.Header{ID: q.CommandID}
-	return c.submit(ctx, op, q.Event, cmd)
+	*cmd.Head() = command.Header{ID: req.CommandID}
+	return c.submit(ctx, op, req.Event, cmd)
 }
 
-// KeyUsed reports whether the shard has decided a command of this kind under q.IdempotencyKey for q.Buyer and q.Hold.
+// KeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for req.Buyer and req.Hold.
 // It changes nothing and does not use up the key. Call it before a step outside the shard that a repeated request
 // must skip. Another copy of the request may still use the key right afterwards.
-func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (used bool, err error) {
-	if q.IdempotencyKey == "" {
+func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
+	if req.IdempotencyKey == "" {
 		return false, nil
 	}
 	const op = "look up key"
-	event, err := c.resolve(ctx, q.Event)
+	event, err := c.resolve(ctx, req.Event)
 	if err != nil {
 		return false, withOp(op, err)
 	}
@@ -250,40 +259,40 @@ func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, q HoldRef) (use
 	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
 		id = newID(validUntil.Add(24 * time.Hour))
 	}
-	probe := &command.Release{Header: header(id, q.IdempotencyKey, kind, q.Buyer, q.Hold), Buyer: q.Buyer,
+	probe := &command.Release{Header: header(id, req.IdempotencyKey, kind, req.Buyer, req.Hold), Buyer: req.Buyer,
 		Hold: holdfast.HoldID(id)}
-	answer, err := c.submit(ctx, op, event, probe)
+	result, err := c.submit(ctx, op, event, probe)
 	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
-		answer, err = c.submit(ctx, op, event, probe)
+		result, err = c.submit(ctx, op, event, probe)
 	}
-	if used = answer.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(answer.Outcome) {
+	if used = result.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(result.Outcome) {
 		return used, nil
 	}
 	return false, err
 }
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
-func (c *Client) Sell(ctx context.Context, q SellRequest) (Order, error) {
-	head := header(q.CommandID, q.IdempotencyKey, command.KindSell, holdfast.BuyerID(q.Hold), q.Hold)
-	if q.KeyOwner != (holdfast.BuyerID{}) {
-		head = header(q.CommandID, q.IdempotencyKey, command.KindBeginPayment, q.KeyOwner, q.Hold)
+func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
+	head := header(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
+	if req.KeyOwner != (holdfast.BuyerID{}) {
+		head = header(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.KeyOwner, req.Hold)
 	}
-	answer, err := c.submit(ctx, "sell", q.Event,
-		&command.Sell{Header: head, Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount, Payment: q.Payment,
-			Mode: q.Mode, Account: q.Account, CaptureBeforeMs: unixMilli(q.CaptureBefore), Promo: q.Promo, Contact: q.Contact})
+	result, err := c.submit(ctx, "sell", req.Event,
+		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
+			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: unixMilli(req.CaptureBefore), Promo: req.Promo, Contact: req.Contact})
 	if err != nil {
 		return Order{}, err
 	}
-	return Order{ID: q.Hold.Order(), Event: answer.event, Seats: answer.Seats, Amount: q.Amount, SaleKind: q.SaleKind, Payment: q.Payment, Attempt: q.Attempt,
-		State: answer.OrderState, LogPosition: answer.logPosition}, nil
+	return Order{ID: req.Hold.Order(), Event: result.event, Seats: result.Seats, Amount: req.Amount, SaleKind: req.SaleKind, Payment: req.Payment, Attempt: req.Attempt,
+		State: result.OrderState, LogPosition: result.LogPosition}, nil
 }
 
 // GetHold reads a hold. If the hold has expired or was released, it returns a *Refusal with holdfast.HoldExpired or
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
 func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID, opts ...ReadOption) (Hold, error) {
 	const op = "get hold"
-	answer, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Hold, error) {
-		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: how})
+	answer, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Hold, error) {
+		return api.NewEventsClient(conn).GetHold(ctx, &api.GetHoldRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: id[:], Consistency: consistency})
 	})
 	if err != nil {
 		return Hold{}, err
@@ -302,20 +311,20 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 		LogPosition: logPositionOf(answer.GetLogPosition())}, nil
 }
 
-// holdAnswer converts the shard's answer to a Hold with the given state. If the command was a retry, the hold may have
-// changed since the first execution. In that case holdAnswer returns the hold as it is now, or an error if it has
+// holdFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may have
+// changed since the first execution. In that case holdFromResult returns the hold as it is now, or an error if it has
 // ended.
-func (c *Client) holdAnswer(ctx context.Context, answer *commandAnswer, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
-	hold := answer.hold(buyer, state)
-	if err != nil || !answer.Repeated {
+func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
+	hold := result.hold(buyer, state)
+	if err != nil || !result.Repeated {
 		return hold, err
 	}
 	// A hold with seats, a deadline and no payment attempt is still open, so there is no need to read its state.
-	if len(answer.Seats) > 0 && answer.Deadline != 0 && answer.Attempt == 0 {
+	if len(result.Seats) > 0 && result.Deadline != 0 && result.Attempt == 0 {
 		hold.State = holdfast.HoldHeld
 		return hold, nil
 	}
-	current, err := c.GetHold(ctx, answer.event, answer.Hold)
+	current, err := c.GetHold(ctx, result.event, result.Hold)
 	var refused *Refusal
 	switch {
 	case err == nil:
@@ -324,18 +333,18 @@ func (c *Client) holdAnswer(ctx context.Context, answer *commandAnswer, err erro
 	case errors.As(err, &refused):
 		return Hold{}, err
 	case errors.Is(err, holdfast.NotFound): // the hold ended so long ago that the shard no longer has a record of it
-		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: answer.Hold, LogPosition: answer.logPosition}
+		return Hold{}, &Refusal{Op: "get hold", Outcome: holdfast.HoldUnknown, Hold: result.Hold, LogPosition: result.LogPosition}
 	}
-	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: answer.event.Shard, Command: holdfast.CommandID(answer.Hold),
+	return Hold{}, &holdfast.Error{Kind: holdfast.Unknown, Op: "get hold", Shard: result.event.Shard, Command: holdfast.CommandID(result.Hold),
 		Message: "the command was executed, but what became of its hold could not be read; repeat the request", Err: err}
 }
 
-func (answer *commandAnswer) hold(buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
-	if answer.Outcome != holdfast.OK {
+func (result *eventResult) hold(buyer holdfast.BuyerID, state holdfast.HoldState) Hold {
+	if result.Outcome != holdfast.OK {
 		return Hold{}
 	}
-	return Hold{ID: answer.Hold, Event: answer.event, Buyer: buyer, State: state, Seats: answer.Seats, Amount: answer.Amount, Deadline: answer.Deadline,
-		Remaining: answer.logPosition.Clock.Until(answer.Deadline), Attempt: answer.Attempt, RemainingLimit: int(answer.RemainingLimit), Repeated: answer.Repeated, LogPosition: answer.logPosition}
+	return Hold{ID: result.Hold, Event: result.event, Buyer: buyer, State: state, Seats: result.Seats, Amount: result.Amount, Deadline: result.Deadline,
+		Remaining: result.LogPosition.Clock.Until(result.Deadline), Attempt: result.Attempt, RemainingLimit: int(result.RemainingLimit), Repeated: result.Repeated, LogPosition: result.LogPosition}
 }
 
 func buyerOf(b []byte) (id holdfast.BuyerID) {

@@ -30,8 +30,8 @@ func (c *Client) Status(ctx context.Context, address string) (*api.StatusRespons
 // HashState makes every replica of a shard compute the hash of its state at the same log entry, and returns the entry's
 // position. Pass its Index to Digest to compare the replicas.
 func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfast.LogPosition, error) {
-	answer, err := c.submitToShard(ctx, "hash state", EventRef{Shard: shard}, &command.HashState{})
-	return answer.logPosition, err
+	result, err := c.submitToShard(ctx, "hash state", shard, &command.HashState{})
+	return result.LogPosition, err
 }
 
 // Digest returns the state hash that the member at address computed for the HashState entry at the given log index. It
@@ -113,7 +113,7 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 		}
 		add.Members = append(add.Members, command.ShardMember{ID: id, Address: status.GetMembers()[i].GetRaftAddress()})
 	}
-	if _, err := c.submitToShard(ctx, op, EventRef{}, add); err != nil {
+	if _, err := c.submitToShard(ctx, op, holdfast.Directory, add); err != nil {
 		return 0, err
 	}
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)

@@ -50,8 +50,8 @@ func (c *Client) CheckCode(ctx context.Context, event EventRef, code holdfast.Ac
 func (c *Client) codes(ctx context.Context, event EventRef, code []byte, opts []ReadOption) iter.Seq2[Code, error] {
 	return func(yield func(Code, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.CodePage], error) {
-			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Code: code}
+		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.CodePage], error) {
+			request := &api.CodesRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Code: code}
 			return api.NewEventsClient(conn).Codes(ctx, request)
 		}
 		err := readPages(ctx, c, "read codes", &event, opts, open, func(page *api.CodePage) bool {

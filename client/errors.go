@@ -48,10 +48,14 @@ func (r *Refusal) Error() string {
 // Unwrap returns the Outcome, so that errors.Is(err, holdfast.SeatSold) works.
 func (r *Refusal) Unwrap() error { return r.Outcome }
 
-func newRefusal(op string, id holdfast.CommandID, logPosition holdfast.LogPosition, result *command.Result) *Refusal {
-	return &Refusal{Op: op, Outcome: result.Outcome, Command: id, LogPosition: logPosition,
-		Hold: result.Hold, Unavailable: result.Unavailable, Alternatives: result.Alternatives, RemainingLimit: int(result.RemainingLimit),
-		RetryAfter: time.Duration(result.RetryAfterMs) * time.Millisecond, Version: result.Version, Entry: entryStatusOf(result, logPosition)}
+// refusal returns a *Refusal if the shard refused cmd, and nil if it executed it.
+func (r *Result) refusal(op string, cmd command.Command) error {
+	if r.Outcome == holdfast.OK {
+		return nil
+	}
+	return &Refusal{Op: op, Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
+		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
+		RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.entryStatus()}
 }
 
 // batchError converts the failure in a batch's response to a *holdfast.Error.

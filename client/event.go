@@ -83,6 +83,22 @@ func (e *Event) SeatPrices(h *Hold) []command.SeatPrice {
 	return prices
 }
 
+// HoldTotal returns what a hold costs with fees and tax, and without a promotion code. Once a payment has begun, it
+// returns that payment's amount.
+func (e *Event) HoldTotal(hold *Hold) holdfast.Money {
+	total, paidTickets := hold.Amount, 0
+	if hold.State != holdfast.HoldHeld {
+		return total
+	}
+	for i, price := range e.SeatPrices(hold) {
+		if price.AmountMinor > 0 && !e.Layout.IsExtra(hold.Seats[i]) {
+			paidTickets++
+		}
+	}
+	total.AmountMinor = e.Spec.PaymentRules.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
+	return total
+}
+
 // FullPrice returns the total for an order of one ticket, including all fees and tax. This is the price to show to
 // visitors before checkout, as the law of several countries requires. If the tier is an add-on such as parking,
 // FullPrice returns the cost of adding one to an order.
@@ -182,8 +198,8 @@ func (c *Client) Locate(ctx context.Context, event EventRef) (EventRef, error) {
 
 // Events returns all events of the cluster, ordered by id. The client remembers their shards.
 func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]EventSummary, error) {
-	answer, err := read(ctx, c, "list events", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.ListEventsResponse, error) {
-		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: how})
+	answer, err := read(ctx, c, "list events", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.ListEventsResponse, error) {
+		return api.NewEventsClient(conn).List(ctx, &api.ListEventsRequest{Consistency: consistency})
 	})
 	if err != nil {
 		return nil, err
@@ -238,8 +254,8 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 // event is like Event, but also returns deleted events.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
-	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Event, error) {
-		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Event, error) {
+		return api.NewEventsClient(conn).Get(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	if err != nil {
 		return Event{}, err
@@ -315,8 +331,8 @@ func countsOfAll(ns []*api.Counts) []Counts {
 
 // Seats returns a consistent snapshot of the states of all seats of an event.
 func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) (SeatMap, error) {
-	m, err := readEvent(ctx, c, "get seats", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.SeatMap, error) {
-		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	m, err := readEvent(ctx, c, "get seats", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.SeatMap, error) {
+		return api.NewEventsClient(conn).Seats(ctx, &api.SeatsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	if err != nil {
 		return SeatMap{}, err
@@ -326,8 +342,8 @@ func (c *Client) Seats(ctx context.Context, event EventRef, opts ...ReadOption) 
 
 // Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
 func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption) ([]byte, error) {
-	p, err := readEvent(ctx, c, "get picture", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.PictureContent, error) {
-		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	p, err := readEvent(ctx, c, "get picture", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.PictureContent, error) {
+		return api.NewEventsClient(conn).Picture(ctx, &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	return p.GetData(), err
 }
@@ -335,11 +351,7 @@ func (c *Client) Picture(ctx context.Context, event EventRef, opts ...ReadOption
 // PutPicture uploads an event's picture. The event's spec must already contain the picture's hash; otherwise the upload
 // is refused with holdfast.EventChanged.
 func (c *Client) PutPicture(ctx context.Context, event EventRef, data []byte) error {
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return withOp("put picture", err)
-	}
-	_, err = c.submitToShard(ctx, "put picture", event, &command.PutPicture{Header: command.Header{Event: event.ID}, Data: data})
+	_, err := c.submit(ctx, "put picture", event, &command.PutPicture{Data: data})
 	return err
 }
 

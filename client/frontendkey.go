@@ -14,14 +14,14 @@ import (
 // signs. For a key that is already stored, it updates the validity period: to revoke the key, set NotAfterMs to a time
 // in the past. It is safe to retry.
 func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
-	_, err := c.submitToShard(ctx, "put key", EventRef{}, &command.PutKey{Key: key})
+	_, err := c.submitToShard(ctx, "put key", holdfast.Directory, &command.PutKey{Key: key})
 	return err
 }
 
 // Keys returns the frontends' public keys. Some may have expired already.
 func (c *Client) Keys(ctx context.Context, opts ...ReadOption) ([]holdfast.FrontendKey, error) {
-	a, err := read(ctx, c, "get keys", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.KeysResponse, error) {
-		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: how})
+	a, err := read(ctx, c, "get keys", holdfast.Directory, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.KeysResponse, error) {
+		return api.NewQueueClient(conn).Keys(ctx, &api.KeysRequest{Consistency: consistency})
 	})
 	if err != nil {
 		return nil, err

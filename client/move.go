@@ -3,12 +3,10 @@ package client
 import (
 	"context"
 	"slices"
-	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast"
-	"github.com/holdfast-db/holdfast/client/retry"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -59,7 +57,7 @@ func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.
 	}
 	export := &command.MoveEvent{Step: command.MoveExport, Number: uint16(source.GetNumber() + 1), To: to}
 	export.Event = event.ID
-	_, err = c.submitToShard(ctx, opMove, *event, export)
+	_, err = c.submitToShard(ctx, opMove, event.Shard, export)
 	return false, err
 }
 
@@ -89,7 +87,7 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
 		step.Header, step.Number, step.To = head, number, to
-		_, err := c.submitToShard(ctx, opMove, EventRef{Shard: shard}, &step)
+		_, err := c.submitToShard(ctx, opMove, shard, &step)
 		return err
 	}
 	for offset := uint32(0); len(move.GetData()) > 0 && uint16(move.GetNumber()) == number; {
@@ -107,7 +105,7 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
 		return err
 	}
-	_, err = c.submitToShard(ctx, opMove, EventRef{}, &command.ReassignEvent{Header: head, Number: number, To: to})
+	_, err = c.submitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, Number: number, To: to})
 	return err
 }
 
@@ -123,33 +121,6 @@ func (c *Client) readMove(ctx context.Context, shard holdfast.ShardID, event hol
 func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint64, error) {
 	state, err := c.readMove(ctx, shard, 0, 0)
 	return state.GetProgress(), err
-}
-
-// moveFollower redirects the commands of one call when their event has moved to another shard.
-type moveFollower struct {
-	ownID    bool // the caller has set the command's id, so the client must not replace it
-	backoff  retry.Backoff
-	deadline time.Time
-}
-
-// follow decides whether to resend a command after result r. If r says that the event has moved, follow updates
-// event.Shard, waits briefly and returns again=true. If no retry is needed or possible, it returns again=false and the
-// error, if any, to report to the caller.
-func (f *moveFollower) follow(ctx context.Context, c *Client, op string, event *EventRef, r *command.Result, err error) (again bool, _ error) {
-	if r.Outcome != holdfast.EventMoved {
-		return false, err
-	}
-	c.recordMove(event.ID, r.Shard)
-	if f.ownID {
-		return false, err
-	}
-	if event.Shard = r.Shard; f.deadline.IsZero() {
-		f.deadline = c.deadline(ctx)
-	}
-	if err := c.awaitRetry(ctx, &f.backoff, f.deadline, holdfast.MovedError(event.ID, r.Shard)); err != nil {
-		return false, withOp(op, err)
-	}
-	return true, nil
 }
 
 // copyRestoreEpoch copies the restore epoch, a number that changes with each restore from a backup, from shard 1 to a

@@ -2,9 +2,11 @@ package client_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"log"
 	"net"
+	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/command"
@@ -15,8 +17,10 @@ import (
 
 // This example adds a shard and moves an event to it. An EventRef from before the move stays valid.
 func ExampleClient_MoveEvent() {
-	c, stop := startNode()
+	address, stop := startNode()
 	defer stop()
+	c := orExit(client.New([]string{address}))
+	defer c.Close()
 	ctx := context.Background()
 	created := orExit(c.ApplyEvent(ctx, command.EventSpec{Name: "final", Currency: "eur",
 		Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 100}}}))
@@ -31,16 +35,15 @@ func ExampleClient_MoveEvent() {
 
 // startNode starts a cluster of one real node. The example cannot use package clienttest, which does not support
 // AddShard.
-func startNode() (c *client.Client, stop func()) {
+func startNode() (address string, stop func()) {
 	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))
-	address := listener.Addr().String()
+	address = listener.Addr().String()
 	n := orExit(node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: address, BootstrapExpect: 1,
 		Network: sim.NewNetwork(1).Host("n1"), Disk: sim.NewDisk(1, 4<<30).Mount()}))
 	orExit(n, n.Open(context.Background()))
 	server := orExit(rpc.New(rpc.Config{Node: n, Listener: listener}))
 	go server.Serve()
-	c = orExit(client.New([]string{address}))
-	return c, func() { c.Close(); server.Close(); n.Close() }
+	return address, func() { server.Close(); n.Close() }
 }
 
 func orExit[T any](value T, err error) T {
@@ -48,4 +51,29 @@ func orExit[T any](value T, err error) T {
 		log.Fatal(err)
 	}
 	return value
+}
+
+func TestPutPictureFollowsAMovedEvent(t *testing.T) {
+	address, stop := startNode()
+	defer stop()
+	connect := func() *client.Client {
+		c := orExit(client.New([]string{address}))
+		t.Cleanup(func() { c.Close() })
+		return c
+	}
+	ctx, picture := t.Context(), []byte("\xFF\xD8\xFF picture")
+	spec := command.EventSpec{Name: "final", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
+		Sections: []command.Section{{Name: "floor", Capacity: 100}}}
+	spec.Details.Picture = command.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
+	operator := connect()
+	before := orExit(operator.ApplyEvent(ctx, spec)).EventRef
+	orExit(operator.MoveEvent(ctx, before, orExit(operator.AddShard(ctx))))
+
+	uninformed := connect() // this client has not heard of the move
+	if err := uninformed.PutPicture(ctx, before, picture); err != nil {
+		t.Fatal(err)
+	}
+	if got := orExit(operator.Picture(ctx, before)); string(got) != string(picture) {
+		t.Errorf("the new shard has the picture %q, want %q", got, picture)
+	}
 }

@@ -71,8 +71,8 @@ type ManualRefund struct {
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(ctx context.Context, event EventRef, id holdfast.OrderID, opts ...ReadOption) (Order, error) {
 	const op = "get order"
-	o, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.Order, error) {
-		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: how})
+	o, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Order, error) {
+		return api.NewEventsClient(conn).GetOrder(ctx, &api.GetOrderRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Order: id[:], Consistency: consistency})
 	})
 	if err != nil {
 		return Order{}, err
@@ -102,8 +102,8 @@ func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfa
 func (c *Client) orders(ctx context.Context, event EventRef, contact, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
-			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Contact: contact, Code: code}
+		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
+			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Contact: contact, Code: code}
 			return api.NewEventsClient(conn).Orders(ctx, request)
 		}
 		err := readPages(ctx, c, "list orders", &event, opts, open, func(page *api.OrderPage) bool {

@@ -21,17 +21,17 @@ type AttemptRef struct {
 }
 
 // AttachPayment records the provider's payment id for an attempt.
-func (c *Client) AttachPayment(ctx context.Context, q AttemptRef) error {
-	_, err := c.submit(ctx, "attach payment", q.Event,
-		&command.AttachPayment{Header: command.Header{ID: q.CommandID}, Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment})
+func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
+	_, err := c.submit(ctx, "attach payment", req.Event,
+		&command.AttachPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
 	return err
 }
 
-// ReportPaymentFailure records that a payment attempt has failed permanently. Leave q.Payment empty if the attempt
+// ReportPaymentFailure records that a payment attempt has failed permanently. Leave req.Payment empty if the attempt
 // never created a payment at the provider.
-func (c *Client) ReportPaymentFailure(ctx context.Context, q AttemptRef) error {
-	_, err := c.submit(ctx, "fail payment", q.Event,
-		&command.FailPayment{Header: command.Header{ID: q.CommandID}, Hold: q.Hold, Attempt: q.Attempt, Payment: q.Payment})
+func (c *Client) ReportPaymentFailure(ctx context.Context, req AttemptRef) error {
+	_, err := c.submit(ctx, "fail payment", req.Event,
+		&command.FailPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt, Payment: req.Payment})
 	return err
 }
 
@@ -47,9 +47,9 @@ type UnmatchedPayment struct {
 // ReportUnmatchedPayment tells the shard about a payment that has no order, for example because it arrived after its
 // hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
 // refunds the payment.
-func (c *Client) ReportUnmatchedPayment(ctx context.Context, q UnmatchedPayment) error {
-	_, err := c.submit(ctx, "report unmatched payment", q.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: q.CommandID}, Hold: q.Hold, Attempt: q.Attempt,
-		Payment: q.Payment, Amount: q.Amount, Captured: q.Captured, Mode: q.Mode, Account: q.Account})
+func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
+	_, err := c.submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
+		Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account})
 	return err
 }
 
@@ -65,9 +65,9 @@ type EffectReport struct {
 }
 
 // ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
-func (c *Client) ReportEffect(ctx context.Context, q EffectReport) error {
-	_, err := c.submit(ctx, "acknowledge effect", q.Event, &command.AckEffect{Header: command.Header{ID: q.CommandID}, Effect: q.Effect, Result: q.Result,
-		Payment: q.Payment, Amount: q.Amount, Code: shortCode(q.Code)})
+func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
+	_, err := c.submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
+		Payment: req.Payment, Amount: req.Amount, Code: shortCode(req.Code)})
 	return err
 }
 
@@ -97,9 +97,9 @@ type RefundReport struct {
 // ReportRefunds updates the shard's record of how much the provider has refunded. If the report shows that a refund has
 // failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
 // and call MarkRefunded.
-func (c *Client) ReportRefunds(ctx context.Context, q RefundReport) error {
-	_, err := c.submit(ctx, "report refunds", q.Event, &command.ReportRefunds{Header: command.Header{ID: q.CommandID}, Payment: q.Payment, Refunded: q.Refunded,
-		RecordedMinor: q.RecordedMinor, Code: shortCode(q.Code)})
+func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
+	_, err := c.submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
+		RecordedMinor: req.RecordedMinor, Code: shortCode(req.Code)})
 	return err
 }
 
@@ -142,13 +142,13 @@ type Refunded struct {
 }
 
 // Refund records a refund. A settlement worker then sends it to the payment provider.
-func (c *Client) Refund(ctx context.Context, q RefundRequest) (Refunded, error) {
-	answer, err := c.submit(ctx, "refund", q.Event, &command.Refund{Header: command.Header{ID: q.CommandID}, Order: q.Order, Reason: q.Reason, ReturnSeats: q.ReturnSeats, Seats: q.Seats,
-		ByHand: q.ByHand})
+func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
+	result, err := c.submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
+		ByHand: req.ByHand})
 	if err != nil {
 		return Refunded{}, err
 	}
-	return Refunded{State: answer.OrderState, Effect: answer.Effect, LogPosition: answer.logPosition}, nil
+	return Refunded{State: result.OrderState, Effect: result.Effect, LogPosition: result.LogPosition}, nil
 }
 
 // ReseatRequest asks to move tickets of an order to different seats.
@@ -163,13 +163,13 @@ type ReseatRequest struct {
 // ReseatOrder atomically moves tickets of an order to other seats, and emails the buyer. Tickets keep their prices,
 // even in a different tier. If one of the new seats is not free, it returns a *Refusal with holdfast.SeatTaken that
 // lists the seat.
-func (c *Client) ReseatOrder(ctx context.Context, q ReseatRequest) error {
+func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 	const op = "move order"
-	if len(q.From) == 0 || len(q.From) != len(q.To) || len(q.From) > holdfast.UnitsPerHoldMax {
-		return withOp(op, invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(q.From), len(q.To)))
+	if len(req.From) == 0 || len(req.From) != len(req.To) || len(req.From) > holdfast.UnitsPerHoldMax {
+		return withOp(op, invalid("seats", "%d old and %d new seats; give one new seat for each old one", len(req.From), len(req.To)))
 	}
-	_, err := c.submit(ctx, op, q.Event,
-		&command.ReseatOrder{Header: command.Header{ID: q.CommandID}, Order: q.Order, From: q.From, To: q.To, Block: q.Block})
+	_, err := c.submit(ctx, op, req.Event,
+		&command.ReseatOrder{Header: command.Header{ID: req.CommandID}, Order: req.Order, From: req.From, To: req.To, Block: req.Block})
 	return err
 }
 
@@ -191,8 +191,8 @@ type DisputeRequest struct {
 }
 
 // ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
-func (c *Client) ReportDispute(ctx context.Context, q DisputeRequest) error {
-	_, err := c.submit(ctx, "dispute", q.Event, &command.Dispute{Header: command.Header{ID: q.CommandID}, Payment: q.Payment, State: q.State, Amount: q.Amount})
+func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
+	_, err := c.submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
 	return err
 }
 
@@ -200,7 +200,7 @@ func (c *Client) ReportDispute(ctx context.Context, q DisputeRequest) error {
 // with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
 // call it with reconciled=true to allow them again.
 func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool) error {
-	_, err := c.submitToShard(ctx, "set restore epoch", EventRef{Shard: shard}, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
+	_, err := c.submitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
 	return err
 }
 
@@ -212,9 +212,9 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 }
 
 // PutPersonBefore is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
-// overwrite newer data. See CancelPaymentBefore for next, q and the refusal.
-func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, q HoldRef, blob []byte) error {
-	_, err := c.prepare(ctx, "put person", next, q, &command.PutPerson{Hold: q.Hold, Blob: blob})
+// overwrite newer data. See CancelPaymentBefore for next, req and the refusal.
+func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
+	_, err := c.prepare(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Blob: blob})
 	return err
 }
 

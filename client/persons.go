@@ -72,8 +72,8 @@ func mergeKeyAnswers(answers []*api.PersonKeyResponse) (found *api.PersonKeyResp
 
 // Person returns the encrypted personal data of a hold or an order, or nil if there is none.
 func (c *Client) Person(ctx context.Context, event EventRef, hold holdfast.HoldID) (blob []byte, err error) {
-	found, err := readEvent(ctx, c, "find person", &event, nil, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.FoundPerson, error) {
-		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: how})
+	found, err := readEvent(ctx, c, "find person", &event, nil, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.FoundPerson, error) {
+		return api.NewPersonsClient(conn).Find(ctx, &api.FindPersonRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Consistency: consistency})
 	})
 	return found.GetBlob(), err
 }
@@ -208,8 +208,8 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 // members returns all members, including those that cannot be reached.
 func (c *Client) members(ctx context.Context) ([]*api.Member, error) {
 	routes, err := read(ctx, c, "list members", holdfast.Directory, []ReadOption{AllowStale()},
-		func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.RoutesResponse, error) {
-			routes, err := askRoutes(ctx, conn, how)
+		func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.RoutesResponse, error) {
+			routes, err := askRoutes(ctx, conn, consistency)
 			if err == nil && routes.GetCluster() == "" {
 				return nil, &holdfast.Error{Kind: holdfast.Unavailable, Message: "the member has not joined a cluster yet"}
 			}

@@ -76,8 +76,9 @@ type EntryStatus struct {
 	LogPosition holdfast.LogPosition
 }
 
-func entryStatusOf(result *command.Result, logPosition holdfast.LogPosition) EntryStatus {
-	return EntryStatus{Number: result.QueueNumber, Position: result.Position, CalledUpTo: result.CalledUpTo, Until: result.Session, Remaining: logPosition.Clock.Until(result.Session), LogPosition: logPosition}
+func (r *Result) entryStatus() EntryStatus {
+	return EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.Session,
+		Remaining: r.LogPosition.Clock.Until(r.Session), LogPosition: r.LogPosition}
 }
 
 // QueueSummary is the public state of a queue.
@@ -184,13 +185,13 @@ func (c *Client) OpenQueue(ctx context.Context, event EventRef) error {
 
 // JoinBatch adds visitors to a queue. They get consecutive queue numbers, in the order of their keys in the Merkle
 // tree. JoinBatch returns the first of these numbers.
-func (c *Client) JoinBatch(ctx context.Context, q JoinBatchRequest) (holdfast.QueueNumber, holdfast.LogPosition, error) {
+func (c *Client) JoinBatch(ctx context.Context, req JoinBatchRequest) (holdfast.QueueNumber, holdfast.LogPosition, error) {
 	const op = "join batch"
-	if q.Count < 1 || q.Count > holdfast.JoinBatchEntriesMax {
-		return 0, holdfast.LogPosition{}, withOp(op, invalid("count", "%d entries; a batch has 1 to %d", q.Count, holdfast.JoinBatchEntriesMax))
+	if req.Count < 1 || req.Count > holdfast.JoinBatchEntriesMax {
+		return 0, holdfast.LogPosition{}, withOp(op, invalid("count", "%d entries; a batch has 1 to %d", req.Count, holdfast.JoinBatchEntriesMax))
 	}
-	answer, err := c.submit(ctx, op, q.Event, &command.JoinBatch{Header: command.Header{ID: q.CommandID}, Count: uint16(q.Count), Root: q.Root})
-	return answer.QueueNumber, answer.logPosition, err
+	result, err := c.submit(ctx, op, req.Event, &command.JoinBatch{Header: command.Header{ID: req.CommandID}, Count: uint16(req.Count), Root: req.Root})
+	return result.QueueNumber, result.LogPosition, err
 }
 
 // JoinOnce adds 1 to holdfast.JoinLeavesMax visitors to a queue, and returns the entry of each key. A key that was
@@ -209,11 +210,11 @@ func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.
 	for i, key := range keys {
 		leaves[i] = draw.Leaf(event.ID, key)
 	}
-	answer, err := c.submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
-	if err == nil && len(answer.Entries) != len(keys) {
+	result, err := c.submit(ctx, op, event, &command.JoinBatch{Leaves: leaves})
+	if err == nil && len(result.Entries) != len(keys) {
 		err = &holdfast.Error{Kind: holdfast.Unknown, Op: op, Shard: event.Shard, Message: "a new queue has opened meanwhile; repeat the request"}
 	}
-	return answer.Entries, err
+	return result.Entries, err
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. If the queue's rules name a public randomness
@@ -227,14 +228,14 @@ func (c *Client) Draw(ctx context.Context, event EventRef, round holdfast.Beacon
 // StartSession starts the shopping session of a visitor whose turn has come. Repeating the call during the session
 // returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
 // returns the current position.
-func (c *Client) StartSession(ctx context.Context, q QueueEntryRef) (EntryStatus, error) {
-	answer, err := c.submit(ctx, "start session", q.Event, &command.StartSession{Header: command.Header{ID: q.CommandID}, Proof: q.proof()})
-	return entryStatusOf(&answer.Result, answer.logPosition), err
+func (c *Client) StartSession(ctx context.Context, req QueueEntryRef) (EntryStatus, error) {
+	result, err := c.submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.proof()})
+	return result.entryStatus(), err
 }
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
-func (c *Client) LeaveQueue(ctx context.Context, q QueueEntryRef) error {
-	_, err := c.submit(ctx, "leave queue", q.Event, &command.LeaveQueue{Header: header(q.CommandID, q.IdempotencyKey, command.KindLeaveQueue, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof()})
+func (c *Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
+	_, err := c.submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: header(req.CommandID, req.IdempotencyKey, command.KindLeaveQueue, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
 	return err
 }
 
@@ -259,14 +260,14 @@ func (c *Client) SetQueueMessage(ctx context.Context, event EventRef, text strin
 
 // JoinWaitlist puts a visitor on the waitlist or, if they are already on it, updates which seats they want. When
 // matching seats become free, the shard holds them for the visitor.
-func (c *Client) JoinWaitlist(ctx context.Context, q JoinWaitlistRequest) (EntryStatus, error) {
+func (c *Client) JoinWaitlist(ctx context.Context, req JoinWaitlistRequest) (EntryStatus, error) {
 	const op = "join waitlist"
-	if q.Count < 1 || q.Count > holdfast.UnitsPerHoldMax {
-		return EntryStatus{}, withOp(op, invalid("count", "%d units; a request has 1 to %d", q.Count, holdfast.UnitsPerHoldMax))
+	if req.Count < 1 || req.Count > holdfast.UnitsPerHoldMax {
+		return EntryStatus{}, withOp(op, invalid("count", "%d units; a request has 1 to %d", req.Count, holdfast.UnitsPerHoldMax))
 	}
-	answer, err := c.submit(ctx, op, q.Event, &command.JoinWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindJoinWaitlist, q.Key.Buyer(), holdfast.HoldID{}), Proof: q.proof(), Section: q.Section, Tier: q.Tier, Count: uint8(q.Count),
-		WithoutEntry: q.WithoutEntry, Offer: q.Offer, Person: q.Person})
-	return entryStatusOf(&answer.Result, answer.logPosition), err
+	result, err := c.submit(ctx, op, req.Event, &command.JoinWaitlist{Header: header(req.CommandID, req.IdempotencyKey, command.KindJoinWaitlist, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof(), Section: req.Section, Tier: req.Tier, Count: uint8(req.Count),
+		WithoutEntry: req.WithoutEntry, Offer: req.Offer, Person: req.Person})
+	return result.entryStatus(), err
 }
 
 // ClaimOffer transfers a waitlist offer (a hold on seats that became free) to the buyer who opened the link in the
@@ -278,17 +279,17 @@ func (c *Client) ClaimOffer(ctx context.Context, event EventRef, offer holdfast.
 }
 
 // LeaveWaitlist removes a buyer from the waitlist.
-func (c *Client) LeaveWaitlist(ctx context.Context, q BuyerRef) error {
-	_, err := c.submit(ctx, "leave waitlist", q.Event,
-		&command.LeaveWaitlist{Header: header(q.CommandID, q.IdempotencyKey, command.KindLeaveWaitlist, q.Buyer, holdfast.HoldID{}), Buyer: q.Buyer})
+func (c *Client) LeaveWaitlist(ctx context.Context, req BuyerRef) error {
+	_, err := c.submit(ctx, "leave waitlist", req.Event,
+		&command.LeaveWaitlist{Header: header(req.CommandID, req.IdempotencyKey, command.KindLeaveWaitlist, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer})
 	return err
 }
 
 // Queue reads an event's queue. It returns an error of kind holdfast.NotFound if the event has no queue.
 func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) (Queue, error) {
 	const op = "get queue"
-	l, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueState, error) {
-		return api.NewQueueClient(conn).Get(ctx, &api.GetQueueRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	l, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.QueueState, error) {
+		return api.NewQueueClient(conn).Get(ctx, &api.GetQueueRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	})
 	if err != nil {
 		return Queue{}, err
@@ -305,16 +306,16 @@ func queueOf(event EventRef, l *api.QueueState) Queue {
 	return queue
 }
 
-// QueueEntry reads the state of a queue entry. If q.Key and q.Path do not prove ownership of the entry, it returns an
+// QueueEntry reads the state of a queue entry. If req.Key and req.Path do not prove ownership of the entry, it returns an
 // error of kind holdfast.NotFound.
-func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOption) (QueueEntry, error) {
-	path := make([][]byte, len(q.Path))
-	for i := range q.Path {
-		path[i] = q.Path[i][:]
+func (c *Client) QueueEntry(ctx context.Context, req QueueEntryRef, opts ...ReadOption) (QueueEntry, error) {
+	path := make([][]byte, len(req.Path))
+	for i := range req.Path {
+		path[i] = req.Path[i][:]
 	}
-	event := q.Event
-	answer, err := readEvent(ctx, c, "get queue entry", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueEntry, error) {
-		return api.NewQueueClient(conn).Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Number: uint32(q.Number), Key: q.Key[:], Path: path})
+	event := req.Event
+	answer, err := readEvent(ctx, c, "get queue entry", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.QueueEntry, error) {
+		return api.NewQueueClient(conn).Entry(ctx, &api.QueueEntryRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Number: uint32(req.Number), Key: req.Key[:], Path: path})
 	})
 	if err != nil {
 		return QueueEntry{}, err
@@ -326,8 +327,8 @@ func (c *Client) QueueEntry(ctx context.Context, q QueueEntryRef, opts ...ReadOp
 
 // Visitor reads the session and holds of a buyer. If the buyer has neither, the error is of kind holdfast.NotFound.
 func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.BuyerID, opts ...ReadOption) (Visitor, error) {
-	answer, err := readEvent(ctx, c, "get visitor", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QueueVisitor, error) {
-		return api.NewQueueClient(conn).Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how, Buyer: buyer[:]})
+	answer, err := readEvent(ctx, c, "get visitor", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.QueueVisitor, error) {
+		return api.NewQueueClient(conn).Visitor(ctx, &api.VisitorRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Buyer: buyer[:]})
 	})
 	if err != nil {
 		return Visitor{}, err
@@ -349,8 +350,8 @@ const drawRecordBytesMax = holdfast.JoinBatchesMax*128 + 64<<10
 // DrawRecord downloads the public record of a queue's lottery. Pass it to draw.Verify to check that the lottery was
 // fair.
 func (c *Client) DrawRecord(ctx context.Context, event EventRef, opts ...ReadOption) (*draw.Record, error) {
-	text, err := readEvent(ctx, c, "get draw record", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) ([]byte, error) {
-		request := &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
+	text, err := readEvent(ctx, c, "get draw record", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) ([]byte, error) {
+		request := &api.DrawRecordRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
 		var text []byte
 		for part, err := range messages(api.NewQueueClient(conn).DrawRecord(ctx, request)) {
 			if err != nil {

@@ -139,7 +139,7 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retry.NoRetry }
 
 // query sends one read to a member, with the given consistency. It may be called several times.
-type query[T any] func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (T, error)
+type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
 // read asks a shard. It retries, possibly with other members, until it succeeds, fails with an error that cannot be
 // retried, or the deadline passes. op names the operation in errors.

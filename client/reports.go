@@ -27,8 +27,8 @@ type Sales struct {
 func (c *Client) Sales(ctx context.Context, event EventRef, opts ...ReadOption) (s Sales, err error) {
 	const op = "get sales"
 	opts = append(slices.Clip(opts), func(r *readState) { r.timeout = TimeoutDefault })
-	m, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.SalesFigures, error) {
-		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
+	m, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.SalesFigures, error) {
+		q := &api.GetEventRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
 		return api.NewReportsClient(conn).Sales(ctx, q)
 	})
 	if err != nil {
@@ -58,9 +58,9 @@ func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
 		event := event
-		open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.ReportPage], error) {
+		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.ReportPage], error) {
 			return api.NewReportsClient(conn).Orders(ctx, &api.ReportOrdersRequest{Shard: uint32(event.Shard),
-				Event: uint32(event.ID), Consistency: how, Persons: persons})
+				Event: uint32(event.ID), Consistency: consistency, Persons: persons})
 		}
 		err := readPages(ctx, c, "list orders", &event, opts, open, func(m *api.ReportPage) bool {
 			page := OrderPage{Orders: make([]Order, len(m.GetPage().GetOrders())), Persons: m.GetPersons()}

@@ -75,20 +75,20 @@ type Lease struct {
 
 // LeaseEffects assigns jobs that are due, such as captures and refunds, to a settlement worker for a limited time. The
 // most urgent come first. Call it again whenever the worker has room for more.
-func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error) {
+func (c *Client) LeaseEffects(ctx context.Context, req LeaseRequest) (Lease, error) {
 	const op = "lease effects"
-	if q.Shard == holdfast.Directory {
+	if req.Shard == holdfast.Directory {
 		return Lease{}, withOp(op, invalid("shard", "the directory shard has no effects"))
 	}
-	ask := &api.LeaseRequest{Shard: uint32(q.Shard), Worker: q.Worker, Number: q.Number, Account: q.Account, Mode: uint32(q.Mode), Max: uint32(max(q.Max, 0)), WaitMs: uint32(q.Wait.Milliseconds())}
-	for _, kind := range q.Kinds {
+	ask := &api.LeaseRequest{Shard: uint32(req.Shard), Worker: req.Worker, Number: req.Number, Account: req.Account, Mode: uint32(req.Mode), Max: uint32(max(req.Max, 0)), WaitMs: uint32(req.Wait.Milliseconds())}
+	for _, kind := range req.Kinds {
 		ask.Kinds |= 1 << kind
 	}
-	for _, id := range q.InProgress {
+	for _, id := range req.InProgress {
 		ask.Have = append(ask.Have, uint64(id))
 	}
-	blocks := func(r *readState) { r.timeout, r.wait = readTimeout+q.Wait, q.Wait }
-	answer, err := read(ctx, c, op, q.Shard, []ReadOption{blocks}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
+	blocks := func(r *readState) { r.timeout, r.wait = readTimeout+req.Wait, req.Wait }
+	answer, err := read(ctx, c, op, req.Shard, []ReadOption{blocks}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
 		return api.NewSettlementClient(conn).Lease(ctx, ask)
 	})
 	if err != nil {
@@ -97,7 +97,7 @@ func (c *Client) LeaseEffects(ctx context.Context, q LeaseRequest) (Lease, error
 	given := Lease{ClusterIdentity: ClusterIdentity{answer.GetCluster(), holdfast.RestoreEpoch(answer.GetRestoreEpoch())},
 		ValidFor: time.Duration(answer.GetLeaseMs()) * time.Millisecond, LogPosition: logPositionOf(answer.GetLogPosition())}
 	for _, e := range answer.GetEffects() {
-		given.Effects = append(given.Effects, effectOf(q.Shard, e))
+		given.Effects = append(given.Effects, effectOf(req.Shard, e))
 	}
 	return given, nil
 }
@@ -142,10 +142,10 @@ type Grant struct {
 
 // RequestPermits asks for permission to make calls to a payment provider. All frontends ask the same node, so that
 // together they stay within the rate limit of the provider account.
-func (c *Client) RequestPermits(ctx context.Context, q GrantRequest) (Grant, error) {
+func (c *Client) RequestPermits(ctx context.Context, req GrantRequest) (Grant, error) {
 	answer, err := read(ctx, c, "grant permits", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.GrantResponse, error) {
-		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: q.Account, ReadsPerSecond: q.ReadsPerSecond,
-			WritesPerSecond: q.WritesPerSecond, BurstMs: uint32(q.Burst.Milliseconds()), Want: q.Want, Back: q.Unused, Limited: q.Limited})
+		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: req.Account, ReadsPerSecond: req.ReadsPerSecond,
+			WritesPerSecond: req.WritesPerSecond, BurstMs: uint32(req.Burst.Milliseconds()), Want: req.Want, Back: req.Unused, Limited: req.Limited})
 	})
 	if err != nil {
 		return Grant{}, err
@@ -162,8 +162,8 @@ const effectsPageSize = 1000
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
 		for from := uint64(1); from != 0; {
-			answer, err := read(ctx, c, "list effects", shard, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.EffectsResponse, error) {
-				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: how})
+			answer, err := read(ctx, c, "list effects", shard, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.EffectsResponse, error) {
+				return api.NewSettlementClient(conn).Effects(ctx, &api.EffectsRequest{Shard: uint32(shard), From: from, Max: effectsPageSize, Consistency: consistency})
 			})
 			if err != nil {
 				yield(Effect{}, err)
@@ -251,8 +251,8 @@ func (c *Client) Payments(ctx context.Context, event EventRef, opts ...ReadOptio
 
 // readPayments reads all pages from one member.
 func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPayments, error) {
-	open := func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
-		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how})
+	open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.PaymentPage], error) {
+		return api.NewSettlementClient(conn).Payments(ctx, &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency})
 	}
 	all := EventPayments{Event: event}
 	err := readPagesOnce(ctx, r, open, func(page *api.PaymentPage) bool {
@@ -303,9 +303,9 @@ type Quote struct {
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code.
 func (c *Client) Quote(ctx context.Context, event EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption) (Quote, error) {
-	q, err := readEvent(ctx, c, "quote", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.QuoteResponse, error) {
+	q, err := readEvent(ctx, c, "quote", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.QuoteResponse, error) {
 		return api.NewSettlementClient(conn).Quote(ctx, &api.QuoteRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Hold: hold[:], Promo: promo[:],
-			Consistency: how})
+			Consistency: consistency})
 	})
 	if err != nil {
 		return Quote{}, err
@@ -333,8 +333,8 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
 func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.Progress, error) {
-	p, err := readEvent(ctx, c, "get progress", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, how api.Consistency) (*api.EventProgress, error) {
-		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: how}
+	p, err := readEvent(ctx, c, "get progress", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.EventProgress, error) {
+		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
 		return api.NewSettlementClient(conn).Progress(ctx, q)
 	})
 	if err != nil {

@@ -36,30 +36,11 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
 		return nil, withOp(op, invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax))
 	}
-	event, err := c.resolve(ctx, event)
-	if err != nil {
+	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
+	if err := c.sendToEvent(ctx, &event, cmds, results); err != nil {
 		return nil, withOp(op, err)
 	}
-	for _, cmd := range cmds {
-		cmd.Head().Event = event.ID
-	}
-	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
-	head := cmds[0].Head()
-	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
-		if err := c.send(ctx, event.Shard, cmds, results); err != nil {
-			return nil, withOp(op, err)
-		}
-		if again, err := move.follow(ctx, c, op, &event, &results[0].Result, nil); !again {
-			return results, err
-		}
-	}
-}
-
-// commandAnswer is the shard's answer to one command.
-type commandAnswer struct {
-	command.Result
-	logPosition holdfast.LogPosition
-	event       EventRef
+	return results, nil
 }
 
 // header makes the header of a buyer's command.
@@ -67,44 +48,66 @@ func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast
 	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 
-// submit sends one command about an event and returns the shard's answer. A refusal is returned as a *Refusal.
-func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
-	event, err := c.resolve(ctx, event)
-	if err != nil {
-		return commandAnswer{}, withOp(op, err)
-	}
-	head := cmd.Head()
-	head.Event = event.ID
-	for move := (moveFollower{ownID: head.ID != holdfast.CommandID{}}); ; head.ID = (holdfast.CommandID{}) {
-		answer, err := c.submitToShard(ctx, op, event, cmd)
-		if again, err := move.follow(ctx, c, op, &event, &answer.Result, err); !again {
-			return answer, err
-		}
-	}
+// eventResult is a Result together with the event that it is about, whose ID and Shard are filled in.
+type eventResult struct {
+	Result
+	event EventRef
 }
 
-// submitToShard sends one command to event.Shard. A refusal is returned as a *Refusal.
-func (c *Client) submitToShard(ctx context.Context, op string, event EventRef, cmd command.Command) (commandAnswer, error) {
+// submit sends one command about an event. A refusal is returned as a *Refusal, together with the result.
+func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd command.Command) (eventResult, error) {
 	var results [1]Result
-	if err := c.send(ctx, event.Shard, []command.Command{cmd}, results[:]); err != nil {
-		return commandAnswer{}, withOp(op, err)
+	if err := c.sendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
+		return eventResult{}, withOp(op, err)
 	}
-	answer := commandAnswer{Result: results[0].Result, logPosition: results[0].LogPosition, event: event}
-	if answer.Outcome != holdfast.OK {
-		return answer, newRefusal(op, cmd.Head().ID, answer.logPosition, &answer.Result)
-	}
-	return answer, nil
+	return eventResult{results[0], event}, results[0].refusal(op, cmd)
 }
 
-// send sends commands to a shard and fills in one result for each. If the commands have no ids, it generates them. An
-// id contains an expiry time. If the shard refuses the generated ids because that time has passed or is too far ahead,
-// send retries once with fresh ids.
-func (c *Client) send(ctx context.Context, shard holdfast.ShardID, cmds []command.Command, results []Result) error {
+// submitToShard is like submit, for a command that must go to one particular shard.
+func (c *Client) submitToShard(ctx context.Context, op string, shard holdfast.ShardID, cmd command.Command) (Result, error) {
+	var results [1]Result
+	if err := c.sendToShard(ctx, shard, c.deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
+		return Result{}, withOp(op, err)
+	}
+	return results[0], results[0].refusal(op, cmd)
+}
+
+// sendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
+// has moved, it sends them again to the new shard, with new ids. Ids that the caller has set are never replaced, so
+// that caller gets the outcome holdfast.EventMoved.
+func (c *Client) sendToEvent(ctx context.Context, event *EventRef, cmds []command.Command, results []Result) (err error) {
+	if *event, err = c.resolve(ctx, *event); err != nil {
+		return err
+	}
+	for _, cmd := range cmds {
+		cmd.Head().Event = event.ID
+	}
+	callerSetIDs, deadline := cmds[0].Head().ID != holdfast.CommandID{}, c.deadline(ctx)
+	for backoff := (retry.Backoff{}); ; {
+		err := c.sendToShard(ctx, event.Shard, deadline, cmds, results)
+		if err != nil || results[0].Outcome != holdfast.EventMoved {
+			return err
+		}
+		event.Shard = results[0].Shard
+		c.recordMove(event.ID, event.Shard)
+		if callerSetIDs {
+			return nil
+		}
+		if err := c.awaitRetry(ctx, &backoff, deadline, holdfast.MovedError(event.ID, event.Shard)); err != nil {
+			return err
+		}
+		cmds[0].Head().ID = holdfast.CommandID{}
+	}
+}
+
+// sendToShard sends commands to a shard and fills in one result for each. If the commands have no ids, it generates
+// them. An id contains an expiry time. If the shard refuses the generated ids because that time has passed or is too
+// far ahead, sendToShard retries once with fresh ids.
+func (c *Client) sendToShard(ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {
 		return err
 	}
-	deadline := c.deadline(ctx)
 	if cmds[0].Head().ID != (holdfast.CommandID{}) {
 		return conn.execute(ctx, deadline, cmds, results)
 	}

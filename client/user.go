@@ -14,7 +14,7 @@ import (
 // PutUser adds a user to an organization, or changes the user's role. To remove a user, set the role to
 // holdfast.NoRole; tokens already issued to that user stay valid for up to 15 minutes. It is safe to retry.
 func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
-	_, err := c.submitToShard(ctx, "put user", EventRef{}, &command.PutUser{User: u})
+	_, err := c.submitToShard(ctx, "put user", holdfast.Directory, &command.PutUser{User: u})
 	return err
 }
 
@@ -28,9 +28,9 @@ func (c *Client) UsersByMail(ctx context.Context, mail string) ([]holdfast.User,
 	return c.users(ctx, &api.UsersRequest{Mail: mail})
 }
 
-func (c *Client) users(ctx context.Context, q *api.UsersRequest) ([]holdfast.User, error) {
+func (c *Client) users(ctx context.Context, req *api.UsersRequest) ([]holdfast.User, error) {
 	answer, err := read(ctx, c, "list users", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.UsersResponse, error) {
-		return api.NewClusterClient(conn).Users(ctx, q)
+		return api.NewClusterClient(conn).Users(ctx, req)
 	})
 	if err != nil {
 		return nil, err

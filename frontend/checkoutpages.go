@@ -190,10 +190,10 @@ func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 
 // setExtras sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
-	in := createHoldRequest{Extras: extras}
-	q, err := in.request(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
+	body := createHoldRequest{Extras: extras}
+	claim, err := body.claim(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
 	if err == nil {
-		_, err = p.s.checkout.Swap(p.Context(), swapRequest(h.ID, q))
+		_, err = p.s.checkout.Swap(p.Context(), swapRequest(h.ID, claim))
 	}
 	if err != nil {
 		return h, err

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/checkout"
 	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
@@ -100,6 +99,9 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 	if event == "" {
 		return id, "", apierror.Invalid("event", "name the event as ?event=NAME")
 	}
+	if id == [16]byte{} { // handlers take the zero id to mean "no hold yet"
+		return id, "", apierror.NotFound(strings.TrimSuffix(prefix, "_"))
+	}
 	return id, event, nil
 }
 
@@ -119,11 +121,11 @@ func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
 }
 
 func (s *Server) createHold(r *request, ref client.HoldRef) error {
-	var in createHoldRequest
-	if err := r.readJSON(&in); err != nil {
+	var body createHoldRequest
+	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	hold, err := s.holdSeats(r, ref, &in)
+	hold, err := s.holdSeats(r, ref, &body)
 	if err != nil {
 		return err
 	}
@@ -131,81 +133,56 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 	return s.writeNewSeats(r, http.StatusCreated, hold)
 }
 
-// holdSeats makes a new hold.
-func (s *Server) holdSeats(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
-	return s.withinLimits(r, ref, in, func(q client.HoldRequest) (client.Hold, error) {
-		return s.cfg.Client.Hold(r.Context(), q)
-	})
-}
-
-// swapSeats replaces the seats of a hold.
-func (s *Server) swapSeats(r *request, ref client.HoldRef, in *createHoldRequest) (client.Hold, error) {
-	// If the event has a waiting room, only admitted visitors may try access codes. The shard ensures that for a new
-	// hold. For a swap, it checks the code before it looks for the hold.
-	if cmp.Or(in.Code, storedCode(r)) != "" && r.event.Spec().Queue.Enabled {
+// holdSeats holds the seats that body asks for. If ref names a hold, they replace its seats; otherwise they make a new
+// hold. The API and the pages both come through here, so that the same limits apply.
+func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold client.Hold, err error) {
+	code := cmp.Or(body.Code, storedCode(r))
+	// If the event has a waiting room, only admitted visitors may try access codes. For a new hold, the shard checks
+	// admission first. For a swap, it checks the code first, so admission must be checked here.
+	if code != "" && !ref.Hold.IsZero() && r.event.Spec().Queue.Enabled {
 		if err := s.requireSession(r.Context(), ref); err != nil {
-			return client.Hold{}, err
+			return hold, err
 		}
 	}
-	return s.withinLimits(r, ref, in, func(q client.HoldRequest) (client.Hold, error) {
-		return s.checkout.Swap(r.Context(), swapRequest(ref.Hold, q))
-	})
-}
-
-func swapRequest(id holdfast.HoldID, q client.HoldRequest) client.SwapRequest {
-	return client.SwapRequest{IdempotencyKey: q.IdempotencyKey, Event: q.Event, Buyer: q.Buyer, Hold: id,
-		Allocation: q.Allocation, Selections: q.Selections, Code: q.Code}
-}
-
-// withinLimits validates a request for seats and passes it to send, with two protections against abuse. Wrong access
-// codes are limited. And without a waiting room, each IP network may hold only a share of the free seats, because one
-// person could pose as many visitors.
-func (s *Server) withinLimits(r *request, ref client.HoldRef, in *createHoldRequest,
-	send func(client.HoldRequest) (client.Hold, error)) (hold client.Hold, err error) {
-	q, err := in.request(r.event, ref)
+	claim, err := body.claim(r.event, ref)
 	if err != nil {
 		return hold, err
 	}
-	code := cmp.Or(in.Code, storedCode(r))
-	q.Code = s.accessCode(r, code)
-	perHold := int(r.event.Spec().Rules.WithDefaults().SeatsPerHold)
-	// Count at most perHold seats against the network's limit, since the shard refuses larger requests anyway.
-	seats, now := min(in.seatCount(), perHold), s.now()
-	limited, taken := !r.event.Spec().Queue.Enabled && (in.Best != nil || in.General != nil || len(in.Seats) > 0), 0
-	if limited {
-		var ok bool
-		free := r.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
-		if taken, ok = s.holds.Take(ref.Event.ID, r.address, ref.Hold, seats, free, max(seatsPerNetworkMin, perHold), now); !ok {
-			return hold, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
-		}
+	claim.Code = s.accessCode(r, code)
+	done, err := s.limitSeats(r, ref.Hold, body.seatCount())
+	if err != nil {
+		return hold, err
 	}
 	err = s.useCode(r, code, wrongCode, func() error {
-		began := time.Now()
-		if hold, err = send(q); !errors.Is(err, holdfast.Invalid) {
-			r.event.HoldLatencies.Record(began)
-		}
-		if err == nil {
-			r.event.HoldLatencies.RecordSuccess(began)
-		}
+		hold, err = s.sendClaim(r, ref.Hold, claim)
 		return err
 	})
-	if limited && err != nil {
-		s.holds.Release(ref.Event.ID, r.address, taken)
-	} else if limited {
-		held := slices.DeleteFunc(slices.Clone(hold.Seats), r.event.Settings().Layout.IsExtra)
-		s.holds.Confirm(ref.Event.ID, r.address, hold.ID, len(held), taken, now.Add(hold.Remaining))
+	done(hold, err)
+	return hold, err
+}
+
+// sendClaim asks the shard for a new hold or, if id is not zero, for other seats in that hold. It records the latency,
+// from which the waiting room decides how fast to admit visitors.
+func (s *Server) sendClaim(r *request, id holdfast.HoldID, claim client.HoldRequest) (hold client.Hold, err error) {
+	began := time.Now()
+	if id.IsZero() {
+		hold, err = s.cfg.Client.Hold(r.Context(), claim)
+	} else {
+		hold, err = s.checkout.Swap(r.Context(), swapRequest(id, claim))
+	}
+	if !errors.Is(err, holdfast.Invalid) {
+		r.event.HoldLatencies.Record(began)
+	}
+	if err == nil {
+		r.event.HoldLatencies.RecordSuccess(began)
 	}
 	return hold, err
 }
 
-const (
-	// seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
-	// free.
-	seatsPerNetworkMin = 20
-	// holdsRetry is how long visitors are told to wait when their IP network holds too many seats. By then, some of
-	// those seats have probably been paid for and no longer count.
-	holdsRetry = 5 * time.Second
-)
+func swapRequest(id holdfast.HoldID, claim client.HoldRequest) client.SwapRequest {
+	return client.SwapRequest{IdempotencyKey: claim.IdempotencyKey, Event: claim.Event, Buyer: claim.Buyer, Hold: id,
+		Allocation: claim.Allocation, Selections: claim.Selections, Code: claim.Code}
+}
 
 // requireSession returns an error unless the buyer has been admitted from the waiting room or has a waitlist offer.
 func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
@@ -216,59 +193,59 @@ func (s *Server) requireSession(ctx context.Context, ref client.HoldRef) error {
 	return err
 }
 
-// seatCount returns how many seats the request asks for, without validating the counts.
-func (in *createHoldRequest) seatCount() int {
-	n := len(in.Seats)
-	if in.Best != nil {
-		n += in.Best.Count
+// seatCount returns how many seats a valid request asks for, not counting extras.
+func (body *createHoldRequest) seatCount() int {
+	n := len(body.Seats)
+	if body.Best != nil {
+		n += body.Best.Count
 	}
-	if in.General != nil {
-		n += in.General.Count
+	if body.General != nil {
+		n += body.General.Count
 	}
-	return max(n, 1)
+	return n
 }
 
-// request validates the request, and converts it for the shard. It leaves the access code to the caller.
-func (in *createHoldRequest) request(event *eventcache.Event, ref client.HoldRef) (q client.HoldRequest, err error) {
-	q = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
-	if q.Selections, err = in.selections(); err != nil {
-		return q, err
+// claim validates the request, and converts it for the shard. It leaves the access code to the caller.
+func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim client.HoldRequest, err error) {
+	claim = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
+	if claim.Selections, err = body.selections(); err != nil {
+		return claim, err
 	}
 	// Sort the extras, so that a retried request produces an identical command.
-	for _, name := range slices.Sorted(maps.Keys(in.Extras)) {
-		extra, err := event.Settings().SelectExtra(name, in.Extras[name])
+	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
+		extra, err := event.Settings().SelectExtra(name, body.Extras[name])
 		if err != nil {
-			return q, err
+			return claim, err
 		}
-		q.Selections = append(q.Selections, extra)
+		claim.Selections = append(claim.Selections, extra)
 	}
-	if len(q.Selections) == 0 || ref.Hold.IsZero() && len(q.Selections) == len(in.Extras) {
-		return q, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
+	if len(claim.Selections) == 0 || ref.Hold.IsZero() && len(claim.Selections) == len(body.Extras) {
+		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
-	q.Allocation, err = in.allocation(event)
-	return q, err
+	claim.Allocation, err = body.allocation(event)
+	return claim, err
 }
 
 // selections converts the request to seat selections and validates them. The shard validates them too, but its errors
 // do not name the JSON field.
-func (in *createHoldRequest) selections() (list []command.SeatSelection, err error) {
-	if in.Best != nil {
-		selection, err := in.Best.selection()
+func (body *createHoldRequest) selections() (list []command.SeatSelection, err error) {
+	if body.Best != nil {
+		selection, err := body.Best.selection()
 		if err != nil {
 			return nil, err
 		}
-		if in.Accessible {
+		if body.Accessible {
 			selection.Kind, selection.Adjacent = command.SelectWheelchair, false
 		}
 		list = append(list, selection)
 	}
-	if len(in.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid("seats", "%d, at most %d", len(in.Seats), holdfast.UnitsPerHoldMax)
+	if len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid("seats", "%d, at most %d", len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
-	if len(in.Seats) > 0 {
-		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: in.Seats})
+	if len(body.Seats) > 0 {
+		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: body.Seats})
 	}
-	if g := in.General; g != nil {
+	if g := body.General; g != nil {
 		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
 			return nil, apierror.Invalid("general.count", "%d, 1 to %d", g.Count, holdfast.UnitsPerHoldMax)
 		}
@@ -300,10 +277,10 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 	return out, nil
 }
 
-// allocation returns the pool of seats to pick from: the wheelchair seats if in.Accessible is set, otherwise the public
+// allocation returns the pool of seats to pick from: the wheelchair seats if body.Accessible is set, otherwise the public
 // seats. A request cannot name any other pool; those are unlocked by access codes.
-func (in *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
-	if !in.Accessible {
+func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
+	if !body.Accessible {
 		return holdfast.Public, nil
 	}
 	if a := event.Spec().Accessible.Allocation; a != holdfast.Public {
@@ -322,45 +299,40 @@ func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
 			hold.Prices = current.Prices
 		}
 	}
-	out := s.holdResponse(r.event, hold)
+	out := s.holdResponse(r.event.Settings(), hold)
 	if spec.Rules.SeatsPerBuyer > 0 {
 		out.RemainingLimit = &hold.RemainingLimit
 	}
 	return r.json(status, out)
 }
 
-func (s *Server) holdResponse(event *eventcache.Event, hold client.Hold) holdResponse {
-	v := event.Summary(s.now())
-	remaining := checkout.TimeLeft(hold)
-	return holdResponse{ID: holdName(event.Ref.ID, hold.ID), Event: event.Ref.Name, State: hold.State.String(), Seats: seatResponses(&v, hold.Seats, v.Event.SeatPrices(&hold)),
-		Amount:      checkout.Total(v.Event, &hold),
-		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(), Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
+func (s *Server) holdResponse(event *client.Event, hold client.Hold) holdResponse {
+	remaining := hold.TimeLeft()
+	return holdResponse{ID: holdName(event.ID, hold.ID), Event: event.Name, State: hold.State.String(),
+		Seats: seatResponses(event, hold.Seats, event.SeatPrices(&hold)), Amount: event.HoldTotal(&hold),
+		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(),
+		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }
 
-func seatResponses(v *eventcache.View, seats []holdfast.SeatIndex, prices []command.SeatPrice) []seatResponse {
+func seatResponses(event *client.Event, seats []holdfast.SeatIndex, prices []command.SeatPrice) []seatResponse {
 	out := make([]seatResponse, len(seats))
 	for i, seat := range seats {
-		out[i] = describeSeat(v, seat, prices[i])
+		out[i] = describeSeat(event, seat, prices[i])
 	}
 	return out
 }
 
-func describeSeat(v *eventcache.View, seat holdfast.SeatIndex, price command.SeatPrice) seatResponse {
-	out := seatResponse{Index: seat, Label: v.Event.Layout.Label(seat), PriceType: v.Event.Layout.PriceType(price.Type),
-		PriceMinor: v.Event.Spec.FullPrice(v.Event.Layout.Tier(seat), price.AmountMinor)}
-	location, ok := v.Event.Layout.SeatLocation(seat)
-	_, tier, known := v.Geometry.SectionAndTier(seat)
-	if !ok || !known {
+func describeSeat(event *client.Event, seat holdfast.SeatIndex, price command.SeatPrice) seatResponse {
+	tier := event.Layout.Tier(seat)
+	out := seatResponse{Index: seat, Label: event.Layout.Label(seat), PriceType: event.Layout.PriceType(price.Type),
+		PriceMinor: event.Spec.FullPrice(tier, price.AmountMinor)}
+	name, ok := event.Layout.SeatName(seat)
+	if !ok { // the seat was added so recently that this frontend has not heard of it
 		return out
 	}
-	sec := &v.Event.Spec.Sections[location.Section]
-	out.Section, out.Tier = sec.Name, v.Event.Spec.Tiers[tier].Name
-	if out.Extra = v.Event.Spec.Tiers[tier].Extra; out.Extra {
+	out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[tier].Name
+	if out.Extra = event.Spec.Tiers[tier].Extra; out.Extra {
 		out.PriceType = ""
-	}
-	if !sec.General() {
-		row := &sec.Rows[location.Row]
-		out.Row, out.Number = row.Label, row.SeatLabel(location.Seat)
 	}
 	return out
 }
@@ -388,16 +360,16 @@ func (s *Server) getHold(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event, hold))
+	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
 }
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
 func (s *Server) changeHold(r *request, ref client.HoldRef) error {
-	var in createHoldRequest
-	if err := r.readJSON(&in); err != nil {
+	var body createHoldRequest
+	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	hold, err := s.swapSeats(r, ref, &in)
+	hold, err := s.holdSeats(r, ref, &body)
 	if err != nil {
 		return err
 	}
@@ -435,11 +407,11 @@ type seatPriceTypeRequest struct {
 }
 
 func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
-	var in priceTypesRequest
-	if err := r.readJSON(&in); err != nil {
+	var body priceTypesRequest
+	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	seats, err := in.seats(r.event.Spec().Prices.Types)
+	seats, err := body.seats(r.event.Spec().Prices.Types)
 	if err != nil {
 		return err
 	}
@@ -448,15 +420,15 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event, hold))
+	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
 }
 
 // seats validates the request and looks up each seat's price type by name in types.
-func (in *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
-	if len(in.Seats) == 0 || len(in.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(in.Seats), holdfast.UnitsPerHoldMax)
+func (body *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
+	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
-	for i, seat := range in.Seats {
+	for i, seat := range body.Seats {
 		at := slices.IndexFunc(types, func(t command.PriceType) bool { return t.Name == seat.PriceType })
 		if at < 0 {
 			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q", seat.PriceType)

@@ -8,6 +8,7 @@ import (
 	"math/bits"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -41,6 +42,12 @@ const (
 	mailInterval = 10 * time.Minute
 	// streamsPerNetworkMin is how many live update streams one IP network may always have open, even under high load.
 	streamsPerNetworkMin = 8
+	// seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
+	// free.
+	seatsPerNetworkMin = 20
+	// holdsRetry is how long visitors are told to wait when their IP network holds too many seats. By then, some of
+	// those seats have probably been paid for and no longer count.
+	holdsRetry = 5 * time.Second
 	// overdueInterval is how often a frontend looks up the payments whose result it has not seen.
 	overdueInterval = 5 * time.Second
 )
@@ -67,6 +74,30 @@ func (s *Server) challengeRules(r *request) command.QueueRules {
 		rules.WorkBits = min(rules.WorkBits+uint8(bits.Len(used/2)), command.WorkBitsMax)
 	}
 	return rules
+}
+
+// limitSeats returns an error if the visitor's IP network would hold more than its share of the free seats. Otherwise
+// the caller asks the shard for count seats, and passes the result to done. id is the hold whose seats are replaced, or
+// zero. The limit applies only to events without a waiting room, where one person could pose as many visitors.
+func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(client.Hold, error), err error) {
+	if count == 0 || r.event.Spec().Queue.Enabled {
+		return func(client.Hold, error) {}, nil
+	}
+	now, perHold := s.now(), int(r.event.Spec().Rules.WithDefaults().SeatsPerHold)
+	free := r.event.Summary(now).Stock.Free / s.cfg.Limits.Frontends
+	count = min(count, perHold) // the shard refuses larger requests anyway
+	taken, ok := s.holds.Take(r.event.Ref.ID, r.address, id, count, free, max(seatsPerNetworkMin, perHold), now)
+	if !ok {
+		return nil, s.limitExceeded(holdsRetry, "people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
+	}
+	return func(hold client.Hold, err error) {
+		if err != nil {
+			s.holds.Release(r.event.Ref.ID, r.address, taken)
+			return
+		}
+		seats := slices.DeleteFunc(slices.Clone(hold.Seats), r.event.Settings().Layout.IsExtra)
+		s.holds.Confirm(r.event.Ref.ID, r.address, hold.ID, len(seats), taken, now.Add(hold.Remaining))
+	}, nil
 }
 
 // useCode rate-limits the guessing of access and promotion codes. It calls f to redeem the code, unless the visitor's

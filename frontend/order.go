@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
-	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/frontend/mac"
@@ -194,9 +193,9 @@ func (s *Server) ownOrder(r *request, id holdfast.OrderID) (client.Order, error)
 }
 
 func (s *Server) getOrder(r *request, order client.Order) error {
-	v := r.event.Summary(s.now())
-	return r.json(http.StatusOK, orderResponse{ID: orderName(r.event.Ref.ID, order.ID), Event: r.event.Ref.Name, Title: v.Event.Spec.Title, State: orderState(order),
-		Seats: seatResponses(&v, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &v.Event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
+	event := r.event.Settings()
+	return r.json(http.StatusOK, orderResponse{ID: orderName(r.event.Ref.ID, order.ID), Event: r.event.Ref.Name, Title: event.Spec.Title, State: orderState(order),
+		Seats: seatResponses(event, order.Seats, order.Prices), Amount: order.Amount, RefundedMinor: promisedRefunds(order, &event.Spec), FailedRefundMinor: failedRefunds(order), SoldAtMs: order.SoldAt.UnixMilli(),
 		URL: s.orderURL(r.event.Ref.ID, order.ID, s.linkToken(r, order))})
 }
 
@@ -225,8 +224,7 @@ func orderState(o client.Order) string {
 }
 
 func (s *Server) getTickets(r *request, order client.Order) error {
-	v := r.event.Summary(s.now())
-	tickets, err := s.ticketsOf(&v, order)
+	tickets, err := s.ticketsOf(r.event.Settings(), order)
 	if err != nil {
 		return err
 	}
@@ -248,15 +246,15 @@ func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
 }
 
 // ticketsOf returns one ticket for each seat of an order, including refunded seats.
-func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse, error) {
+func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketResponse, error) {
 	tickets := make([]ticketResponse, 0, len(o.Seats))
 	sold := sales.Order{Seats: o.Seats, Prices: o.Prices, LineItems: o.LineItems}
-	paid := sold.FullPrices(v.Event.Spec, v.Event.Layout)
+	paid := sold.FullPrices(event.Spec, event.Layout)
 	for i, seat := range o.Seats {
-		t := ticketResponse{Seat: describeSeat(v, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
+		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
 		t.Seat.PriceMinor = paid[i]
 		switch {
-		case v.Event.Spec.Stage == command.StageCancelled:
+		case event.Spec.Stage == command.StageCancelled:
 			t.Reason = locale.Message("cancelled")
 		case o.Disputed:
 			t.Reason = locale.Message("the payment is disputed")
@@ -264,7 +262,7 @@ func (s *Server) ticketsOf(v *eventcache.View, o client.Order) ([]ticketResponse
 			t.Reason = locale.Message("refunded")
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
-			t.Code = s.ticketSigner.Code(ticket.Ticket{Event: v.Event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
+			t.Code = s.ticketSigner.Code(ticket.Ticket{Event: event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
 				Serial: o.Serial})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {

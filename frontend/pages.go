@@ -151,7 +151,7 @@ func (p *pageRequest) shapes() (out []page.Shape) {
 func (p *pageRequest) seats(indexes []holdfast.SeatIndex, prices []command.SeatPrice) []page.Seat {
 	seats := make([]page.Seat, len(indexes))
 	for i, index := range indexes {
-		seat := describeSeat(&p.view, index, prices[i])
+		seat := describeSeat(p.view.Event, index, prices[i])
 		seats[i] = page.Seat{Index: index, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
 			Extra: seat.Extra, PriceType: seat.PriceType, Price: p.money(seat.PriceMinor)}
 	}
@@ -167,7 +167,7 @@ func (p *pageRequest) lineItems(items []checkout.LineItem) []page.LineItem {
 }
 
 func (p *pageRequest) holdView(h client.Hold) *page.Hold {
-	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: checkout.Total(p.view.Event, &h), RemainingMs: checkout.TimeLeft(h).Milliseconds()}
+	return &page.Hold{ID: holdName(p.event.Ref.ID, h.ID), State: h.State, Seats: p.seats(h.Seats, p.view.Event.SeatPrices(&h)), Total: p.view.Event.HoldTotal(&h), RemainingMs: h.TimeLeft().Milliseconds()}
 }
 
 // openHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's

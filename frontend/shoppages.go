@@ -257,11 +257,10 @@ func (s *Server) holdForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/seats")
 	}
-	hold := s.holdSeats
 	if open, ok := p.openHold(); ok {
-		hold, ref.Hold = s.swapSeats, open.ID
+		ref.Hold = open.ID
 	}
-	h, err := hold(p.request, ref, p.holdFormRequest())
+	h, err := s.holdSeats(p.request, ref, p.holdFormRequest())
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
 		return p.redirectError(err, "/queue")
@@ -314,7 +313,7 @@ func (s *Server) orderPage(r *request, order client.Order) error {
 	if s.canMailTickets(r.event) {
 		v.MailAgain = mailOrderPath(r.event.Ref.ID, order.ID, s.linkToken(r, order))
 	}
-	tickets, err := s.ticketsOf(&p.view, order)
+	tickets, err := s.ticketsOf(p.view.Event, order)
 	if err != nil {
 		return err
 	}

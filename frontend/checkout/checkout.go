@@ -50,15 +50,6 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 	return h, err
 }
 
-// TimeLeft returns the time left on a hold, as shown to the buyer. It is 0 once the time to pay is over, even though
-// the seats stay held for a grace period so that a payment in progress can finish.
-func TimeLeft(h client.Hold) time.Duration {
-	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
-		return 0
-	}
-	return h.Remaining
-}
-
 // changeHold calls send, which sends a command of the given kind under an idempotency key. If the shard refuses it because
 // a payment is under way, change cancels the payment and calls send again.
 func (s *Service) changeHold(ctx context.Context, kind command.Kind, q client.HoldRef, send func(key string) error) error {
@@ -127,7 +118,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	}
 	defer event.CheckoutLatencies.Record(began)
 	quote, err := s.Quote(ctx, event, h, details.PromoCode)
-	p := BeginResult{Hold: h, Expires: requestedAt.Add(TimeLeft(h)), Quote: quote}
+	p := BeginResult{Hold: h, Expires: requestedAt.Add(h.TimeLeft()), Quote: quote}
 	request := client.PaymentRequest{IdempotencyKey: key, Event: event.Ref, Buyer: buyer, Hold: id, Amount: quote.Total,
 		Promo: hashPromoCode(details.PromoCode), Contact: s.ContactID(event.Ref.ID, details.Mail)}
 	if errors.As(err, new(*client.Refusal)) && key != "" {
@@ -158,7 +149,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 		requestedAt := s.Now()
 		p.Quote, request.Attempt = quote, p.Hold.Attempt+1
 		p.Hold, err = s.Client.BeginPayment(ctx, request)
-		p.Expires = requestedAt.Add(TimeLeft(p.Hold))
+		p.Expires = requestedAt.Add(p.Hold.TimeLeft())
 		return err
 	}
 	if h.State == holdfast.HoldHeld {
@@ -286,7 +277,7 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 		}
 	}
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
-	expires := requestedAt.Add(TimeLeft(h))
+	expires := requestedAt.Add(h.TimeLeft())
 	switch {
 	case err != nil:
 		return PaymentStatus{}, expires, err

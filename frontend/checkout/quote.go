@@ -69,21 +69,6 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 	return quote, nil
 }
 
-// Total returns what a hold costs without a promotion code. Once a payment has begun, it returns that payment's amount.
-func Total(event *client.Event, h *client.Hold) holdfast.Money {
-	total, paidTickets := h.Amount, 0
-	if h.State != holdfast.HoldHeld {
-		return total
-	}
-	for i, p := range event.SeatPrices(h) {
-		if p.AmountMinor > 0 && !event.Layout.IsExtra(h.Seats[i]) {
-			paidTickets++
-		}
-	}
-	total.AmountMinor = event.Spec.PaymentRules.Quote(total.AmountMinor, paidTickets, nil).TotalMinor
-	return total
-}
-
 // SingleLineQuote returns the amount of a payment in progress, or the balance of an unpaid order.
 func SingleLineQuote(h client.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}

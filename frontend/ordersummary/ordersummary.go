@@ -185,9 +185,8 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary
 		if i < len(o.Prices) && !seat.Extra && layout.PriceType(o.Prices[i].Type) != "" {
 			seat.Suffix = " (" + layout.PriceType(o.Prices[i].Type) + ")"
 		}
-		if at, ok := layout.SeatLocation(unit); ok && !spec.Sections[at.Section].General() {
-			row := &spec.Sections[at.Section].Rows[at.Row]
-			seat.Section, seat.Row, seat.Number = spec.Sections[at.Section].Name, row.Label, row.SeatLabel(at.Seat)
+		if name, _ := layout.SeatName(unit); name.Number != "" {
+			seat.Section, seat.Row, seat.Number = name.Section, name.Row, name.Number
 		}
 		seat.Label = layout.Label(unit) + seat.Suffix
 		s.Seats = append(s.Seats, seat)

@@ -143,16 +143,12 @@ func TicketTable(e *client.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		for i, amounts := range o.salesOrder().Split(nil) {
 			unit := o.Seats[i]
-			at, _ := e.Layout.SeatLocation(unit)
-			section, row, seat := &e.Spec.Sections[at.Section], "", ""
-			if !section.General() {
-				row, seat = section.Rows[at.Row].Label, section.Rows[at.Row].SeatLabel(at.Seat)
-			}
+			name, _ := e.Layout.SeatName(unit)
 			kind, priceType := "ticket", e.Layout.PriceType(o.Prices[i].Type)
-			if e.Spec.IsExtra(at.Section) {
+			if e.Layout.IsExtra(unit) {
 				kind, priceType = "extra", ""
 			}
-			cells := o.row(e, amounts, kind, o.ticketState(unit), section.Name, row, seat,
+			cells := o.row(e, amounts, kind, o.ticketState(unit), name.Section, name.Row, name.Number,
 				e.Spec.Tiers[e.Layout.Tier(unit)].Name, priceType)
 			rows = append(rows, o.appendAnswers(cells, e, o.Seats[i:i+1]))
 		}

@@ -142,18 +142,33 @@ func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
 	return l.spec.Prices.Types[t].Name
 }
 
-// Label returns a human-readable name for a seat, like "Lower 101, row C, seat 12", or "Floor" for general admission.
-func (l *Layout) Label(unit holdfast.SeatIndex) string {
-	p, ok := l.SeatLocation(unit)
+// SeatName is how people know a seat. Row and Number are empty for general admission.
+type SeatName struct{ Section, Row, Number string }
+
+// SeatName returns the name of a seat, or false if there is no such seat.
+func (l *Layout) SeatName(seat holdfast.SeatIndex) (SeatName, bool) {
+	location, ok := l.SeatLocation(seat)
 	if !ok {
-		return "unit " + strconv.FormatUint(uint64(unit), 10)
+		return SeatName{}, false
 	}
-	sec := &l.spec.Sections[p.Section]
-	if sec.General() {
-		return sec.Name
+	section := &l.spec.Sections[location.Section]
+	if section.General() {
+		return SeatName{Section: section.Name}, true
 	}
-	row := &sec.Rows[p.Row]
-	return fmt.Sprintf("%s, row %s, seat %s", sec.Name, row.Label, row.SeatLabel(p.Seat))
+	row := &section.Rows[location.Row]
+	return SeatName{section.Name, row.Label, row.SeatLabel(location.Seat)}, true
+}
+
+// Label returns the name of a seat as one text, like "Lower 101, row C, seat 12", or "Floor" for general admission.
+func (l *Layout) Label(seat holdfast.SeatIndex) string {
+	switch name, ok := l.SeatName(seat); {
+	case !ok:
+		return "unit " + strconv.FormatUint(uint64(seat), 10)
+	case name.Number == "":
+		return name.Section
+	default:
+		return fmt.Sprintf("%s, row %s, seat %s", name.Section, name.Row, name.Number)
+	}
 }
 
 // FindSeat returns the seat with a name of the form SECTION/ROW/SEAT.
