@@ -1,6 +1,9 @@
 // Package access holds the permission table, which says which roles may call each RPC and send each kind of command.
 // Nodes enforce it on every TLS connection. A node without TLS accepts only local connections, and does not check
 // permissions.
+//
+// A caller is a program, whose role is in its certificate (see identity.Role). A program can also act for a user, who
+// belongs to an organizer's staff. Then only the user's role counts.
 package access
 
 import (
@@ -17,12 +20,14 @@ import (
 type roles uint16
 
 const (
-	member roles = 1 << iota
-	edge
-	settlement
-	operator
-	leader // the shard leader proposes the command itself; no client may send it
+	// Roles of programs.
+	member     roles = 1 << iota // a node
+	edge                         // a public frontend, without the payment provider's secret key
+	settlement                   // a frontend that has this key, and moves money
+	operator                     // the command line and automation
+	leader                       // the shard leader proposes the command itself; no client may send it
 
+	// Roles of users.
 	owner
 	boxOffice
 	checkIn
@@ -35,7 +40,7 @@ const (
 	anyUser              = owner | boxOffice | checkIn | viewer | support | auditor
 )
 
-// programs and people give the name of each role, in the order in which docs/security.md lists them.
+// programRoles and userRoles give the name of each role, in the order in which docs/security.md lists them.
 var (
 	programRoles = []namedRole{{edge, "edge"}, {settlement, "settlement"}, {operator, "operator"}, {member, "member"}}
 	userRoles    = []namedRole{{owner, "owner"}, {boxOffice, "box-office"}, {checkIn, "check-in"}, {viewer, "viewer"}, {support, "support"}, {auditor, "auditor"}}
@@ -194,8 +199,8 @@ func CheckMethod(caller Caller, method string) error {
 	return denied(caller, "call "+method)
 }
 
-// CheckEvent returns an error if the caller is a user who does not belong to the given organization, which is the owner
-// of an event ("" if the event has no owner). A program that acts for itself may access every event.
+// CheckEvent returns an error if the caller is a user and the event belongs to another organization. organization is
+// the event's owner, or "" if it has none. A program that does not act for a user may access every event.
 func CheckEvent(caller Caller, organization string) error {
 	if caller.User.Role != holdfast.NoRole && caller.User.Organization != organization {
 		return denied(caller, "see or change events of other organizations")

@@ -7,7 +7,7 @@
 //	/debug/pprof/   profiles of the running process
 //	/debug/log      the latest lines of the log
 //
-// With TLS, /debug needs the certificate of an operator, and /metrics that of an operator or a monitor.
+// With TLS, /debug needs an operator's certificate. /metrics also accepts the role monitor, which is for Prometheus.
 package admin
 
 import (
@@ -92,11 +92,11 @@ func (s *Server) Close() error {
 
 func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
-	free := make(chan struct{}, concurrentRequestsMax)
-	// operators wraps a handler so that it requires an operator's certificate. For /metrics any certificate is enough,
-	// because the TLS handshake accepts only those of operators and monitors. Without TLS nothing is checked, because
-	// the server then listens only on loopback.
-	operators := func(next http.Handler) http.Handler {
+	inFlight := make(chan struct{}, concurrentRequestsMax)
+	// restricted wraps a handler so that it requires an operator's certificate, and limits concurrent requests. For
+	// /metrics any certificate is enough, because the TLS handshake accepts only those of operators and monitors.
+	// Without TLS, no certificate is needed, because the server then listens only on loopback.
+	restricted := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||
 				r.Pattern != "GET /metrics" && !identity.IsOperator(r.TLS.PeerCertificates[0])) {
@@ -104,8 +104,8 @@ func handler(cfg Config) http.Handler {
 				return
 			}
 			select {
-			case free <- struct{}{}:
-				defer func() { <-free }()
+			case inFlight <- struct{}{}:
+				defer func() { <-inFlight }()
 				next.ServeHTTP(w, r)
 			default:
 				http.Error(w, "too many requests", http.StatusTooManyRequests)
@@ -124,12 +124,12 @@ func handler(cfg Config) http.Handler {
 		})
 	}
 	if cfg.Recent != nil {
-		mux.Handle("GET /debug/log", operators(cfg.Recent))
+		mux.Handle("GET /debug/log", restricted(cfg.Recent))
 	}
-	mux.Handle("GET /metrics", operators(promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{})))
-	mux.Handle("GET /debug/pprof/", operators(http.HandlerFunc(pprof.Index)))
-	mux.Handle("GET /debug/pprof/cmdline", operators(http.HandlerFunc(pprof.Cmdline)))
-	mux.Handle("GET /debug/pprof/profile", operators(http.HandlerFunc(pprof.Profile)))
-	mux.Handle("GET /debug/pprof/trace", operators(http.HandlerFunc(pprof.Trace)))
+	mux.Handle("GET /metrics", restricted(promhttp.HandlerFor(cfg.Metrics, promhttp.HandlerOpts{})))
+	mux.Handle("GET /debug/pprof/", restricted(http.HandlerFunc(pprof.Index)))
+	mux.Handle("GET /debug/pprof/cmdline", restricted(http.HandlerFunc(pprof.Cmdline)))
+	mux.Handle("GET /debug/pprof/profile", restricted(http.HandlerFunc(pprof.Profile)))
+	mux.Handle("GET /debug/pprof/trace", restricted(http.HandlerFunc(pprof.Trace)))
 	return mux
 }

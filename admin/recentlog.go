@@ -15,7 +15,7 @@ const recentLines, lineBytesMax = 2000, 4 << 10
 type RecentLog struct {
 	mu    sync.Mutex
 	lines [recentLines]string
-	next  int
+	next  int // index in lines that the next Write overwrites
 }
 
 // Write stores one line.

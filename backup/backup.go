@@ -1,15 +1,16 @@
 // Package backup copies a running cluster to a folder or to S3, and restores it.
 //
-// A backup contains each shard's archive (a checkpoint and the log after it), so the cluster can be restored to any
-// point in time since the previous backup. The files are encrypted to an age public key (https://age-encryption.org),
-// so the program that makes backups cannot read them. Personal data is encrypted with one key per hold and is erased by
-// destroying that key. These keys are backed up in separate files, encrypted to a different recipient, and deleted
-// after a short time. The list of erased holds is stored outside the backups, so that restoring an old backup does not
-// bring erased data back.
+// A backup contains each shard's archive: a full copy of the state (a checkpoint), and the log entries after it. The
+// cluster can thus be restored to any point in time since the previous backup. The files are encrypted with a public
+// key, using the tool age (https://age-encryption.org), so the program that makes backups cannot read them.
+//
+// A buyer's personal data is encrypted with one key per hold, and is erased by destroying that key. Backups must not
+// undo an erasure. These keys are therefore stored in separate files, which have their own age key and are deleted
+// after a few days. In addition, one list names all erased holds, and every restore leaves out their keys.
 //
 //	backups/TIME/manifest.json   written last: without it the backup is not complete
-//	backups/TIME/shard-N.age     tar of the archive of a shard; shard 0 is the event directory
-//	personal/TIME.age            keys to personal data
+//	backups/TIME/shard-N.age     a shard's archive, as a tar file; shard 0 is the event directory
+//	personal/TIME.age            encryption keys of personal data
 //	erased                       ids of the holds whose keys were destroyed, 16 bytes each
 package backup
 
@@ -39,7 +40,7 @@ type Manifest struct {
 	Files   []File    `json:"files"` // one per shard, in shard order
 }
 
-// File is the archive of one shard.
+// File describes the backup file of one shard.
 type File struct {
 	Shard  holdfast.ShardID `json:"shard"`
 	Index  uint64           `json:"index"` // the file contains the log at least up to this entry
@@ -105,8 +106,8 @@ func List(ctx context.Context, from Location) (all []Manifest, err error) {
 	return all, nil
 }
 
-// Find returns the backup with the given name. If name is empty, it returns the oldest backup made at or after the
-// given time. If that time is zero too, it returns the latest backup.
+// Find returns the backup with the given name. If name is empty, it returns the first backup that covers the time `at`,
+// or the latest backup if `at` is zero.
 func Find(ctx context.Context, from Location, name string, at time.Time) (Manifest, error) {
 	all, err := List(ctx, from)
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// server is a node with a client. It is a cluster of its own unless its Config has Peers.
+// server is a node and a client connected to it. Without Peers in its Config, the node is a one-node cluster.
 type server struct {
 	*client.Client
 	stop func()

@@ -41,8 +41,8 @@ const PersonalRetentionDefault = 7 * 24 * time.Hour
 // Create backs up a running cluster. The backup includes every change that was acknowledged before the call. It counts
 // as complete only after each file has been read back and its checksum verified. Members check their archives while
 // they send them, so a damaged one is never copied. Finally, Create deletes old backups according to the options.
-func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Manifest, err error) {
-	before, err := List(ctx, to)
+func Create(ctx context.Context, c *client.Client, to Location, opts Options) (m Manifest, err error) {
+	existing, err := List(ctx, to)
 	if err != nil {
 		return m, err
 	}
@@ -53,8 +53,8 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	now := time.Now().UTC().Truncate(time.Millisecond)
 	m = Manifest{Format: manifestFormat, Name: now.Format(nameTimeLayout), Cluster: routes.GetCluster(), Since: now, Time: now}
 	since := map[holdfast.ShardID]uint64{}
-	if len(before) > 0 {
-		last := before[len(before)-1]
+	if len(existing) > 0 {
+		last := existing[len(existing)-1]
 		if last.Cluster != m.Cluster {
 			return m, invalid("location", "it has backups of the cluster %s, but this is %s; nothing was changed", last.Cluster, m.Cluster)
 		}
@@ -69,11 +69,11 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if err := UpdateErased(ctx, c, to); err != nil {
 		return m, err
 	}
-	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, o); err != nil {
+	if m.Files, err = copyShards(ctx, c, to, m.Name, routes, since, opts); err != nil {
 		return m, err
 	}
-	if o.PersonalRecipient != nil {
-		if err := copyKeys(ctx, c, to, m.Name, o.PersonalRecipient); err != nil {
+	if opts.PersonalRecipient != nil {
+		if err := copyKeys(ctx, c, to, m.Name, opts.PersonalRecipient); err != nil {
 			return m, err
 		}
 	}
@@ -84,13 +84,13 @@ func Create(ctx context.Context, c *client.Client, to Location, o Options) (m Ma
 	if err := to.Put(ctx, manifestPath(m.Name), bytes.NewReader(manifest)); err != nil {
 		return m, unavailable(err)
 	}
-	return m, deleteOld(ctx, to, now, o)
+	return m, deleteOld(ctx, to, now, opts)
 }
 
 // copyShards copies the archive of every shard to the backup location. The since map gives, for each shard, the log
 // index at which the previous backup ended.
 func copyShards(ctx context.Context, c *client.Client, to Location, name string, routes *api.RoutesResponse,
-	since map[holdfast.ShardID]uint64, o Options) (files []File, err error) {
+	since map[holdfast.ShardID]uint64, opts Options) (files []File, err error) {
 	before, err := moveProgress(ctx, c, len(routes.GetShards()))
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
 	for _, shard := range shards {
-		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), o)
+		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())], routes.GetMembers(), opts)
 		if err != nil {
 			return nil, err
 		}
@@ -118,23 +118,24 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 
 // copyShard stores the archive of a shard. It tries to download it from followers first, to keep load off the leader.
 func copyShard(ctx context.Context, c *client.Client, to Location, name string, shard *api.Route, since uint64,
-	members []*api.Member, o Options) (f File, err error) {
+	members []*api.Member, opts Options) (f File, err error) {
 	f.Shard = holdfast.ShardID(shard.GetShard())
 	at, err := c.HashState(ctx, f.Shard)
 	if err != nil {
 		return f, err
 	}
 	f.Index = at.Index
-	leads := func(m *api.Member) bool { return m.GetId() == shard.GetLeader() }
-	order := slices.DeleteFunc(slices.Clone(members), leads)
-	if i := slices.IndexFunc(members, leads); i >= 0 {
-		order = append(order, members[i])
+	isLeader := func(m *api.Member) bool { return m.GetId() == shard.GetLeader() }
+	sources := slices.DeleteFunc(slices.Clone(members), isLeader)
+	if i := slices.IndexFunc(members, isLeader); i >= 0 {
+		sources = append(sources, members[i])
 	}
-	for _, m := range order {
-		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), o.Recipient, func(w io.Writer) error {
+	for _, m := range sources {
+		if f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), opts.Recipient, func(w io.Writer) error {
 			err := c.BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
-			if err != nil && !errors.Is(err, io.ErrClosedPipe) && o.OnMemberSkipped != nil { // a closed pipe: the location failed
-				o.OnMemberSkipped(m.GetName(), err)
+			// A closed pipe means that storing the file failed, which is not the member's fault.
+			if err != nil && !errors.Is(err, io.ErrClosedPipe) && opts.OnMemberSkipped != nil {
+				opts.OnMemberSkipped(m.GetName(), err)
 			}
 			return err
 		}); err == nil || ctx.Err() != nil {
@@ -163,7 +164,7 @@ func storeEncrypted(ctx context.Context, to Location, name string, r age.Recipie
 	}()
 	if err := to.Put(ctx, name, content); err != nil {
 		select {
-		case failed := <-written: // if the source failed, the location is not to blame
+		case failed := <-written: // if the callback failed, report its error instead
 			return 0, "", cmp.Or(failed, unavailable(err))
 		default:
 			return 0, "", unavailable(err)
@@ -192,7 +193,7 @@ func copyKeys(ctx context.Context, c *client.Client, to Location, name string, r
 // UpdateErased records in the backup location which holds have had their personal data erased, so that a restore does
 // not bring that data back. Call it often: a restore does not know about erasures made after the last call.
 func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
-	known, err := readErased(ctx, to)
+	recorded, err := readErased(ctx, to)
 	if err != nil {
 		return err
 	}
@@ -200,16 +201,16 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	if err != nil {
 		return err
 	}
-	listed := make(map[holdfast.HoldID]bool, len(known))
-	for _, hold := range known {
+	listed := make(map[holdfast.HoldID]bool, len(recorded))
+	for _, hold := range recorded {
 		listed[hold] = true
 	}
-	fresh := slices.DeleteFunc(all.Erased, func(hold holdfast.HoldID) bool { return listed[hold] })
-	if len(fresh) == 0 {
+	added := slices.DeleteFunc(all.Erased, func(hold holdfast.HoldID) bool { return listed[hold] })
+	if len(added) == 0 {
 		return nil
 	}
 	var list bytes.Buffer
-	for _, hold := range append(known, fresh...) {
+	for _, hold := range append(recorded, added...) {
 		list.Write(hold[:])
 	}
 	if err := to.Put(ctx, erasedListName, &list); err != nil {
@@ -219,13 +220,13 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 }
 
 // deleteOld deletes incomplete backups, and backups and personal-data keys that exceed the retention set in Options.
-func deleteOld(ctx context.Context, to Location, now time.Time, o Options) error {
+func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) error {
 	complete, err := List(ctx, to)
 	if err != nil {
 		return err
 	}
-	if o.KeepCount > 0 && len(complete) > o.KeepCount {
-		complete = complete[len(complete)-o.KeepCount:]
+	if opts.KeepCount > 0 && len(complete) > opts.KeepCount {
+		complete = complete[len(complete)-opts.KeepCount:]
 	}
 	files, err := to.List(ctx, "")
 	if err != nil {
@@ -238,7 +239,7 @@ func deleteOld(ctx context.Context, to Location, now time.Time, o Options) error
 			old = !slices.ContainsFunc(complete, func(m Manifest) bool { return m.Name == backup })
 		} else if strings.HasPrefix(name, personKeysDir) {
 			made, err := timeOf(name)
-			old = err == nil && now.Sub(made) > cmp.Or(o.PersonalRetention, PersonalRetentionDefault)
+			old = err == nil && now.Sub(made) > cmp.Or(opts.PersonalRetention, PersonalRetentionDefault)
 		}
 		if old {
 			if err := to.Delete(ctx, name); err != nil {

@@ -37,7 +37,7 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	}
 }
 
-// syncArchives makes every member write its archive of the shard, by downloading it.
+// syncArchives downloads the shard's archive from every member, which makes each of them write it to disk.
 func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	at, err := s.HashState(t.Context(), shard)
 	routes, routesErr := s.Routes(t.Context())
@@ -82,7 +82,8 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 		t.Fatalf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
 	}
 
-	// Repair the member that was tried second. A new leader may change the order, so the others need not be tried.
+	// Repair one member; the next backup must succeed with it. Which others are skipped first is not checked, because a
+	// new leader may change the order.
 	good := skipped[1]
 	flip(good)
 	skipped = nil

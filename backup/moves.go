@@ -12,13 +12,13 @@ import (
 	"github.com/holdfast-db/holdfast/node/archive"
 )
 
-// Each shard is copied at a slightly different time, so an event that moves during a backup could end up on two shards
-// or on none. Create and Restore detect this and fail.
+// An event can move from one shard to another. Each shard is copied at a slightly different time, so an event that
+// moves during a backup could end up on two shards or on none. Create and Restore detect this and fail.
 
-// moveProgress returns a number that changes whenever an event moves between shards. The shards argument is the number
-// of shards, including the directory (shard 0).
-func moveProgress(ctx context.Context, c *client.Client, shards int) (sum uint64, err error) {
-	for shard := 1; shard < shards && shards > 2; shard++ {
+// moveProgress returns a number that changes whenever an event moves between shards. shardCount includes the directory
+// (shard 0). With only one other shard, no event can move, and the result is 0.
+func moveProgress(ctx context.Context, c *client.Client, shardCount int) (sum uint64, err error) {
+	for shard := 1; shard < shardCount && shardCount > 2; shard++ {
 		n, err := c.MoveProgress(ctx, holdfast.ShardID(shard))
 		if err != nil {
 			return 0, err
@@ -55,19 +55,20 @@ func checkMoves(states []archive.State) error {
 
 // isOnOneShard reports whether exactly one of the restored shards owns the event. It starts at the shard that the
 // directory lists, and follows the recorded moves from shard to shard until it finds the event's data.
-func isOnOneShard(a directory.Assignment, shards []*fsm.Machine) bool {
-	for at, number := a.Shard, a.Moves; ; {
-		move := shards[at].Moves().Of(a.Event)
-		to, moved := shards[at].MovedTo(a.Event)
+func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
+	for shard, expectedMove := assignment.Shard, assignment.Moves; ; {
+		move := shards[shard].Moves().Of(assignment.Event)
+		to, moved := shards[shard].MovedTo(assignment.Event)
 		switch {
-		case move.Number < number:
+		case move.Number < expectedMove:
 			return false // this shard was copied before the event moved to it
 		case !moved:
-			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(a.Event).Number > move.Number })
-		case to == at:
+			// This shard has the event. No other shard may have recorded a later move.
+			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(assignment.Event).Number > move.Number })
+		case to == shard:
 			// The move is unfinished. The event is safe if this shard is the source, which can send the data again.
-			return move.To != at
+			return move.To != shard
 		}
-		at, number = to, move.Number
+		shard, expectedMove = to, move.Number
 	}
 }

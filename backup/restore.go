@@ -53,19 +53,19 @@ const directoryReplayMargin = 2 * time.Second
 // Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is
 // zero, at the end of the backup.
 //
-// The `key` argument decrypts the shards' files, and `personal` decrypts the encryption keys of buyers' personal data.
-// If `personal` is nil, names and addresses are unreadable after the restore. Data that was erased stays erased.
+// The `key` argument decrypts the shards' files, and personalKey decrypts the encryption keys of buyers' personal data.
+// If personalKey is nil, names and addresses are unreadable after the restore. Data that was erased stays erased.
 //
 // The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
 // until payments have been reconciled: see node.Restore.
-func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personal age.Identity, cfg node.Config) error {
-	out := node.BackupContent{Cluster: m.Cluster}
+func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, personalKey age.Identity, cfg node.Config) error {
+	restored := node.BackupContent{Cluster: m.Cluster}
 	var err error
-	if out.ErasedHolds, err = readErased(ctx, from); err != nil {
+	if restored.ErasedHolds, err = readErased(ctx, from); err != nil {
 		return err
 	}
-	if personal != nil {
-		if out.PersonKeys, err = readKeys(ctx, from, m.Name, personal); err != nil {
+	if personalKey != nil {
+		if restored.PersonKeys, err = readKeys(ctx, from, m.Name, personalKey); err != nil {
 			return err
 		}
 	}
@@ -76,20 +76,20 @@ func Restore(ctx context.Context, from Location, m Manifest, at time.Time, key, 
 		}
 		err := withExtracted(ctx, from, m, f, key, filepath.Dir(filepath.Clean(cfg.Dir)), func(dir string) error {
 			state, err := archive.Replay(dir, until)
-			if len(out.Shards) > 0 && int(f.Shard) > out.Shards[0].Shards && errors.Is(err, holdfast.NotFound) {
+			if len(restored.Shards) > 0 && int(f.Shard) > restored.Shards[0].Shards && errors.Is(err, holdfast.NotFound) {
 				err = nil // the shard did not exist yet at the restore time, so it starts empty
 			}
-			out.Shards = append(out.Shards, state)
+			restored.Shards = append(restored.Shards, state)
 			return err
 		})
 		if err != nil {
 			return err
 		}
 	}
-	if err := checkMoves(out.Shards); err != nil {
+	if err := checkMoves(restored.Shards); err != nil {
 		return err
 	}
-	return node.Restore(ctx, cfg, out)
+	return node.Restore(ctx, cfg, restored)
 }
 
 func readKeys(ctx context.Context, from Location, name string, personal age.Identity) (keys []holdfast.PersonKey, err error) {
@@ -114,8 +114,8 @@ func readKeys(ctx context.Context, from Location, name string, personal age.Iden
 }
 
 // withExtracted unpacks a shard's archive into a temporary folder and calls use with that folder.
-func withExtracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, in string, use func(dir string) error) (err error) {
-	dir, err := os.MkdirTemp(in, "holdfast-backup-")
+func withExtracted(ctx context.Context, from Location, m Manifest, f File, key age.Identity, parentDir string, use func(dir string) error) (err error) {
+	dir, err := os.MkdirTemp(parentDir, "holdfast-backup-")
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,11 @@
 // Package identity authenticates the programs of a cluster to each other with TLS 1.3 and certificates on both sides.
 //
 // A certificate names its program in SPIFFE form: spiffe://CLUSTER/ROLE/INSTANCE, for example
-// spiffe://tickets.example.org/member/n1. It is signed by the cluster's own authority; the roots of the operating
-// system are never trusted. Any tool that issues such certificates will do: package authority, step-ca, cert-manager
-// or SPIRE.
+// spiffe://tickets.example.org/member/n1. It is signed by the cluster's own certificate authority; the operating
+// system's root certificates are never trusted. Any tool that issues such certificates will do: package authority,
+// step-ca, cert-manager or SPIRE.
 //
-// An Identity reads its files again when they change. New connections use the new files at once. Open connections are
-// closed when their peer's certificate has been revoked, or its authority is no longer trusted.
+// An Identity holds the certificate of this program. It reads its files again when they change. New connections use the
+// new files at once. Open connections are closed when their peer's certificate has been revoked, or its authority is no
+// longer trusted.
 package identity

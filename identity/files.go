@@ -20,7 +20,7 @@ import (
 // These are the files in a program's certificate folder. The first three names match the keys of a Kubernetes TLS
 // secret created by cert-manager.
 const (
-	CertFile    = "tls.crt"     // the certificate, followed by intermediate ones
+	CertFile    = "tls.crt"     // the certificate, followed by any intermediate certificates
 	KeyFile     = "tls.key"     // its private key
 	CAFile      = "ca.crt"      // trusted CA certificates; more than one during a CA rotation
 	RevokedFile = "revoked.crl" // revocation lists in PEM; optional
@@ -33,7 +33,7 @@ const fileBytesMax = 1 << 20
 type files struct {
 	raw     [4][]byte // raw contents of the four files, to detect changes
 	name    Name
-	svid    *x509svid.SVID     // the program's certificate and key
+	svid    *x509svid.SVID     // the program's certificate and key, which SPIFFE calls an SVID
 	bundle  *x509bundle.Bundle // the trusted authorities
 	revoked []*x509.RevocationList
 }

@@ -63,7 +63,7 @@ func (i *Identity) reloadLoop() {
 	ticker := time.NewTicker(reloadInterval)
 	defer ticker.Stop()
 	var lastErr string
-	var warned time.Time // time of the last warning that the certificate expires soon
+	var warnedAt time.Time // time of the last warning that the certificate expires soon
 	for {
 		select {
 		case <-i.stop:
@@ -82,23 +82,23 @@ func (i *Identity) reloadLoop() {
 			i.log.Info("loaded new certificate files", "dir", i.dir, "name", next.name, "expires", next.svid.Certificates[0].NotAfter)
 			i.closeUntrusted(next)
 		}
-		own := i.current.Load().svid.Certificates[0]
-		left := time.Until(own.NotAfter)
-		if left < own.NotAfter.Sub(own.NotBefore)/5 && time.Since(warned) > time.Hour {
-			warned = time.Now()
-			i.log.Warn("this program's certificate expires soon: renew it", "dir", i.dir, "expires", own.NotAfter)
+		cert := i.current.Load().svid.Certificates[0]
+		left := time.Until(cert.NotAfter)
+		if left < cert.NotAfter.Sub(cert.NotBefore)/5 && time.Since(warnedAt) > time.Hour {
+			warnedAt = time.Now()
+			i.log.Warn("this program's certificate expires soon: renew it", "dir", i.dir, "expires", cert.NotAfter)
 		}
 	}
 }
 
 // closeUntrusted closes each connection whose peer is no longer trusted according to the reloaded files. An expired
 // certificate alone does not close a connection, because peers renew their certificates without reconnecting.
-func (i *Identity) closeUntrusted(now *files) {
+func (i *Identity) closeUntrusted(reloaded *files) {
 	i.mu.Lock()
 	open := slices.Collect(maps.Keys(i.conns))
 	i.mu.Unlock()
 	for _, c := range open {
-		if _, err := now.verify(c.peer, c.verifiedAt); err != nil {
+		if _, err := reloaded.verify(c.peer, c.verifiedAt); err != nil {
 			i.log.Warn("closed a connection whose peer is no longer trusted", "remote", c.RemoteAddr(), "error", err)
 			c.Close()
 		}
@@ -135,8 +135,8 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 		InsecureSkipVerify:     true, // VerifyConnection checks the SPIFFE name instead of a host name
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			now := i.current.Load()
-			name, err := now.verify(state.PeerCertificates, time.Now())
+			current := i.current.Load()
+			name, err := current.verify(state.PeerCertificates, time.Now())
 			if err != nil {
 				return err
 			}

@@ -7,17 +7,18 @@ import (
 	"time"
 )
 
-// staffToken is the signed content of a session cookie or sign-in link for an organizer's staff.
+// staffToken is the signed content of a session cookie or sign-in link, with which an organizer's staff authenticate to
+// a frontend. To authenticate to nodes, they use a user token instead: see token.go.
 //
-// It is signed with a certificate's private key. The secret that all frontends share would not be safe enough, because
-// the public-facing (Edge) frontends know it too. It is encoded as DER, because a JWT with a certificate chain would
-// not fit in a cookie.
+// It is signed with a certificate's private key. The secret that all frontends share is not used, because an attacker
+// who took over a public (Edge) frontend could then forge tokens. It is encoded as DER, because a JWT with a
+// certificate chain would not fit in a cookie.
 type staffToken struct {
 	Text, Chain, Signature []byte
 	At                     int64 // time of signing, in Unix seconds
 }
 
-// StaffTokenLife is how long VerifyStaffToken accepts a signature, even after its certificate has expired.
+// StaffTokenLife is how long VerifyStaffToken accepts a signature, even if the signer's certificate has expired since.
 const StaffTokenLife = 24 * time.Hour
 
 // signingInput returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.

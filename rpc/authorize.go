@@ -44,12 +44,12 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 // authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see. Only
 // staff users are restricted to their organization's events. Messages that name no event always pass.
 func (s *Server) authorizeEvent(ctx context.Context, message any) error {
-	about, ok := message.(interface{ GetEvent() uint32 })
-	caller, known := callerOf(ctx)
-	if !ok || !known || caller.User.Role == holdfast.NoRole {
+	withEvent, ok := message.(interface{ GetEvent() uint32 })
+	caller, authenticated := callerOf(ctx)
+	if !ok || !authenticated || caller.User.Role == holdfast.NoRole {
 		return nil
 	}
-	organization, err := s.organizationOf(ctx, holdfast.EventID(about.GetEvent()))
+	organization, err := s.organizationOf(ctx, holdfast.EventID(withEvent.GetEvent()))
 	if err != nil {
 		return err
 	}
@@ -59,14 +59,14 @@ func (s *Server) authorizeEvent(ctx context.Context, message any) error {
 // organizationOf looks up the organization that owns an event. The owner never changes, so it first tries a stale read
 // of the directory shard, and uses a linearizable read only if the event is not found.
 func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (string, error) {
-	var a directory.Assignment
+	var assignment directory.Assignment
 	found := false
 	for _, stale := range []bool{true, false} {
-		if _, err := s.node.ReadDirectory(ctx, stale, func(m *directory.Machine) { a, found = m.ByID(event) }); err != nil {
+		if _, err := s.node.ReadDirectory(ctx, stale, func(m *directory.Machine) { assignment, found = m.ByID(event) }); err != nil {
 			return "", err
 		}
 		if found {
-			return a.Spec.Organization, nil
+			return assignment.Spec.Organization, nil
 		}
 	}
 	return "", &holdfast.Error{Kind: holdfast.NotFound, Field: "event", Message: event.String() + " does not exist"}
@@ -86,8 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	// Assign s.ctx only if it differs. Claims.Stream reads s.ctx from a second goroutine, so even writing the same
-	// value would be a data race. For that stream, the context never differs.
+	// Avoid a data race: Claims.Stream uses s.ctx in two goroutines. Its requests name no event, so withEventOf returns
+	// the same context, and s.ctx is not written.
 	if ctx := withEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}

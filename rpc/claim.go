@@ -43,66 +43,67 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 	}
 }
 
-// submitToNode checks a batch and passes it to the node. Unless it returns an error, done is called once. done must not
-// block.
-func (c *claims) submitToNode(ctx context.Context, d *command.Decoder, b *api.Batch, done func(node.Reply)) error {
-	opened, err := convert.CheckBatch(d, b)
+// submitToNode checks a batch and passes it to the node. If it returns nil, the node later calls done once, with the
+// reply. done must not block.
+func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, batch *api.Batch, done func(node.Reply)) error {
+	summary, err := convert.CheckBatch(decoder, batch)
 	if err != nil {
 		return err
 	}
-	author := access.LocalAuthor
+	author, omitAuthor := access.LocalAuthor, summary.AllFromBuyers
 	if caller, ok := callerOf(ctx); ok {
 		organizationOf := func(event holdfast.EventID) (string, error) { return c.organizationOf(ctx, event) }
-		if err := access.CheckBatch(caller, d, b.GetCommands(), organizationOf); err != nil {
+		if err := access.CheckBatch(caller, decoder, batch.GetCommands(), organizationOf); err != nil {
 			return err
 		}
 		author = caller.String()
-		// Commands of the kinds that buyers send are logged without an author. But if a staff user sends one that is
-		// audited, such as MailOrder, clear Buyers so that the audit log names the user.
-		opened.AllFromBuyers = opened.AllFromBuyers && !(opened.AnyAudited && caller.IsStaff())
+		// Buyers' commands are logged without an author. Staff can send some of the same commands, such as MailOrder.
+		// If the audit log records one of them, keep the author, so that it names the staff user.
+		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
-	if opened.AllFromBuyers {
+	if omitAuthor {
 		author = ""
 	}
 	wait := batchTimeoutDefault
-	if ms := b.GetTimeoutMs(); ms > 0 {
+	if ms := batch.GetTimeoutMs(); ms > 0 {
 		wait = min(time.Duration(ms)*time.Millisecond, callDurationMax)
 	}
-	if c.tracer != nil && len(b.GetTraces()) > 0 {
-		answer, received := done, time.Now()
+	if c.tracer != nil && len(batch.GetTraces()) > 0 {
+		reply, received := done, time.Now()
 		done = func(r node.Reply) {
-			c.tracer.Committed(b.GetTraces(), tracing.Commit{Received: received, Replicate: r.ReplicateTime, Apply: r.ApplyTime, At: r.LogPosition, Err: r.Err})
-			answer(r)
+			c.tracer.Committed(batch.GetTraces(), tracing.Commit{Received: received, Replicate: r.ReplicateTime, Apply: r.ApplyTime, At: r.LogPosition, Err: r.Err})
+			reply(r)
 		}
 	}
-	c.node.Submit(node.Batch{Shard: holdfast.ShardID(b.GetShard()), Commands: b.GetCommands(), Count: opened.Count, Priority: opened.AllPriority, Author: author,
+	c.node.Submit(node.Batch{Shard: holdfast.ShardID(batch.GetShard()), Commands: batch.GetCommands(), Count: summary.Count, Priority: summary.AllPriority, Author: author,
 		Deadline: time.Now().Add(wait), Done: done})
 	return nil
 }
 
 // Stream receives batches in a second goroutine and sends their results in this one.
 func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResult]) error {
-	f := &batchStream{claims: c, stream: stream, unanswered: make(chan struct{}, unansweredBatchesMax), results: make(chan *api.BatchResult, unansweredBatchesMax), receiveErr: make(chan error, 1)}
-	go func() { f.receiveErr <- f.receive() }()
-	received, closing := f.receiveErr, c.closing.Done()
-	var last error
+	s := &batchStream{claims: c, stream: stream, unanswered: make(chan struct{}, unansweredBatchesMax), results: make(chan *api.BatchResult, unansweredBatchesMax), receiveErr: make(chan error, 1)}
+	go func() { s.receiveErr <- s.receive() }()
+	received, closing := s.receiveErr, c.closing.Done()
+	var streamErr error
 	for {
 		select {
-		case r := <-f.results:
+		case r := <-s.results:
 			if err := stream.Send(r); err != nil {
 				return err
 			}
-			<-f.unanswered
-		case last = <-received:
+			<-s.unanswered
+		case streamErr = <-received:
 			received = nil
 		case <-closing:
-			closing, last = nil, errClosing
+			closing, streamErr = nil, errClosing
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		}
-		// If the client has finished sending or the server is closing, return once every accepted batch is answered.
-		if (received == nil || closing == nil) && len(f.unanswered) == 0 {
-			return last
+		// A nil channel means that the client has finished sending, or that the server is closing. In both cases,
+		// return once every accepted batch is answered.
+		if (received == nil || closing == nil) && len(s.unanswered) == 0 {
+			return streamErr
 		}
 	}
 }
@@ -111,33 +112,33 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 type batchStream struct {
 	*claims
 	stream     grpc.BidiStreamingServer[api.Batch, api.BatchResult]
-	unanswered chan struct{}         // holds one token for each batch that was accepted and not answered
-	results    chan *api.BatchResult // has room for every accepted batch, so that sending to it never blocks
-	receiveErr chan error            // capacity 1: the error that receive returned
+	unanswered chan struct{}         // a semaphore: holds one token for each unanswered batch
+	results    chan *api.BatchResult // has room for all unanswered batches, so sending never blocks
+	receiveErr chan error            // gets the return value of the receive method
 }
 
 // receive passes batches to the node until the client closes its side or the stream ends.
-func (f *batchStream) receive() error {
+func (s *batchStream) receive() error {
 	var d command.Decoder
 	for {
-		b, err := f.stream.Recv()
+		b, err := s.stream.Recv()
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
 		select {
-		case f.unanswered <- struct{}{}:
-		case <-f.stream.Context().Done():
-			return f.stream.Context().Err()
+		case s.unanswered <- struct{}{}:
+		case <-s.stream.Context().Done():
+			return s.stream.Context().Err()
 		}
-		if f.closing.Err() != nil {
+		if s.closing.Err() != nil {
 			err = errClosing
 		} else {
-			err = f.submitToNode(f.stream.Context(), &d, b, func(r node.Reply) { f.results <- convert.BatchResult(b, r.LogPosition, r.Results, r.Err) })
+			err = s.submitToNode(s.stream.Context(), &d, b, func(r node.Reply) { s.results <- convert.BatchResult(b, r.LogPosition, r.Results, r.Err) })
 		}
 		if err != nil {
-			f.results <- convert.BatchResult(b, holdfast.LogPosition{}, nil, err)
+			s.results <- convert.BatchResult(b, holdfast.LogPosition{}, nil, err)
 		}
 	}
 }

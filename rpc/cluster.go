@@ -42,51 +42,53 @@ func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.Statu
 	return statusMessage(s.node.Status()), nil
 }
 
-func statusMessage(n node.Status) *api.StatusResponse {
-	answer := &api.StatusResponse{Cluster: n.Cluster, Waiting: n.BootstrapWaitReason, Id: n.ID, Name: n.Name, Version: n.Version,
-		UptimeMs: n.Uptime.Milliseconds(), Ready: n.Ready, WallMs: n.WallTime.UnixMilli(), Members: memberList(n.Members),
-		DiskFreeBytes: n.DiskFreeBytes, DiskLow: n.DiskLow, LastAppendUs: n.LastAppend.Microseconds(), ZoneData: timezone.Release(),
-		ClusterVersion: uint32(n.ClusterVersion), ClusterVersionMax: uint32(n.ClusterVersionMax), AdminAddress: n.AdminAddress}
-	for _, g := range n.Shards {
-		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(g.Shard), Role: g.Role, Leader: g.Leader, Term: g.Term,
-			LastIndex: g.LastIndex, CommitIndex: g.CommitIndex, AppliedIndex: g.AppliedIndex, SnapshotIndex: g.SnapshotIndex, Snapshotting: g.Snapshotting, HealthyVoters: g.HealthyVoters,
-			LastContactMs: contactMs(g.LastContact), ClockUs: uint64(g.Clock), Voters: g.Voters, Learners: g.Learners,
-			Holds: uint64(g.Holds), Remembered: uint64(g.DedupEntries), Halted: g.HaltReason, QueuedCommands: uint64(g.QueuedCommands),
-			Syncs: g.Syncs, Entries: g.Entries, Commands: g.Commands,
-			Answered: g.Answered, Refused: g.Refused, CommitTimeUs: g.CommitTime.Microseconds()})
+func statusMessage(status node.Status) *api.StatusResponse {
+	answer := &api.StatusResponse{Cluster: status.Cluster, Waiting: status.BootstrapWaitReason, Id: status.ID, Name: status.Name, Version: status.Version,
+		UptimeMs: status.Uptime.Milliseconds(), Ready: status.Ready, WallMs: status.WallTime.UnixMilli(), Members: memberList(status.Members),
+		DiskFreeBytes: status.DiskFreeBytes, DiskLow: status.DiskLow, LastAppendUs: status.LastAppend.Microseconds(), ZoneData: timezone.Release(),
+		ClusterVersion: uint32(status.ClusterVersion), ClusterVersionMax: uint32(status.ClusterVersionMax), AdminAddress: status.AdminAddress}
+	for _, shard := range status.Shards {
+		answer.Shards = append(answer.Shards, &api.ShardStatus{Shard: uint32(shard.Shard), Role: shard.Role, Leader: shard.Leader, Term: shard.Term,
+			LastIndex: shard.LastIndex, CommitIndex: shard.CommitIndex, AppliedIndex: shard.AppliedIndex, SnapshotIndex: shard.SnapshotIndex, Snapshotting: shard.Snapshotting, HealthyVoters: shard.HealthyVoters,
+			LastContactMs: contactMs(shard.LastContact), ClockUs: uint64(shard.Clock), Voters: shard.Voters, Learners: shard.Learners,
+			Holds: uint64(shard.Holds), Remembered: uint64(shard.DedupEntries), Halted: shard.HaltReason, QueuedCommands: uint64(shard.QueuedCommands),
+			Syncs: shard.Syncs, Entries: shard.Entries, Commands: shard.Commands,
+			Answered: shard.Answered, Refused: shard.Refused, CommitTimeUs: shard.CommitTime.Microseconds()})
 	}
 	return answer
 }
 
-func (s *clusterService) Digest(ctx context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
-	hash, err := s.node.Digest(ctx, holdfast.ShardID(q.GetShard()), q.GetIndex())
+// Digest returns the hash of a shard's state that this member computed for the HashState command at a log index.
+func (s *clusterService) Digest(ctx context.Context, req *api.DigestRequest) (*api.DigestResponse, error) {
+	hash, err := s.node.Digest(ctx, holdfast.ShardID(req.GetShard()), req.GetIndex())
 	if err != nil {
 		return nil, err
 	}
-	return &api.DigestResponse{Index: q.GetIndex(), Hash: hash[:]}, nil
+	return &api.DigestResponse{Index: req.GetIndex(), Hash: hash[:]}, nil
 }
 
-func (s *clusterService) Users(ctx context.Context, q *api.UsersRequest) (*api.UsersResponse, error) {
+// Users lists the staff users. A caller who is a staff user sees only the users of their own organization.
+func (s *clusterService) Users(ctx context.Context, req *api.UsersRequest) (*api.UsersResponse, error) {
 	var users []holdfast.User
 	if _, err := s.node.ReadDirectory(ctx, false, func(m *directory.Machine) { users = m.Users() }); err != nil {
 		return nil, err
 	}
 	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
-		q.Organization = caller.User.Organization
+		req.Organization = caller.User.Organization
 	}
-	return convert.Users(users, q), nil
+	return convert.Users(users, req), nil
 }
 
-func (s *clusterService) ChangeMember(ctx context.Context, q *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {
-	change := node.MemberChange(q.GetChange())
-	if q.GetId() == "" || change < node.Promote || change > node.Remove {
+func (s *clusterService) ChangeMember(ctx context.Context, req *api.ChangeMemberRequest) (*api.ChangeMemberResponse, error) {
+	change := node.MemberChange(req.GetChange())
+	if req.GetId() == "" || change < node.Promote || change > node.Remove {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "change member", Field: "id", Message: "a member's id and a known change are required"}
 	}
-	return &api.ChangeMemberResponse{}, s.node.ChangeMember(ctx, holdfast.ShardID(q.GetShard()), change, q.GetId())
+	return &api.ChangeMemberResponse{}, s.node.ChangeMember(ctx, holdfast.ShardID(req.GetShard()), change, req.GetId())
 }
 
-func (s *clusterService) Drain(_ context.Context, q *api.DrainRequest) (*api.DrainResponse, error) {
-	s.node.Drain(!q.GetEnd())
+func (s *clusterService) Drain(_ context.Context, req *api.DrainRequest) (*api.DrainResponse, error) {
+	s.node.Drain(!req.GetEnd())
 	return &api.DrainResponse{}, nil
 }
 
@@ -98,11 +100,11 @@ func (s *clusterService) Leave(ctx context.Context, _ *api.LeaveRequest) (*api.L
 	return &api.LeaveResponse{}, s.node.Leave(ctx)
 }
 
-func (s *clusterService) Transfer(ctx context.Context, q *api.TransferRequest) (*api.TransferResponse, error) {
-	if q.GetTo() == "" || len(q.GetTo()) > holdfast.NameBytesMax {
+func (s *clusterService) Transfer(ctx context.Context, req *api.TransferRequest) (*api.TransferResponse, error) {
+	if req.GetTo() == "" || len(req.GetTo()) > holdfast.NameBytesMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "transfer", Field: "to", Message: "the target member's name is required"}
 	}
-	if err := s.node.TransferLeadership(ctx, holdfast.ShardID(q.GetShard()), q.GetTo()); err != nil {
+	if err := s.node.TransferLeadership(ctx, holdfast.ShardID(req.GetShard()), req.GetTo()); err != nil {
 		return nil, err
 	}
 	return &api.TransferResponse{}, nil
@@ -111,16 +113,16 @@ func (s *clusterService) Transfer(ctx context.Context, q *api.TransferRequest) (
 // backupPartBytes is the size of the chunks in which Backup streams its data.
 const backupPartBytes = 256 << 10
 
-func (s *clusterService) Backup(q *api.BackupRequest, stream grpc.ServerStreamingServer[api.BackupPart]) error {
-	files, err := s.node.Backup(stream.Context(), holdfast.ShardID(q.GetShard()), q.GetSince(), q.GetIndex())
+func (s *clusterService) Backup(req *api.BackupRequest, stream grpc.ServerStreamingServer[api.BackupPart]) error {
+	files, err := s.node.Backup(stream.Context(), holdfast.ShardID(req.GetShard()), req.GetSince(), req.GetIndex())
 	if err != nil {
 		return err
 	}
 	defer files.Close()
 	out := bufio.NewWriterSize(partWriter{stream}, backupPartBytes)
 	if err := files.WriteTar(out); errors.Is(err, disk.ErrDamaged) {
-		return &holdfast.Error{Kind: holdfast.Internal, Shard: holdfast.ShardID(q.GetShard()),
-			Message: fmt.Sprintf("this member's archive of shard %d cannot be used: %v", q.GetShard(), err)}
+		return &holdfast.Error{Kind: holdfast.Internal, Shard: holdfast.ShardID(req.GetShard()),
+			Message: fmt.Sprintf("this member's archive of shard %d cannot be used: %v", req.GetShard(), err)}
 	} else if err != nil {
 		return err
 	}

@@ -30,23 +30,24 @@ type shardRead interface {
 	GetConsistency() api.Consistency
 }
 
-// readMachine calls find while holding the lock on a shard's state machine. For a linearizable read, it first waits
-// until the state includes all earlier commits.
-func readMachine[T any](ctx context.Context, s *Server, q shardRead, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
-	var missing error
-	read, err := s.node.Read(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()), func(m *fsm.Machine) {
-		found, missing = find(m)
+// readMachine returns the result of find, and the log position of the state that it saw. It calls find while holding
+// the lock on a shard's state machine. For a linearizable read, it first waits until the state includes all earlier
+// commits.
+func readMachine[T any](ctx context.Context, s *Server, req shardRead, find func(*fsm.Machine) (T, error)) (found T, at *api.LogPosition, err error) {
+	var findErr error
+	position, err := s.node.Read(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()), func(m *fsm.Machine) {
+		found, findErr = find(m)
 	})
-	return found, convert.LogPosition(read), cmp.Or(err, missing)
+	return found, convert.LogPosition(position), cmp.Or(err, findErr)
 }
 
 // streamPages serves a call that streams a long list. It passes writePages a copy-on-write view of the shard, so that
 // the shard is not blocked. The send function fails once the call has lasted listDurationMax.
-func streamPages[P any](s *Server, q shardRead, stream grpc.ServerStreamingServer[P],
+func streamPages[P any](s *Server, req shardRead, stream grpc.ServerStreamingServer[P],
 	writePages func(view *fsm.StateView, at *api.LogPosition, send func(*P) error) error) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {
 		return err
 	}
@@ -59,9 +60,9 @@ func streamPages[P any](s *Server, q shardRead, stream grpc.ServerStreamingServe
 	})
 }
 
-func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListEventsResponse, error) {
+func (s *events) List(ctx context.Context, req *api.ListEventsRequest) (*api.ListEventsResponse, error) {
 	var all []directory.Assignment
-	if _, err := s.node.ReadDirectory(ctx, allowsStale(q.GetConsistency()), func(m *directory.Machine) { all = m.Assignments() }); err != nil {
+	if _, err := s.node.ReadDirectory(ctx, allowsStale(req.GetConsistency()), func(m *directory.Machine) { all = m.Assignments() }); err != nil {
 		return nil, err
 	}
 	if caller, ok := callerOf(ctx); ok && caller.User.Role != holdfast.NoRole {
@@ -85,25 +86,25 @@ func (s *events) List(ctx context.Context, q *api.ListEventsRequest) (*api.ListE
 		})
 	}
 	return convert.Events(all, func(a directory.Assignment) (string, bool) {
-		now := current[a.Event]
-		return cmp.Or(now.title, a.Spec.Title), now.published
+		latest := current[a.Event]
+		return cmp.Or(latest.title, a.Spec.Title), latest.published
 	}), nil
 }
 
-func (s *events) Get(ctx context.Context, q *api.GetEventRequest) (*api.Event, error) {
-	e, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (convert.EventView, error) {
-		return convert.FindEvent(m, holdfast.EventID(q.GetEvent()))
+func (s *events) Get(ctx context.Context, req *api.GetEventRequest) (*api.Event, error) {
+	e, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (convert.EventView, error) {
+		return convert.FindEvent(m, holdfast.EventID(req.GetEvent()))
 	})
 	if err != nil {
 		return nil, err
 	}
-	e.PaymentAccounts = s.node.PaymentAccounts(holdfast.ShardID(q.GetShard()))
+	e.PaymentAccounts = s.node.PaymentAccounts(holdfast.ShardID(req.GetShard()))
 	return convert.Event(e, at), nil
 }
 
-func (s *events) Picture(ctx context.Context, q *api.GetEventRequest) (*api.PictureContent, error) {
-	data, _, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) ([]byte, error) {
-		data := m.Picture(holdfast.EventID(q.GetEvent()))
+func (s *events) Picture(ctx context.Context, req *api.GetEventRequest) (*api.PictureContent, error) {
+	data, _, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) ([]byte, error) {
+		data := m.Picture(holdfast.EventID(req.GetEvent()))
 		if data == nil {
 			return nil, &holdfast.Error{Kind: holdfast.NotFound, Op: "get picture", Message: "the event has no picture"}
 		}
@@ -112,13 +113,13 @@ func (s *events) Picture(ctx context.Context, q *api.GetEventRequest) (*api.Pict
 	return &api.PictureContent{Data: data}, err
 }
 
-func (s *events) GetHold(ctx context.Context, q *api.GetHoldRequest) (*api.Hold, error) {
-	id, err := convert.ID[holdfast.HoldID]("hold", q.GetHold())
+func (s *events) GetHold(ctx context.Context, req *api.GetHoldRequest) (*api.Hold, error) {
+	id, err := convert.ID[holdfast.HoldID]("hold", req.GetHold())
 	if err != nil {
 		return nil, err
 	}
 	cluster := s.node.Cluster()
-	h, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id, cluster) })
+	h, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.Hold, error) { return convert.FindHold(m, id, cluster) })
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +127,12 @@ func (s *events) GetHold(ctx context.Context, q *api.GetHoldRequest) (*api.Hold,
 	return h, nil
 }
 
-func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Order, error) {
-	id, err := convert.ID[holdfast.OrderID]("order", q.GetOrder())
+func (s *events) GetOrder(ctx context.Context, req *api.GetOrderRequest) (*api.Order, error) {
+	id, err := convert.ID[holdfast.OrderID]("order", req.GetOrder())
 	if err != nil {
 		return nil, err
 	}
-	o, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.Order, error) { return convert.FindOrder(m, id) })
+	o, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.Order, error) { return convert.FindOrder(m, id) })
 	if err != nil {
 		return nil, err
 	}
@@ -140,21 +141,21 @@ func (s *events) GetOrder(ctx context.Context, q *api.GetOrderRequest) (*api.Ord
 }
 
 // Seats returns the state of every seat of an event. It reads from a copy-on-write view, so the shard is not blocked.
-func (s *events) Seats(ctx context.Context, q *api.SeatsRequest) (*api.SeatMap, error) {
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
+func (s *events) Seats(ctx context.Context, req *api.SeatsRequest) (*api.SeatMap, error) {
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
 	defer view.Release()
-	return convert.SeatMap(view, holdfast.EventID(q.GetEvent()), convert.LogPosition(at))
+	return convert.SeatMap(view, holdfast.EventID(req.GetEvent()), convert.LogPosition(at))
 }
 
 // Audit streams a shard's audit log. Except on the directory shard, it reads from a copy-on-write view, so that ticket
 // sales are not blocked.
-func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
+func (s *events) Audit(req *api.AuditRequest, stream grpc.ServerStreamingServer[api.AuditPage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
-	if holdfast.ShardID(q.GetShard()) == holdfast.Directory {
+	if holdfast.ShardID(req.GetShard()) == holdfast.Directory {
 		var records []*auditlog.Record
 		at, err := s.node.ReadDirectory(ctx, false, func(m *directory.Machine) { records = m.Audit() })
 		if err != nil {
@@ -162,19 +163,19 @@ func (s *events) Audit(q *api.AuditRequest, stream grpc.ServerStreamingServer[ap
 		}
 		return convert.Audit(records, 0, convert.LogPosition(at), stream.Send)
 	}
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), false)
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), false)
 	if err != nil {
 		return err
 	}
 	defer view.Release()
-	return convert.Audit(view.Audit(), holdfast.EventID(q.GetEvent()), convert.LogPosition(at), stream.Send)
+	return convert.Audit(view.Audit(), holdfast.EventID(req.GetEvent()), convert.LogPosition(at), stream.Send)
 }
 
-func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {
+func (s *events) Codes(req *api.CodesRequest, stream grpc.ServerStreamingServer[api.CodePage]) error {
 	ctx, cancel := context.WithTimeout(stream.Context(), listDurationMax)
 	defer cancel()
-	if len(q.GetCode()) > 0 {
-		page, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.CodePage, error) { return convert.FindCode(m, q) })
+	if len(req.GetCode()) > 0 {
+		page, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.CodePage, error) { return convert.FindCode(m, req) })
 		if err != nil {
 			return err
 		}
@@ -186,22 +187,22 @@ func (s *events) Codes(q *api.CodesRequest, stream grpc.ServerStreamingServer[ap
 			return err
 		}
 	}
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {
 		return err
 	}
 	defer view.Release()
-	return convert.Codes(view, holdfast.EventID(q.GetEvent()), convert.LogPosition(at), stream.Send)
+	return convert.Codes(view, holdfast.EventID(req.GetEvent()), convert.LogPosition(at), stream.Send)
 }
 
-func (s *events) Orders(q *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
-	if caller, ok := callerOf(stream.Context()); ok && len(q.GetContact()) == 0 {
+func (s *events) Orders(req *api.OrdersRequest, stream grpc.ServerStreamingServer[api.OrderPage]) error {
+	if caller, ok := callerOf(stream.Context()); ok && len(req.GetContact()) == 0 {
 		if err := access.CheckAllOrders(caller); err != nil {
 			return err
 		}
 	}
-	return streamPages(s.Server, q, stream,
+	return streamPages(s.Server, req, stream,
 		func(view *fsm.StateView, at *api.LogPosition, send func(*api.OrderPage) error) error {
-			return convert.Orders(view, q, at, send)
+			return convert.Orders(view, req, at, send)
 		})
 }

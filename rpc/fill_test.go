@@ -199,11 +199,11 @@ func (c coverage) note(v reflect.Value) {
 	}
 }
 
-// trace finds the fields of v that a conversion ignores. It changes one field at a time, calls made to run the
-// conversion again, and records whether the output changed.
-func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
+// trace finds the fields of v that a conversion ignores. It changes one field at a time, runs the conversion again by
+// calling runConversion, and records whether the output changed.
+func (c coverage) trace(f *filler, v reflect.Value, runConversion func() any) {
 	v = inner(v)
-	before := made()
+	before := runConversion()
 	for i := range v.NumField() {
 		field := inner(v.Field(i))
 		_, message := field.Addr().Interface().(proto.Message)
@@ -211,7 +211,7 @@ func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 		// Skip protobuf messages and event references, because they are not inputs of the conversion under test.
 		case message || field.Type() == reflect.TypeFor[client.EventRef]():
 		case open(field.Type()) && limited[field.Type()] == nil:
-			c.trace(f, field, made)
+			c.trace(f, field, runConversion)
 		default:
 			old := reflect.ValueOf(field.Interface())
 			if field.Kind() == reflect.Bool {
@@ -220,7 +220,7 @@ func (c coverage) trace(f *filler, v reflect.Value, made func() any) {
 			for try := 0; try < roundsMin && reflect.DeepEqual(field.Interface(), old.Interface()); try++ {
 				f.fill(field)
 			}
-			c.add(v.Type(), i, !reflect.DeepEqual(made(), before))
+			c.add(v.Type(), i, !reflect.DeepEqual(runConversion(), before))
 			field.Set(old)
 		}
 	}

@@ -29,24 +29,24 @@ type health struct {
 }
 
 // Check returns NotFound for an unknown service name.
-func (h *health) Check(_ context.Context, q *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
-	now := h.state(q.GetService())
-	if now == healthpb.HealthCheckResponse_SERVICE_UNKNOWN {
-		return nil, &holdfast.Error{Kind: holdfast.NotFound, Field: "service", Message: strconv.Quote(q.GetService()) + " is not a health service of this node"}
+func (h *health) Check(_ context.Context, req *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
+	current := h.state(req.GetService())
+	if current == healthpb.HealthCheckResponse_SERVICE_UNKNOWN {
+		return nil, &holdfast.Error{Kind: holdfast.NotFound, Field: "service", Message: strconv.Quote(req.GetService()) + " is not a health service of this node"}
 	}
-	return &healthpb.HealthCheckResponse{Status: now}, nil
+	return &healthpb.HealthCheckResponse{Status: current}, nil
 }
 
 // Watch sends the current status, and every change.
-func (h *health) Watch(q *healthpb.HealthCheckRequest, stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse]) error {
+func (h *health) Watch(req *healthpb.HealthCheckRequest, stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse]) error {
 	tick := time.NewTicker(healthInterval)
 	defer tick.Stop()
 	for last := healthpb.HealthCheckResponse_UNKNOWN; ; {
-		if now := h.state(q.GetService()); now != last {
-			if err := stream.Send(&healthpb.HealthCheckResponse{Status: now}); err != nil {
+		if current := h.state(req.GetService()); current != last {
+			if err := stream.Send(&healthpb.HealthCheckResponse{Status: current}); err != nil {
 				return err
 			}
-			last = now
+			last = current
 		}
 		select {
 		case <-tick.C:
@@ -59,22 +59,22 @@ func (h *health) Watch(q *healthpb.HealthCheckRequest, stream grpc.ServerStreami
 }
 
 func (h *health) state(service string) healthpb.HealthCheckResponse_ServingStatus {
-	yes, known := false, true
-	switch shard, leads := strings.CutPrefix(service, healthLeader); {
+	serving, isService := false, true
+	switch shard, asksLeader := strings.CutPrefix(service, healthLeader); {
 	case service == healthAlive:
-		yes = true
+		serving = true
 	case service == healthReady:
-		yes = h.node.Ready()
-	case leads:
+		serving = h.node.Ready()
+	case asksLeader:
 		id, err := strconv.ParseUint(shard, 10, 32)
-		yes, known = h.node.IsLeader(holdfast.ShardID(id)), err == nil
+		serving, isService = h.node.IsLeader(holdfast.ShardID(id)), err == nil
 	default:
-		known = false
+		isService = false
 	}
 	switch {
-	case !known:
+	case !isService:
 		return healthpb.HealthCheckResponse_SERVICE_UNKNOWN
-	case yes && h.closing.Err() == nil:
+	case serving && h.closing.Err() == nil:
 		return healthpb.HealthCheckResponse_SERVING
 	}
 	return healthpb.HealthCheckResponse_NOT_SERVING

@@ -19,8 +19,8 @@ import (
 // messages of 2 GiB, and two minutes for a handshake.
 const (
 	ConnsMaxDefault      = 1024                           // connections; more are closed at once
-	connsPerPeerDivisor  = 4                              // one address may use 1/4 of the connections
-	streamsMax           = 256                            // calls on one connection; more wait in the client
+	connsPerPeerDivisor  = 4                              // one IP address may use 1/4 of the connections
+	streamsMax           = 256                            // concurrent calls per connection; more wait in the client
 	receiveBytesMax      = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
 	sendBytesMax         = 16 << 20                       // fits the largest answers: event lists and 2 MiB seat maps
 	headerBytesMax       = 16 << 10                       // larger headers fail the call
@@ -57,18 +57,18 @@ func limitOptions() []grpc.ServerOption {
 	}
 }
 
-// interceptUnary wraps every unary call: it authorizes the caller, limits the duration, recovers panics and converts errors to
-// gRPC statuses.
-func (s *Server) interceptUnary(ctx context.Context, q any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
+// interceptUnary is the interceptor for unary calls. It authorizes the caller, limits the duration, recovers panics and
+// converts errors to gRPC statuses.
+func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callDurationMax)
 	defer cancel()
 	defer s.countCall(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
 	if ctx, err = s.authorize(ctx, info.FullMethod); err == nil {
-		err = s.authorizeEvent(ctx, q)
+		err = s.authorizeEvent(ctx, req)
 	}
 	if err == nil {
-		answer, err = handle(withEventOf(ctx, q), q)
+		answer, err = handle(withEventOf(ctx, req), req)
 	}
 	if err == nil {
 		err = s.authorizeEvent(ctx, answer)
@@ -79,7 +79,7 @@ func (s *Server) interceptUnary(ctx context.Context, q any, info *grpc.UnaryServ
 	return answer, nil
 }
 
-// interceptStream is the interceptor for streaming calls. It does the same as Server.unary, but sets no time limit.
+// interceptStream is the interceptor for streaming calls. It is like interceptUnary, but sets no time limit.
 func (s *Server) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
 	defer s.countCall(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)
@@ -90,8 +90,8 @@ func (s *Server) interceptStream(srv any, stream grpc.ServerStream, info *grpc.S
 	return convert.Status(handle(srv, &checkedStream{stream, ctx, s}))
 }
 
-// recoverPanic turns a panic in a handler into an error of its call. Panics of state machines do not get here: the node
-// catches them and stops the shard.
+// recoverPanic turns a panic in a handler into an error of its call. A panic in a state machine never reaches this
+// function, because the node catches it and stops the shard.
 func (s *Server) recoverPanic(method string, err *error) {
 	if reason := recover(); reason != nil {
 		s.log.Error("panic in an RPC handler", "method", method, "reason", reason, "stack", string(debug.Stack()))
@@ -100,8 +100,8 @@ func (s *Server) recoverPanic(method string, err *error) {
 }
 
 // limitConns returns a listener that closes new connections beyond the total limit or the limit per address.
-func limitConns(l net.Listener, most, perPeer int) net.Listener {
-	return &limitedListener{Listener: l, max: most, perPeer: perPeer, open: map[string]int{}}
+func limitConns(l net.Listener, total, perPeer int) net.Listener {
+	return &limitedListener{Listener: l, max: total, perPeer: perPeer, open: map[string]int{}}
 }
 
 type limitedListener struct {

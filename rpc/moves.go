@@ -10,16 +10,18 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// moves implements the Moves service.
+// moves implements the Moves service, which reports on events that move from one shard to another.
 type moves struct {
 	api.UnimplementedMovesServer
 	*Server
 }
 
-func (s *moves) Get(ctx context.Context, q *api.MoveRequest) (state *api.MoveState, err error) {
-	_, err = s.node.Read(ctx, holdfast.ShardID(q.GetShard()), false, func(m *fsm.Machine) {
-		move := m.Moves().Of(holdfast.EventID(q.GetMovedEvent()))
-		rest := move.Data[min(int(q.GetOffset()), len(move.Data)):]
+// Get describes an event's latest move to or from a shard. The answer includes one chunk of the event's exported data,
+// starting at the requested offset.
+func (s *moves) Get(ctx context.Context, req *api.MoveRequest) (state *api.MoveState, err error) {
+	_, err = s.node.Read(ctx, holdfast.ShardID(req.GetShard()), false, func(m *fsm.Machine) {
+		move := m.Moves().Of(holdfast.EventID(req.GetMovedEvent()))
+		rest := move.Data[min(int(req.GetOffset()), len(move.Data)):]
 		epoch, _ := m.RestoreEpoch()
 		state = &api.MoveState{Number: uint32(move.Number), To: uint32(move.To), Full: !m.CanImportEvent(),
 			Data: rest[:min(len(rest), command.MovePartBytesMax)], RestoreEpoch: uint32(epoch), Progress: m.Moves().Progress()}

@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// persons implements the Persons service, which handles buyers' encrypted personal data and its keys. Only Find reads
-// from a shard. The other methods use this member's local key store, so they work without a leader.
+// persons implements the Persons service. A buyer's personal data is stored in the shard, encrypted with a key that
+// belongs to the hold. Find reads this encrypted data. All other methods use this member's local key store, so they
+// work without a leader.
 type persons struct {
 	api.UnimplementedPersonsServer
 	*Server
@@ -35,22 +36,22 @@ func copyFixedSize(field string, to, from []byte) error {
 	return nil
 }
 
-func (s *persons) Put(ctx context.Context, q *api.PutPersonKeyRequest) (*api.PersonKeyResponse, error) {
-	k, err := personKey(q.GetHold(), q.GetSalt())
+func (s *persons) Put(ctx context.Context, req *api.PutPersonKeyRequest) (*api.PersonKeyResponse, error) {
+	k, err := personKey(req.GetHold(), req.GetSalt())
 	if err == nil {
-		err = copyFixedSize("wrapped", k.Wrapped[:], q.GetWrapped())
+		err = copyFixedSize("wrapped", k.Wrapped[:], req.GetWrapped())
 	}
-	if k.Event = holdfast.EventID(q.GetEvent()); err == nil {
+	if k.Event = holdfast.EventID(req.GetEvent()); err == nil {
 		err = s.node.PersonKeys().Put(ctx, k)
 	}
 	if errors.Is(err, holdfast.ErrErased) {
 		return &api.PersonKeyResponse{Erased: true}, nil
 	}
-	return &api.PersonKeyResponse{Wrapped: q.GetWrapped()}, err
+	return &api.PersonKeyResponse{Wrapped: req.GetWrapped()}, err
 }
 
-func (s *persons) Get(_ context.Context, q *api.GetPersonKeyRequest) (*api.PersonKeyResponse, error) {
-	k, err := personKey(q.GetHold(), q.GetSalt())
+func (s *persons) Get(_ context.Context, req *api.GetPersonKeyRequest) (*api.PersonKeyResponse, error) {
+	k, err := personKey(req.GetHold(), req.GetSalt())
 	if err != nil {
 		return nil, err
 	}
@@ -64,9 +65,9 @@ func (s *persons) Get(_ context.Context, q *api.GetPersonKeyRequest) (*api.Perso
 	return &api.PersonKeyResponse{Wrapped: k.Wrapped[:], Event: uint32(k.Event)}, err
 }
 
-func (s *persons) Erase(ctx context.Context, q *api.ErasePersonsRequest) (*api.ErasePersonsResponse, error) {
-	holds := make([]holdfast.HoldID, len(q.GetHolds()))
-	for i, b := range q.GetHolds() {
+func (s *persons) Erase(ctx context.Context, req *api.ErasePersonsRequest) (*api.ErasePersonsResponse, error) {
+	holds := make([]holdfast.HoldID, len(req.GetHolds()))
+	for i, b := range req.GetHolds() {
 		var err error
 		if holds[i], err = convert.ID[holdfast.HoldID]("holds", b); err != nil {
 			return nil, err
@@ -75,12 +76,12 @@ func (s *persons) Erase(ctx context.Context, q *api.ErasePersonsRequest) (*api.E
 	return &api.ErasePersonsResponse{}, s.node.PersonKeys().Erase(ctx, holds)
 }
 
-func (s *persons) Find(ctx context.Context, q *api.FindPersonRequest) (*api.FoundPerson, error) {
-	hold, err := convert.ID[holdfast.HoldID]("hold", q.GetHold())
+func (s *persons) Find(ctx context.Context, req *api.FindPersonRequest) (*api.FoundPerson, error) {
+	hold, err := convert.ID[holdfast.HoldID]("hold", req.GetHold())
 	if err != nil {
 		return nil, err
 	}
-	blob, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) ([]byte, error) {
+	blob, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) ([]byte, error) {
 		blob, _ := m.Person(hold)
 		return blob, nil
 	})
@@ -90,8 +91,8 @@ func (s *persons) Find(ctx context.Context, q *api.FindPersonRequest) (*api.Foun
 	return &api.FoundPerson{LogPosition: at, Blob: blob}, nil
 }
 
-func (s *persons) Holds(_ context.Context, q *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
-	holds, next := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(q.GetEvent()), q.GetFrom())
+func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
+	holds, next := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(req.GetEvent()), req.GetFrom())
 	answer := &api.PersonHoldsResponse{Next: next}
 	for _, hold := range holds {
 		answer.Holds = append(answer.Holds, hold[:])
@@ -99,14 +100,14 @@ func (s *persons) Holds(_ context.Context, q *api.PersonHoldsRequest) (*api.Pers
 	return answer, nil
 }
 
-func (s *persons) Export(q *api.ExportPersonsRequest, stream grpc.ServerStreamingServer[api.ExportedPersons]) error {
+func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStreamingServer[api.ExportedPersons]) error {
 	return s.node.PersonKeys().All(func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error {
 		part := &api.ExportedPersons{}
 		for _, hold := range erased {
 			part.Erased = append(part.Erased, hold[:])
 		}
 		for i := range keys {
-			if k := &keys[i]; q.GetKeys() {
+			if k := &keys[i]; req.GetKeys() {
 				part.Keys = append(part.Keys, &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)})
 			}
 		}
@@ -115,6 +116,6 @@ func (s *persons) Export(q *api.ExportPersonsRequest, stream grpc.ServerStreamin
 }
 
 func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.PersonsSummary, error) {
-	have := s.node.PersonKeys().Status()
-	return &api.PersonsSummary{Keys: uint64(have.Keys), Erased: uint64(have.Erased), Digest: have.Digest[:]}, nil
+	status := s.node.PersonKeys().Status()
+	return &api.PersonsSummary{Keys: uint64(status.Keys), Erased: uint64(status.Erased), Digest: status.Digest[:]}, nil
 }

@@ -12,15 +12,16 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// queues implements the Queue service. It does not modify queues; commands sent to the Claims service do that.
+// queues implements the Queue service, which reads the waiting rooms of events. To change a waiting room, clients send
+// commands to the Claims service.
 type queues struct {
 	api.UnimplementedQueueServer
 	*Server
 }
 
-func (s *queues) Get(ctx context.Context, q *api.GetQueueRequest) (*api.QueueState, error) {
-	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueState, error) {
-		return convert.QueueState(m, holdfast.EventID(q.GetEvent()))
+func (s *queues) Get(ctx context.Context, req *api.GetQueueRequest) (*api.QueueState, error) {
+	v, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.QueueState, error) {
+		return convert.QueueState(m, holdfast.EventID(req.GetEvent()))
 	})
 	if err != nil {
 		return nil, err
@@ -29,8 +30,8 @@ func (s *queues) Get(ctx context.Context, q *api.GetQueueRequest) (*api.QueueSta
 	return v, nil
 }
 
-func (s *queues) Entry(ctx context.Context, q *api.QueueEntryRequest) (*api.QueueEntry, error) {
-	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueEntry, error) { return convert.FindQueueEntry(m, q) })
+func (s *queues) Entry(ctx context.Context, req *api.QueueEntryRequest) (*api.QueueEntry, error) {
+	v, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.QueueEntry, error) { return convert.FindQueueEntry(m, req) })
 	if err != nil {
 		return nil, err
 	}
@@ -38,8 +39,8 @@ func (s *queues) Entry(ctx context.Context, q *api.QueueEntryRequest) (*api.Queu
 	return v, nil
 }
 
-func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.QueueVisitor, error) {
-	v, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QueueVisitor, error) { return convert.FindVisitor(m, q) })
+func (s *queues) Visitor(ctx context.Context, req *api.VisitorRequest) (*api.QueueVisitor, error) {
+	v, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.QueueVisitor, error) { return convert.FindVisitor(m, req) })
 	if err != nil {
 		return nil, err
 	}
@@ -48,25 +49,27 @@ func (s *queues) Visitor(ctx context.Context, q *api.VisitorRequest) (*api.Queue
 }
 
 // DrawRecord streams the public record of a queue's draw.
-func (s *queues) DrawRecord(q *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
-	return streamPages(s.Server, q, stream,
+func (s *queues) DrawRecord(req *api.DrawRecordRequest, stream grpc.ServerStreamingServer[api.DrawRecordPart]) error {
+	return streamPages(s.Server, req, stream,
 		func(view *fsm.StateView, _ *api.LogPosition, send func(*api.DrawRecordPart) error) error {
-			return convert.DrawRecord(view, holdfast.EventID(q.GetEvent()), send)
+			return convert.DrawRecord(view, holdfast.EventID(req.GetEvent()), send)
 		})
 }
 
-func (s *queues) Keys(ctx context.Context, q *api.KeysRequest) (*api.KeysResponse, error) {
+// Keys returns the frontends' public keys, which verify the tokens of visitors in the queue.
+func (s *queues) Keys(ctx context.Context, req *api.KeysRequest) (*api.KeysResponse, error) {
 	var keys []holdfast.FrontendKey
-	if _, err := s.node.ReadDirectory(ctx, allowsStale(q.GetConsistency()), func(m *directory.Machine) { keys = m.Keys() }); err != nil {
+	if _, err := s.node.ReadDirectory(ctx, allowsStale(req.GetConsistency()), func(m *directory.Machine) { keys = m.Keys() }); err != nil {
 		return nil, err
 	}
 	return convert.Keys(keys), nil
 }
 
-func (s *queues) ReportLatency(ctx context.Context, q *api.LatencyReport) (*api.LatencyReported, error) {
+// ReportLatency passes a frontend's response times to the controller that decides how many visitors to admit.
+func (s *queues) ReportLatency(ctx context.Context, req *api.LatencyReport) (*api.LatencyReported, error) {
 	// Read the queue first, only to refuse reports for an event that is unknown or has moved to another shard.
-	if _, err := s.Get(ctx, &api.GetQueueRequest{Shard: q.GetShard(), Event: q.GetEvent(), Consistency: api.Consistency_STALE}); err != nil {
+	if _, err := s.Get(ctx, &api.GetQueueRequest{Shard: req.GetShard(), Event: req.GetEvent(), Consistency: api.Consistency_STALE}); err != nil {
 		return nil, err
 	}
-	return &api.LatencyReported{}, s.node.ReportLatency(holdfast.ShardID(q.GetShard()), holdfast.EventID(q.GetEvent()), q.GetFrontend(), convert.LatencyReport(q))
+	return &api.LatencyReported{}, s.node.ReportLatency(holdfast.ShardID(req.GetShard()), holdfast.EventID(req.GetEvent()), req.GetFrontend(), convert.LatencyReport(req))
 }

@@ -111,7 +111,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			}
 			return q
 		}
-		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 40 { // the initial target
+		if q := after(5); q.LimitedBy != holdfast.LimitedByProvider || q.Target < 40 { // 40 is the initial target
 			t.Errorf("with one order per second: %+v", q)
 		}
 		report.Hold = time.Second

@@ -83,8 +83,8 @@ func testNode(t *testing.T, w *wire) {
 	})
 }
 
-// create sets p.event to a new event that would expose mixed-up ids. It keeps creating events until one is not alone on
-// its shard, and has an event id that differs from its shard id.
+// create sets p.event to a new event that would expose mixed-up ids. The event shares its shard with another event, and
+// its id differs from the shard's id.
 func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name

@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// settlement implements the Settlement service, for settlement workers, checkouts and operators.
+// settlement implements the Settlement service, which deals with payments. Its main callers are the workers in the
+// frontends. They execute effects: work outside the cluster, such as captures, refunds and mails.
 type settlement struct {
 	api.UnimplementedSettlementServer
 	*Server
@@ -22,60 +23,61 @@ type settlement struct {
 // leaseWaitMax limits how long a Lease call waits for work to appear in the outbox, even if the client allows more.
 const leaseWaitMax = 10 * time.Second
 
-func (s *settlement) Lease(ctx context.Context, q *api.LeaseRequest) (*api.LeaseResponse, error) {
-	ask, err := convert.LeaseQuery(q)
+// Lease assigns pending effects to a worker for a limited time. If there are none, it waits for some.
+func (s *settlement) Lease(ctx context.Context, req *api.LeaseRequest) (*api.LeaseResponse, error) {
+	query, err := convert.LeaseQuery(req)
 	if err != nil {
 		return nil, err
 	}
-	waiting, cancel := context.WithTimeout(ctx, min(time.Duration(q.GetWaitMs())*time.Millisecond, leaseWaitMax))
+	waitCtx, cancel := context.WithTimeout(ctx, min(time.Duration(req.GetWaitMs())*time.Millisecond, leaseWaitMax))
 	defer cancel()
 	stop := context.AfterFunc(s.closing, cancel)
 	defer stop()
-	given, err := s.node.LeaseEffects(waiting, holdfast.ShardID(q.GetShard()), ask)
+	leased, err := s.node.LeaseEffects(waitCtx, holdfast.ShardID(req.GetShard()), query)
 	if err != nil {
 		return nil, err
 	}
-	return leaseMessage(given), nil
+	return leaseMessage(leased), nil
 }
 
-func leaseMessage(given node.LeasedEffects) *api.LeaseResponse {
-	return &api.LeaseResponse{LogPosition: convert.LogPosition(given.LogPosition), Effects: convert.Effects(given.Effects), LeaseMs: uint32(given.ValidFor.Milliseconds()),
-		Cluster: given.Cluster, RestoreEpoch: uint64(given.RestoreEpoch)}
+func leaseMessage(leased node.LeasedEffects) *api.LeaseResponse {
+	return &api.LeaseResponse{LogPosition: convert.LogPosition(leased.LogPosition), Effects: convert.Effects(leased.Effects), LeaseMs: uint32(leased.ValidFor.Milliseconds()),
+		Cluster: leased.Cluster, RestoreEpoch: uint64(leased.RestoreEpoch)}
 }
 
-func (s *settlement) Grant(_ context.Context, q *api.GrantRequest) (*api.GrantResponse, error) {
-	ask, err := convert.GrantQuery(q)
+// Grant gives a frontend a share of the payment provider's rate limit.
+func (s *settlement) Grant(_ context.Context, req *api.GrantRequest) (*api.GrantResponse, error) {
+	request, err := convert.GrantQuery(req)
 	if err != nil {
 		return nil, err
 	}
-	given, err := s.node.GrantPermits(ask)
+	granted, err := s.node.GrantPermits(request)
 	if err != nil {
 		return nil, err
 	}
-	return convert.GrantAnswer(given), nil
+	return convert.GrantAnswer(granted), nil
 }
 
-// Effects returns one page of a shard's unfinished tasks, such as captures and refunds. It reads from a copy-on-write
-// view, so the shard is not blocked.
-func (s *settlement) Effects(ctx context.Context, q *api.EffectsRequest) (*api.EffectsResponse, error) {
-	view, at, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
+// Effects returns one page of a shard's unfinished effects.
+func (s *settlement) Effects(ctx context.Context, req *api.EffectsRequest) (*api.EffectsResponse, error) {
+	view, at, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
 	defer view.Release()
-	return convert.EffectPage(view, q, convert.LogPosition(at)), nil
+	return convert.EffectPage(view, req, convert.LogPosition(at)), nil
 }
 
 // Payments streams all payments of an event.
-func (s *settlement) Payments(q *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
-	return streamPages(s.Server, q, stream,
+func (s *settlement) Payments(req *api.PaymentsRequest, stream grpc.ServerStreamingServer[api.PaymentPage]) error {
+	return streamPages(s.Server, req, stream,
 		func(view *fsm.StateView, at *api.LogPosition, send func(*api.PaymentPage) error) error {
-			return convert.Payments(view, holdfast.EventID(q.GetEvent()), s.node.Cluster(), at, send)
+			return convert.Payments(view, holdfast.EventID(req.GetEvent()), s.node.Cluster(), at, send)
 		})
 }
 
-func (s *settlement) Quote(ctx context.Context, q *api.QuoteRequest) (*api.QuoteResponse, error) {
-	answer, at, err := readMachine(ctx, s.Server, q, func(m *fsm.Machine) (*api.QuoteResponse, error) { return convert.Quote(m, q) })
+func (s *settlement) Quote(ctx context.Context, req *api.QuoteRequest) (*api.QuoteResponse, error) {
+	answer, at, err := readMachine(ctx, s.Server, req, func(m *fsm.Machine) (*api.QuoteResponse, error) { return convert.Quote(m, req) })
 	if err != nil {
 		return nil, err
 	}
@@ -83,11 +85,12 @@ func (s *settlement) Quote(ctx context.Context, q *api.QuoteRequest) (*api.Quote
 	return answer, nil
 }
 
-func (s *settlement) Progress(ctx context.Context, q *api.PaymentsRequest) (*api.EventProgress, error) {
-	view, _, err := s.node.StateView(ctx, holdfast.ShardID(q.GetShard()), allowsStale(q.GetConsistency()))
+// Progress counts an event's finished and pending refunds and mails, for example after a cancellation.
+func (s *settlement) Progress(ctx context.Context, req *api.PaymentsRequest) (*api.EventProgress, error) {
+	view, _, err := s.node.StateView(ctx, holdfast.ShardID(req.GetShard()), allowsStale(req.GetConsistency()))
 	if err != nil {
 		return nil, err
 	}
 	defer view.Release()
-	return convert.FindProgress(view, holdfast.EventID(q.GetEvent()))
+	return convert.FindProgress(view, holdfast.EventID(req.GetEvent()))
 }

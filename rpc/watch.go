@@ -13,12 +13,12 @@ import (
 
 // Watch sends an event's changes until the client disconnects or the server closes. The node never waits for a slow
 // client: it combines the changes that the client has not received yet.
-func (s *events) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {
+func (s *events) Watch(req *api.WatchRequest, stream grpc.ServerStreamingServer[api.Changes]) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
 	stop := context.AfterFunc(s.closing, cancel)
 	defer stop()
-	err := s.node.Watch(ctx, holdfast.ShardID(q.GetShard()), holdfast.EventID(q.GetEvent()), holdfast.Revision(q.GetFrom()), func(c node.Changes) error {
+	err := s.node.Watch(ctx, holdfast.ShardID(req.GetShard()), holdfast.EventID(req.GetEvent()), holdfast.Revision(req.GetFrom()), func(c node.Changes) error {
 		return stream.Send(changesMessage(c))
 	})
 	if s.closing.Err() != nil {

@@ -77,7 +77,7 @@ func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	return answers, err
 }
 
-// answers sets the function that answers the following requests.
+// answers sets the function with which the fake server answers later requests.
 func (w *wire) answers(how func(proto.Message) ([]proto.Message, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -199,8 +199,8 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
-// claims tests a client method that sends a command. It calls the method, ask, with generated requests q and shard
-// answers d. The client must send the command sent(q), and return want(q, d).
+// claims tests a client method that sends a command. It calls the method (ask) with a generated request q, and replies
+// with a generated answer d. The client must send the command sent(q), and return want(q, d).
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
 	sent func(Q) command.Command, want func(Q, decided) A) {
 	t.Helper()

@@ -1,9 +1,9 @@
 // Package timezone converts between the local times that people read and write and the Unix times that the cluster
 // uses. All such conversions in holdfast go through this package.
 //
-// Time zone rules can change at a few weeks' notice, and Go's own copy of them is as old as the compiler. So instead of
-// calling time.LoadLocation, this package embeds recent zone data (refreshed by update.sh), and uses the operating
-// system's data if that is newer.
+// Time zone rules can change at a few weeks' notice, and Go's own copy is updated only with a new Go release. So
+// instead of calling time.LoadLocation, this package embeds recent zone data (refreshed by update.sh), and uses the
+// operating system's data if that is newer.
 package timezone
 
 import (
@@ -53,10 +53,11 @@ func Parse(text, zone string) (command.LocalTime, error) {
 	return command.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00", text)
 }
 
-// Recompute updates an event's Unix times from its local times, if this process has newer time zone rules than those
-// with which spec was computed. Only times that are in the future under both the old and the new rules are changed. It
-// returns an updated copy of spec and the names of the changed fields. If no field changed, ignore the copy.
-func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, moved []string) {
+// Recompute adjusts an event to new time zone rules. If this process has newer rules than spec was computed with, it
+// converts the event's local times to Unix times again. It changes only times that are in the future under both the old
+// and the new rules. It returns an updated copy of spec and the names of the changed fields. If no field changed,
+// ignore the copy.
+func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, changed []string) {
 	if spec.TimeZone.Name == "" || !IsNewerThan(spec.TimeZone.Release) {
 		return next, nil
 	}
@@ -68,10 +69,10 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 		// event check" asks the organizer to fix it.
 		t, err := Parse(*f.Local, spec.TimeZone.Name)
 		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
-			*f.UnixMs, moved = t.UnixMs, append(moved, f.Field)
+			*f.UnixMs, changed = t.UnixMs, append(changed, f.Field)
 		}
 	}
-	return next, moved
+	return next, changed
 }
 
 // instant interprets the date and time of day in wall as a local time in zone. wall's own location must be UTC. It

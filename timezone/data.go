@@ -95,11 +95,11 @@ func system(folder fs.FS) *zoneData {
 
 // isNewer reports whether tzdata release a is newer than b. A year's releases are named 2026a to 2026z, then 2026za.
 func isNewer(a, b string) bool {
-	const year = 4
-	if len(a) <= year || len(b) <= year {
+	const yearDigits = 4
+	if len(a) <= yearDigits || len(b) <= yearDigits {
 		return len(a) > len(b)
 	}
-	return cmp.Or(cmp.Compare(a[:year], b[:year]), cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) > 0
+	return cmp.Or(cmp.Compare(a[:yearDigits], b[:yearDigits]), cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) > 0
 }
 
 // IsNewerThan reports whether this process has newer zone data than the given release.

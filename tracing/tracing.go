@@ -25,10 +25,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// traceparentHeader is the name of the W3C trace context in HTTP and gRPC.
+// traceparentHeader is the HTTP and gRPC header that carries the W3C trace context.
 const traceparentHeader = "traceparent"
 
-// forcedTracesPerSecond limits how many traces outside callers can trigger by sending a traceparent header.
+// forcedTracesPerSecond limits how many traces HTTP clients can force by sending a traceparent header.
 const forcedTracesPerSecond = 20
 
 // Tracer records spans. It implements client.Tracer, and is safe for concurrent use.
@@ -95,7 +95,8 @@ func (t *Tracer) Request(r *http.Request, route string) (_ *http.Request, end fu
 	}
 }
 
-// Commands implements client.Tracer. It starts one span for the encoded commands, labelled after the first of them.
+// Commands implements client.Tracer. It starts one span for a batch of encoded commands, and names it after the first
+// command.
 func (t *Tracer) Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error)) {
 	if !sampled(ctx) {
 		return "", nil

@@ -138,7 +138,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	buying.Wait()
 	must(t, errors.Join(failures...))
 
-	s.exits(exitUsage, "event", "cancel", "gig") // without --yes
+	s.exits(exitUsage, "event", "cancel", "gig") // refused without --yes
 	began, limited := time.Now(), s.Sandbox.Counts().Limited
 	s.must("event", "cancel", "gig", "--yes")
 	var p holdfast.Progress
@@ -269,7 +269,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	buyer.open(order, "Your bank did not accept the refund")
 	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
 	mustContain(t, s.must("order", "find", "gig", effect), "refund failed", "Zoë")
-	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // because of the failed refund
+	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // reports the failed refund
 	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
 	s.must("event", "progress", "gig", "--wait", "-o", "csv")
 	s.checkBooksAndPrivacy()

@@ -36,8 +36,8 @@ func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
 			folder, err := disk.OpenFolderWith(c.Dir,
-				// Store the Raft log in Bolt. The default store has extra methods that the faultyLog wrapper would
-				// hide.
+				// Store the Raft log in Bolt. The faultyLog wrapper cannot wrap the default store, whose extra methods
+				// it would hide.
 				func() disk.LogStore { return disk.Bolt })
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
@@ -248,7 +248,7 @@ func TestAlerts(t *testing.T) {
 
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
-	// This comes first, because the other faults leave unfinished payments behind.
+	// Test this alert first, because the other faults leave unfinished payments behind, which would also fire it.
 	d.expect("PaymentHangs", func() {
 		must(t, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
 	})

@@ -65,8 +65,8 @@ type recipientOutput struct {
 func (o recipientOutput) Table(w io.Writer) { fmt.Fprintln(w, o.Recipient) }
 
 func (a *app) backupCreate() *cobra.Command {
-	var recipient, personal string
-	var o backup.Options
+	var recipient, personalRecipient string
+	var opts backup.Options
 	var every time.Duration
 	var days int
 	c := &cobra.Command{
@@ -81,19 +81,19 @@ their erasure.`,
   holdfast backup create s3://backups/tickets --recipient age1… --every 1h --keep 48`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if o.Recipient, err = age.ParseX25519Recipient(recipient); err != nil {
+			if opts.Recipient, err = age.ParseX25519Recipient(recipient); err != nil {
 				return console.Usage(cmd, `--recipient: give what "holdfast backup key" has printed: %v`, err)
 			}
-			if personal != "" {
-				if o.PersonalRecipient, err = age.ParseX25519Recipient(personal); err != nil {
+			if personalRecipient != "" {
+				if opts.PersonalRecipient, err = age.ParseX25519Recipient(personalRecipient); err != nil {
 					return console.Usage(cmd, "--personal-recipient: %v", err)
 				}
 			}
-			if days < 1 || o.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute {
+			if days < 1 || opts.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute {
 				return console.Usage(cmd, "--personal-days must be at least 1, --keep not negative, and --every at least 1m")
 			}
-			o.PersonalRetention = time.Duration(days) * 24 * time.Hour
-			o.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
+			opts.PersonalRetention = time.Duration(days) * 24 * time.Hour
+			opts.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
 			to, err := backup.Open(args[0])
 			if err != nil {
 				return err
@@ -103,9 +103,9 @@ their erasure.`,
 				return err
 			}
 			if every > 0 {
-				return a.backUpRegularly(cmd.Context(), cluster, to, o, every)
+				return a.backUpRegularly(cmd.Context(), cluster, to, opts, every)
 			}
-			m, err := backup.Create(cmd.Context(), cluster, to, o)
+			m, err := backup.Create(cmd.Context(), cluster, to, opts)
 			if err != nil {
 				return err
 			}
@@ -113,9 +113,9 @@ their erasure.`,
 		},
 	}
 	c.Flags().StringVar(&recipient, "recipient", "", "who can read the backup: printed by holdfast backup key")
-	c.Flags().StringVar(&personal, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
+	c.Flags().StringVar(&personalRecipient, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
 	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
-	c.Flags().IntVar(&o.KeepCount, "keep", 0, "number of backups to keep; 0: all")
+	c.Flags().IntVar(&opts.KeepCount, "keep", 0, "number of backups to keep; 0: all")
 	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
 	return c
 }
@@ -228,8 +228,8 @@ func findBackup(ctx context.Context, args []string, at time.Time) (backup.Locati
 	return from, m, err
 }
 
-// readAgeKey reads the private key that decrypts backups from a key file of the age encryption tool. It returns nil if
-// path is empty.
+// readAgeKey reads the private key that decrypts backups. The file has the format of the encryption tool age. It
+// returns nil if path is empty.
 func readAgeKey(flag, path string) (age.Identity, error) {
 	if path == "" {
 		return nil, nil
@@ -248,8 +248,8 @@ func readAgeKey(flag, path string) (age.Identity, error) {
 }
 
 func (a *app) backupRestore() *cobra.Command {
-	var f node.Config
-	var key, personal, at string
+	var cfg node.Config
+	var keyFile, personalKeyFile, at string
 	c := &cobra.Command{
 		Use:   "restore LOCATION [BACKUP] --key FILE --name NAME --data-dir DIR --listen-raft ADDRESS",
 		Short: "Create the data of a node from a backup",
@@ -268,34 +268,34 @@ People who were erased since the backup stay erased.`,
 					return console.Usage(cmd, "--at: %q is not a time such as 2026-12-18T10:04:00Z", at)
 				}
 			}
-			if key == "" || f.Dir == "" {
+			if keyFile == "" || cfg.Dir == "" {
 				return console.Usage(cmd, "--key and --data-dir are required")
 			}
 			from, m, err := findBackup(cmd.Context(), args, moment)
 			if err != nil {
 				return err
 			}
-			secret, err := readAgeKey("key", key)
+			secret, err := readAgeKey("key", keyFile)
 			if err != nil {
 				return err
 			}
-			personalSecret, err := readAgeKey("personal-key", personal)
+			personalSecret, err := readAgeKey("personal-key", personalKeyFile)
 			if err != nil {
 				return err
 			}
-			if err := a.offlineConfig(cmd, &f); err != nil {
+			if err := a.offlineConfig(cmd, &cfg); err != nil {
 				return err
 			}
-			if err := backup.Restore(cmd.Context(), from, m, moment, secret, personalSecret, f); err != nil {
+			if err := backup.Restore(cmd.Context(), from, m, moment, secret, personalSecret, cfg); err != nil {
 				return err
 			}
 			a.Progress("the node can be started; holds and payments stay suspended until payments are reconciled")
 			return a.Print(backupsOutput{[]backup.Manifest{m}})
 		},
 	}
-	addOfflineFlags(c, &f)
-	c.Flags().StringVar(&key, "key", "", "file with the key of the backup")
-	c.Flags().StringVar(&personal, "personal-key", "", "file with the key for names and addresses; without it they cannot be read after the restore")
+	addOfflineFlags(c, &cfg)
+	c.Flags().StringVar(&keyFile, "key", "", "file with the key of the backup")
+	c.Flags().StringVar(&personalKeyFile, "personal-key", "", "file with the key for names and addresses; without it they cannot be read after the restore")
 	c.Flags().StringVar(&at, "at", "", "go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
 	return c
 }
@@ -385,6 +385,7 @@ type archiveOutput struct {
 	Error       string           `json:"error,omitempty"`
 }
 
+// logGap is a range of log entries that an archive lacks: the archive stops at index After, and continues at From.
 type logGap struct {
 	After uint64 `json:"after"`
 	From  uint64 `json:"from"`

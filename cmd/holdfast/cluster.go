@@ -184,16 +184,16 @@ func (a *app) membersList() *cobra.Command {
 }
 
 // findMember returns the member with the given name or id. Two members can have the same name while a node that lost
-// its data is being replaced. In that case voter=true selects the voting member, and voter=false the non-voting one. If
-// neither votes, findMember returns the one that responds.
-func (a *app) findMember(cmd *cobra.Command, c *client.Client, name string, voter bool) (clusterstatus.Member, error) {
+// its data is being replaced. preferVoter then chooses between the voting and the non-voting one. If neither votes,
+// findMember returns the one that responds.
+func (a *app) findMember(cmd *cobra.Command, c *client.Client, name string, preferVoter bool) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd, c)
 	if err != nil {
 		return found, err
 	}
 	for _, m := range clusterstatus.MembersOf(status).Items {
-		if m.ID == name || m.Name == name && (found.ID == "" || m.Voter == voter && (voter || m.Reachable || !found.Reachable)) {
+		if m.ID == name || m.Name == name && (found.ID == "" || m.Voter == preferVoter && (preferVoter || m.Reachable || !found.Reachable)) {
 			found = m
 		}
 	}
@@ -255,14 +255,14 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 }
 
 // awaitPromotion keeps trying to promote the named node to voter until it succeeds or times out. If the node replaces a
-// failed member, pass that member's id as `dead`, so that the two are not confused if they have the same name.
-func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, dead string, timeout time.Duration) error {
-	said := ""
-	for end := time.Now().Add(timeout); ; {
+// failed member, deadID is that member's id. It tells the two apart if they have the same name.
+func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID string, timeout time.Duration) error {
+	lastMessage := ""
+	for deadline := time.Now().Add(timeout); ; {
 		m, err := a.findMember(cmd, c, name, false)
 		switch {
 		case err != nil:
-		case m.ID == dead:
+		case m.ID == deadID:
 			err = &holdfast.Error{Kind: holdfast.NotFound, Op: "cluster members", Field: "name", Message: "the new node has not joined yet: start it with an empty data folder"}
 		default:
 			err = c.ChangeMember(cmd.Context(), client.Promote, m.ID)
@@ -271,11 +271,11 @@ func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, dead st
 			a.Progress("%s votes in all shards", name)
 			return nil
 		}
-		if time.Now().After(end) || cmd.Context().Err() != nil {
+		if time.Now().After(deadline) || cmd.Context().Err() != nil {
 			return err
 		}
-		if text := err.Error(); text != said {
-			said = text
+		if text := err.Error(); text != lastMessage {
+			lastMessage = text
 			a.Progress("waiting: %s", text)
 		}
 		timing.Sleep(cmd.Context(), time.Second)

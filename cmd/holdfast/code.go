@@ -435,21 +435,21 @@ codes in the file that --codes names, for example the one from "code create --fi
 		Example: `  holdfast code export hamlet-2027-03-12 --codes codes.txt > uses.csv`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			known := map[string]string{}
+			codeByHash := map[string]string{}
 			if file != "" {
 				codes, err := readCodes(cmd, file)
 				if err != nil {
 					return err
 				}
 				for _, code := range codes {
-					known[command.AccessCodeOf(code).String()] = code
+					codeByHash[command.AccessCodeOf(code).String()] = code
 				}
 			}
 			w := csv.NewWriter(a.Out)
 			// A write error is reported by w.Error after the Flush below.
 			_ = w.Write([]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"})
 			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
-				return w.Write([]string{o.ID, known[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats, o.PriceType})
+				return w.Write([]string{o.ID, codeByHash[o.ID], o.State, fmt.Sprint(o.Uses), fmt.Sprint(o.UsesMax), o.Phase, o.Allocation, o.Seats, o.PriceType})
 			})
 			if err != nil {
 				return err

@@ -80,20 +80,20 @@ var exitCodeByKind = map[holdfast.Kind]int{
 // exitCode maps an error to its exit code.
 func exitCode(err error) int {
 	var (
-		wrong   *console.UsageError
-		failed  *console.CheckFailed
-		refused *client.Refusal
-		failure *holdfast.Error
+		usageErr *console.UsageError
+		checkErr *console.CheckFailed
+		refusal  *client.Refusal
+		failure  *holdfast.Error
 	)
 	switch {
 	case err == nil:
 		return exitOK
-	case errors.As(err, &wrong):
+	case errors.As(err, &usageErr):
 		return exitUsage
-	case errors.As(err, &failed):
+	case errors.As(err, &checkErr):
 		return exitUnhealthy
-	case errors.As(err, &refused):
-		if code, ok := exitCodeByOutcome[refused.Outcome]; ok {
+	case errors.As(err, &refusal):
+		if code, ok := exitCodeByOutcome[refusal.Outcome]; ok {
 			return code
 		}
 		return exitConflict
@@ -128,24 +128,24 @@ type errorOutput struct {
 // describeError returns the error's code, message and a hint about what to do next.
 func (a *app) describeError(err error) errorOutput {
 	var (
-		wrong   *console.UsageError
-		failed  *console.CheckFailed
-		refused *client.Refusal
-		failure *holdfast.Error
+		usageErr *console.UsageError
+		checkErr *console.CheckFailed
+		refusal  *client.Refusal
+		failure  *holdfast.Error
 	)
 	e := errorOutput{Code: "failure", Message: err.Error()}
 	switch {
-	case errors.As(err, &wrong):
-		e.Code, e.Hint = "usage", wrong.Command+" --help"
-	case errors.As(err, &failed):
+	case errors.As(err, &usageErr):
+		e.Code, e.Hint = "usage", usageErr.Command+" --help"
+	case errors.As(err, &checkErr):
 		e.Code = "check_failed"
-	case errors.As(err, &refused):
-		e.Code, e.Command = refused.Outcome.String(), refused.Command.String()
-		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.Layout, refused.Unavailable), console.SeatsOf(a.Layout, refused.Alternatives), refused.RemainingLimit
-		e.Field, e.RetryAfter = refused.Field, refused.RetryAfter.Milliseconds()
-		e.Retryable = refused.RetryAfter > 0 || retryableOutcomes[refused.Outcome]
-		if !refused.Hold.IsZero() {
-			e.Hold = refused.Hold.String()
+	case errors.As(err, &refusal):
+		e.Code, e.Command = refusal.Outcome.String(), refusal.Command.String()
+		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(a.Layout, refusal.Unavailable), console.SeatsOf(a.Layout, refusal.Alternatives), refusal.RemainingLimit
+		e.Field, e.RetryAfter = refusal.Field, refusal.RetryAfter.Milliseconds()
+		e.Retryable = refusal.RetryAfter > 0 || retryableOutcomes[refusal.Outcome]
+		if !refusal.Hold.IsZero() {
+			e.Hold = refusal.Hold.String()
 		}
 	case exitCode(err) == exitInterrupted:
 		e.Code, e.Message = "interrupted", "interrupted"

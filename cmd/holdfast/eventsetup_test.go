@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// applies applies an event file, and checks the exit code and that stderr contains text, or is empty if text is.
+// applies applies an event file, and checks the exit code and that stderr contains text. If text is "", stderr must be
+// empty.
 func (s *shell) applies(file string, want int, text string) {
 	s.t.Helper()
 	code, _, errs := s.run("event", "apply", "-f", tempFile(s.t, file))

@@ -52,7 +52,7 @@ type frontendFlags struct {
 	endpoints      []string // addresses of the cluster's nodes
 	listen         string
 	secretFile     string
-	masterKeysFile string
+	masterKeysFile string // file with the keys that protect buyers' personal data
 	trustedProxies []string
 	tlsCert        string
 	tlsKey         string
@@ -125,8 +125,8 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := f.readFiles(cmd); err != nil {
 		return err
 	}
-	// Check the limit on incoming connections against this machine's file descriptors and memory. Files and MemoryBytes
-	// are set aside for the frontend's own use, such as its connections to the cluster and the payment provider.
+	// Limit incoming connections to what this machine's file descriptors and memory allow. Files and MemoryBytes are
+	// what the frontend needs for itself, for example to connect to the cluster and the payment provider.
 	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
@@ -241,22 +241,23 @@ func isLocal(address string) bool {
 // openPayments connects to the payment provider and starts the settlement worker. The returned function stops the
 // worker.
 func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop func(), err error) {
-	masters := f.Secret.Set
+	masterKeys := f.Secret.Set
 	if f.masterKeysFile != "" {
-		if masters, err = secretfile.Open(f.masterKeysFile, "", "master-keys-file", f.Logger); err != nil {
+		if masterKeys, err = secretfile.Open(f.masterKeysFile, "", "master-keys-file", f.Logger); err != nil {
 			return nil, err
 		}
 	}
-	f.Persons = person.NewVault(person.NewMasterKeys(masters), c)
-	outbox, err := f.openMailSender(cmd)
+	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), c)
+	sender, err := f.openMailSender(cmd)
 	if err != nil {
 		return nil, err
 	}
+	// Without payments, the worker is needed only to send mail.
 	if f.provider.Name == paymentsNone {
 		if f.Mail == nil {
 			return func() {}, nil
 		}
-		return f.startWorker(cmd, c, nil, outbox)
+		return f.startWorker(cmd, c, nil, sender)
 	}
 	if err := f.provider.ParseMethods(cmd); err != nil {
 		return nil, err
@@ -273,12 +274,13 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 			return nil, console.Usage(cmd, "--publishable-key: %v", err)
 		}
 	}
-	return f.startWorker(cmd, c, p, outbox)
+	return f.startWorker(cmd, c, p, sender)
 }
 
-// startWorker starts the background work. If p is nil, the worker only sends mail for events without payments.
-func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, outbox mail.Sender) (stop func(), err error) {
-	handlers, closeHandlers, err := f.effectHandlers(c, outbox)
+// startWorker starts the background work. p is nil if this frontend handles no payments; the worker then only sends
+// mail for free events.
+func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender) (stop func(), err error) {
+	handlers, closeHandlers, err := f.effectHandlers(c, sender)
 	if err != nil {
 		return nil, err
 	}
@@ -300,7 +302,7 @@ func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p paym
 	if p != nil {
 		f.Payments = checkout.NewDirectPayments(c, p, worker, f.browserSettings())
 	}
-	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: outbox, Logger: f.Logger}
+	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger}
 	running.Go(func() { watcher.Run(ctx) })
 	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
 }
@@ -321,36 +323,36 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	return nil
 }
 
-// openMailSender returns the mail sender that the flags select. It enables emailed sign-in codes and order links only
-// if that sender really delivers mail.
+// openMailSender returns the mail sender that the flags select. Sign-in codes and order links can be mailed only with
+// SMTP, so it sets f.Mail only in that case.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
-	way := mail.ModeNone
+	mode := mail.ModeNone
 	if f.mailConfig != "" {
-		way = mail.ModeSMTP
+		mode = mail.ModeSMTP
 	}
-	way = cmp.Or(f.mailMode, way)
-	if (way == mail.ModeSMTP) != (f.mailConfig != "") {
+	mode = cmp.Or(f.mailMode, mode)
+	if (mode == mail.ModeSMTP) != (f.mailConfig != "") {
 		return nil, console.Usage(cmd, "--mail %s and --mail-config must be given together", mail.ModeSMTP)
 	}
-	outbox, err := mail.Open(way, f.mailConfig, f.Logger)
+	sender, err := mail.Open(mode, f.mailConfig, f.Logger)
 	switch {
-	case errors.Is(err, holdfast.Invalid) && way != mail.ModeSMTP:
-		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q", mail.ModeSMTP, mail.ModeLog, mail.ModeNone, way)
+	case errors.Is(err, holdfast.Invalid) && mode != mail.ModeSMTP:
+		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q", mail.ModeSMTP, mail.ModeLog, mail.ModeNone, mode)
 	case err != nil:
 		return nil, err
-	case way == mail.ModeSMTP:
-		f.Mail = mail.TextSender{Sender: outbox}
+	case mode == mail.ModeSMTP:
+		f.Mail = mail.TextSender{Sender: sender}
 	case f.provider.Name != paymentsNone:
-		f.Logger.Warn("no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends", "mail", way)
+		f.Logger.Warn("no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends", "mail", mode)
 	}
-	return outbox, nil
+	return sender, nil
 }
 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
-func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
-	book := ordersummary.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: book, PersonalData: c, Vault: f.Persons, Sender: outbox, Locale: f.Locale, Logger: f.Logger,
+func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
+	orders := ordersummary.NewOrderReader(c)
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: c, Vault: f.Persons, Sender: sender, Locale: f.Locale, Logger: f.Logger,
 		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string {
 			return f.PublicURL + f.Secret.OrderPath(event, order, serial)
 		},
@@ -366,7 +368,7 @@ func (f *frontendFlags) effectHandlers(c *client.Client, outbox mail.Sender) (_ 
 			return nil, nil, err
 		}
 	}
-	hooks, err := notify.New(notify.Options{Config: webhookConfig, Orders: book, PersonalData: c, Vault: f.Persons, Logger: f.Logger})
+	hooks, err := notify.New(notify.Options{Config: webhookConfig, Orders: orders, PersonalData: c, Vault: f.Persons, Logger: f.Logger})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -174,7 +174,7 @@ func TestFrontendRunRefusesWrongFlags(t *testing.T) {
 		{"", "--secret-file"},
 		{"--payments none --secret-file " + secretFile(t, 0o644), "chmod 600"},
 		{secret, "--payments"},
-		{secret + "--payments stripe --publishable-key pk_live_1", "--publishable-key: "}, // keys of two modes
+		{secret + "--payments stripe --publishable-key pk_live_1", "--publishable-key: "}, // a test key with a live key
 		{secret + "--payments stripe --payment-methods card,sepa_debit", "after days"},
 		{free + "--listen 0.0.0.0:0", "--tls-cert"},
 		{free + "--trusted-proxies 10.0.0", "10.0.0"},

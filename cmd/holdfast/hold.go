@@ -47,7 +47,7 @@ func (f *selectionFlags) add(c *cobra.Command) {
 }
 
 // selections returns the seats that the flags ask for, and the allocation (a pool of seats, such as "press") to take
-// them from. It resolves the names of sections, tiers and allocations in the event e.
+// them from. The flags give names of sections, tiers and allocations, which it looks up in e.
 func (f *selectionFlags) selections(cmd *cobra.Command, e *client.Event) (wants []command.SeatSelection, allocation holdfast.AllocationIndex, err error) {
 	section, tier := holdfast.AnySection, holdfast.AnyTier
 	if f.section != "" {
@@ -198,17 +198,17 @@ the hold change.`,
 				return err
 			}
 			types := e.Spec.Prices.Types
-			kind, err := cli.FindName(cmd, "price type", args[2], len(types), func(i int) string { return types[i].Name })
+			priceType, err := cli.FindName(cmd, "price type", args[2], len(types), func(i int) string { return types[i].Name })
 			if err != nil {
 				return err
 			}
-			q := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold}
+			req := client.PriceTypesRequest{CommandID: commandID, Event: e.EventRef, Buyer: cli.ParseBuyer(buyer), Hold: hold}
 			for _, text := range seats {
 				seat, err := e.Layout.FindSeat(text)
 				if err != nil {
 					return console.Usage(cmd, "--seat: %v", err)
 				}
-				q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+				req.Seats = append(req.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(priceType)})
 			}
 			if len(seats) == 0 {
 				h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
@@ -216,10 +216,10 @@ the hold change.`,
 					return err
 				}
 				for _, seat := range h.Seats {
-					q.Seats = append(q.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(kind)})
+					req.Seats = append(req.Seats, command.SeatPriceType{Seat: seat, Type: holdfast.PriceTypeIndex(priceType)})
 				}
 			}
-			if _, err := c.SetPriceTypes(cmd.Context(), q); err != nil {
+			if _, err := c.SetPriceTypes(cmd.Context(), req); err != nil {
 				return err
 			}
 			h, err := c.GetHold(cmd.Context(), e.EventRef, hold)

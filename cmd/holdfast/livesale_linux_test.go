@@ -242,8 +242,8 @@ func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 	for i := range failures {
 		buyers.Go(func() {
 			for timing.Sleep(running, 300*time.Millisecond) {
-				// With equal timeouts, a fault would make the buyers try in waves. The pauses between these are longer
-				// than the windows of the sped-up alert rules.
+				// Give each buyer a different timeout. Otherwise, during a fault, all would retry at the same moment,
+				// and the gaps between their requests would be too long for the sped-up alert rules to fire.
 				ctx, cancel := context.WithTimeout(s.Context(), timeout+time.Duration(i)*370*time.Millisecond)
 				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
 				cancel()

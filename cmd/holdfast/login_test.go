@@ -145,7 +145,7 @@ func (s *site) login(name, mail string) error {
 	must(s.t, cmd.Start())
 	code := "AAAAA-BBBBB" // a wrong code, which is entered if no email arrives
 	wait := time.Minute
-	if name == "stranger" { // gets no mail
+	if name == "stranger" { // an unknown user gets no mail
 		wait = 5 * time.Second
 	}
 	for began := time.Now(); time.Since(began) < wait; {

@@ -1,9 +1,9 @@
 // Command holdfast runs nodes and frontends, and provides the command-line tools for organizers and operators. Most of
 // the logic is in the packages client, rpc, node and frontend.
 //
-// Each command group (hold, queue, node, …) has one file here. The larger groups have their own packages: event, order,
-// payments, venue, demo and bench. root.go lists the groups, errors.go maps errors to messages and exit codes, and
-// internal/cli has the code that all commands share.
+// Most command groups (hold, queue, node, …) have one file here. The larger groups have their own packages: event,
+// order, payments and venue under internal/, and demo and bench. root.go lists the groups, errors.go maps errors to
+// messages and exit codes, and internal/cli has the code that all commands share.
 package main
 
 import (

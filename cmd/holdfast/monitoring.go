@@ -89,7 +89,7 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, role, name strin
 }
 
 // register adds the metrics that every process has.
-func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
+func (m *monitoring) register(to *prometheus.Registry, self *identity.Identity) {
 	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
 		to.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "holdfast_" + name, Help: help,
 			ConstLabels: labels}, value))
@@ -100,10 +100,10 @@ func (m *monitoring) register(to *prometheus.Registry, own *identity.Identity) {
 		func() float64 { return float64(m.limits.MemoryBytes) })
 	gauge("certificate_expires_seconds", "When the certificate of --identity expires, in Unix time; +Inf without one.",
 		nil, func() float64 {
-			if own == nil {
+			if self == nil {
 				return math.Inf(1)
 			}
-			return float64(own.NotAfter().Unix())
+			return float64(self.NotAfter().Unix())
 		})
 	gauge("public_certificate_expires_seconds",
 		"When the certificate of --tls-cert expires, in Unix time; +Inf without one.", nil, func() float64 {

@@ -59,11 +59,11 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 			}
 			defer f.monitoring.close()
 			f.Logger, f.Version = f.monitoring.log, buildVersion()
-			own, err := a.OpenIdentity(f.Logger)
+			self, err := a.OpenIdentity(f.Logger)
 			if err != nil {
 				return err
 			}
-			return runNode(cmd.Context(), &f, own)
+			return runNode(cmd.Context(), &f, self)
 		},
 	}
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
@@ -104,8 +104,8 @@ func (a *app) nodeDrain() *cobra.Command {
 }
 
 func (a *app) nodeRecover() *cobra.Command {
-	var f node.Config
-	var lose bool
+	var cfg node.Config
+	var acceptLoss bool
 	c := &cobra.Command{
 		Use:   "recover --name NAME --data-dir DIR --listen-raft ADDRESS --peers LIST --accept-loss",
 		Short: "Continue with one node after the majority was lost for good",
@@ -121,23 +121,23 @@ add" for each.`,
       --peers 127.0.0.1:7301,127.0.0.1:7302,127.0.0.1:7303 --accept-loss`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.offlineConfig(cmd, &f); err != nil {
+			if err := a.offlineConfig(cmd, &cfg); err != nil {
 				return err
 			}
-			shards, err := node.Recover(cmd.Context(), f, lose)
+			shards, err := node.Recover(cmd.Context(), cfg, acceptLoss)
 			if err != nil {
 				return err
 			}
-			if err := a.Print(recoveredOutput{Recovered: lose, Shards: shards}); err != nil || lose {
+			if err := a.Print(recoveredOutput{Recovered: acceptLoss, Shards: shards}); err != nil || acceptLoss {
 				return err
 			}
 			a.Progress("nothing was changed; to continue with this data, add --accept-loss")
 			return nil
 		},
 	}
-	addOfflineFlags(c, &f)
-	c.Flags().IntVar(&f.Shards, "shards", 1, "number of shards with which the cluster was created")
-	c.Flags().BoolVar(&lose, "accept-loss", false, "do it; without this flag the command only shows what this node has")
+	addOfflineFlags(c, &cfg)
+	c.Flags().IntVar(&cfg.Shards, "shards", 1, "number of shards with which the cluster was created")
+	c.Flags().BoolVar(&acceptLoss, "accept-loss", false, "do it; without this flag the command only shows what this node has")
 	return c
 }
 
@@ -155,9 +155,9 @@ func (a *app) offlineConfig(cmd *cobra.Command, f *node.Config) (err error) {
 	if f.Logger, err = newLogger(cmd, a.Err, "text", slog.LevelError); err != nil {
 		return err
 	}
-	own, err := a.OpenIdentity(f.Logger)
-	if own != nil {
-		f.Network = identity.Network{Identity: own}
+	self, err := a.OpenIdentity(f.Logger)
+	if self != nil {
+		f.Network = identity.Network{Identity: self}
 	}
 	return err
 }
@@ -176,18 +176,18 @@ func (o recoveredOutput) Table(w io.Writer) {
 
 // listenForClients opens the listener for client connections. It also fills in the network settings of f.Config,
 // including the addresses that the node advertises.
-func (f *nodeFlags) listenForClients(own *identity.Identity) (net.Listener, error) {
+func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, error) {
 	refuse := func(field, message string) (net.Listener, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "start", Field: field, Message: message}
 	}
-	if f.bind != "" && (own == nil || net.ParseIP(f.bind) == nil) {
+	if f.bind != "" && (self == nil || net.ParseIP(f.bind) == nil) {
 		return refuse("bind", "it takes an IP address such as 0.0.0.0, and needs --identity")
 	}
-	if own != nil {
-		if name := own.Name(); name.Role != identity.Member || name.Instance != f.Name {
+	if self != nil {
+		if name := self.Name(); name.Role != identity.Member || name.Instance != f.Name {
 			return refuse("identity", fmt.Sprintf("the certificate is for %s, but this is the member %s", name, f.Name))
 		}
-		f.Network = identity.Network{Identity: own, Bind: f.bind}
+		f.Network = identity.Network{Identity: self, Bind: f.bind}
 	}
 	host, port, err := net.SplitHostPort(f.listenClient)
 	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {
@@ -217,7 +217,7 @@ func (f *nodeFlags) resourceNeed() resources.Need {
 
 // openMonitored opens a node and its monitoring port. The port opens first, so that /livez responds during a slow
 // startup.
-func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc.Server, own *identity.Identity) error {
+func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc.Server, self *identity.Identity) error {
 	var opened atomic.Bool
 	probe := func(passes func() bool, otherwise string) func() error {
 		return func() error {
@@ -228,7 +228,7 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 		}
 	}
 	registry := prometheus.NewRegistry()
-	if err := f.monitoring.serve(admin.Config{Identity: own, Metrics: registry,
+	if err := f.monitoring.serve(admin.Config{Identity: self, Metrics: registry,
 		Ready:   probe(n.Ready, "the node is starting, or a shard has no leader"),
 		Started: probe(n.Started, "the node is starting or catching up")}); err != nil {
 		return err
@@ -242,12 +242,12 @@ func (f *nodeFlags) openMonitored(ctx context.Context, n *node.Node, server *rpc
 }
 
 // runNode runs a node until ctx ends. It stops the server before the node, so that no request reaches a closed node.
-func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err error) {
+func runNode(ctx context.Context, f *nodeFlags, self *identity.Identity) (err error) {
 	conns, err := f.monitoring.limits.Fit(f.resourceNeed(), f.Logger)
 	if err != nil {
 		return err
 	}
-	listener, err := f.listenForClients(own)
+	listener, err := f.listenForClients(self)
 	if err != nil {
 		return err
 	}
@@ -260,11 +260,11 @@ func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Identity: own, Logger: f.Logger, Tracer: f.monitoring.tracer, ConnsMax: conns})
+	server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Identity: self, Logger: f.Logger, Tracer: f.monitoring.tracer, ConnsMax: conns})
 	if err != nil {
 		return err
 	}
-	if err := f.openMonitored(ctx, n, server, own); err != nil {
+	if err := f.openMonitored(ctx, n, server, self); err != nil {
 		return err
 	}
 	served := make(chan error, 1) // receives the error with which the server ended
@@ -272,7 +272,7 @@ func runNode(ctx context.Context, f *nodeFlags, own *identity.Identity) (err err
 	select {
 	case <-ctx.Done():
 		f.Logger.Info("stopping")
-		// Hand over the leadership of all shards before closing the server, so that the server can still redirect
+		// Transfer the leadership of all shards before closing the server, so that the server can still redirect
 		// clients to the new leaders.
 		n.Drain(true)
 		return errors.Join(server.Close(), <-served)

@@ -91,7 +91,8 @@ func (s *paidShell) settle() {
 	ended := make(chan error, 1)
 	go func() { ended <- s.worker.Run(ctx) }()
 	for owed := true; owed; {
-		time.Sleep(5 * time.Millisecond) // or the ids of the worker's commands would expire on their way
+		// Advance the clock slowly, so that the ids of the worker's commands do not expire before they arrive.
+		time.Sleep(5 * time.Millisecond)
 		s.cluster.Advance(250 * time.Millisecond)
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
 			owed = slices.ContainsFunc(m.Effects(1, 100), func(e fsm.EffectView) bool {

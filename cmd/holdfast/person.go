@@ -67,14 +67,14 @@ they are back. Run the same command again to check.`,
 
 // find returns the holds whose personal data is to be erased.
 func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.EventRef, orders []string) (holds []holdfast.HoldID, err error) {
-	ways := 0
+	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
 		if given {
-			ways++
+			selectors++
 		}
 	}
 	switch ctx := cmd.Context(); {
-	case ways != 1:
+	case selectors != 1:
 		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
 	case f.mail:
 		masters, err := person.ReadMasterKeys(f.masterKeysFile)
@@ -113,12 +113,12 @@ func (f eraseFlags) find(cmd *cobra.Command, c *client.Client, event client.Even
 func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) error {
 	out := erasedOutput{Event: event.ID.String(), Holds: len(holds), Orders: []string{}, Complete: true, Members: []erasedMember{}}
 	for batch := range slices.Chunk(holds, eraseBatchSize) {
-		f, err := c.ErasePersons(ctx, batch)
+		erasure, err := c.ErasePersons(ctx, batch)
 		if err != nil {
 			return err
 		}
-		out.Complete = out.Complete && f.Complete()
-		out.addBatch(f)
+		out.Complete = out.Complete && erasure.Complete()
+		out.addBatch(erasure)
 	}
 	for _, hold := range holds {
 		out.Orders = append(out.Orders, hold.Order().String())
@@ -138,22 +138,22 @@ func (a *app) erase(ctx context.Context, c *client.Client, event client.EventRef
 
 // deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
 func deleteCiphertexts(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) (failure error) {
-	const atOnce = 64
+	const concurrency = 64
 	var (
-		dropping sync.WaitGroup
+		deleting sync.WaitGroup
 		once     sync.Once
-		slots    = make(chan struct{}, atOnce)
+		slots    = make(chan struct{}, concurrency)
 	)
 	for _, hold := range holds {
 		slots <- struct{}{}
-		dropping.Go(func() {
+		deleting.Go(func() {
 			defer func() { <-slots }()
 			if err := c.ErasePerson(ctx, event, hold); err != nil {
 				once.Do(func() { failure = err })
 			}
 		})
 	}
-	dropping.Wait()
+	deleting.Wait()
 	return failure
 }
 
@@ -175,8 +175,8 @@ type erasedMember struct {
 
 // addBatch merges the result of erasing one batch of holds into o. A node is marked Confirmed only if it has confirmed
 // the erasure of every batch.
-func (o *erasedOutput) addBatch(f client.Erasure) {
-	for i, m := range f.Members {
+func (o *erasedOutput) addBatch(erasure client.Erasure) {
+	for i, m := range erasure.Members {
 		if i == len(o.Members) {
 			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})
 		}

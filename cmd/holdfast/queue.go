@@ -49,11 +49,11 @@ func (a *app) queueShow() *cobra.Command {
 
 // showQueue prints the state of the queue of the event args[0].
 func (a *app) showQueue(cmd *cobra.Command, c *client.Client, args []string) error {
-	l, err := c.Queue(cmd.Context(), cli.ParseEventRef(args[0]))
+	queue, err := c.Queue(cmd.Context(), cli.ParseEventRef(args[0]))
 	if err != nil {
 		return err
 	}
-	return a.Print(newQueueOutput(&l))
+	return a.Print(newQueueOutput(&queue))
 }
 
 // changeQueue returns a RunE that changes the queue of the event args[0] and prints its new state.
@@ -213,8 +213,8 @@ prove that each person had only one entry; that depends on the event's identity 
 	}
 }
 
-// readRecord reads the record of a waiting room's lottery from a file. The error matches os.ErrNotExist if the file
-// does not exist.
+// readRecord reads the public record of a draw from a file. The error matches os.ErrNotExist if the file does not
+// exist.
 func readRecord(name string) (*draw.Record, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -314,6 +314,7 @@ type queueOutput struct {
 	Pacing pacingOutput `json:"pacing"`
 }
 
+// pacingOutput shows the inputs and the target of the controller that admits visitors from the waiting room.
 type pacingOutput struct {
 	LimitedBy     string  `json:"limited_by"`
 	Target        uint32  `json:"target"`
@@ -325,15 +326,15 @@ type pacingOutput struct {
 	SessionMeanMs int64   `json:"session_mean_ms"`
 }
 
-func newQueueOutput(l *client.Queue) queueOutput {
-	o := queueOutput{Event: l.Event.ID.String(), State: l.State.String(), Paused: l.Paused, Joined: l.Joined, DrawnEntries: l.DrawnEntries, CalledUpTo: uint32(l.CalledUpTo),
-		Counts: map[string]uint32{}, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called, Ceiling: l.Ceiling, Rate: l.Rate, Waitlisted: l.Waitlisted,
-		Units: console.CountsOf(l.Units), OpenedMs: l.OpenedMs, FrozenMs: l.FrozenMs, DrawnMs: l.DrawnMs,
-		Commitment: hashText(l.Commitment), Chain: hashText(l.Chain), Seed: hashText(l.Seed),
-		Pacing: pacingOutput{LimitedBy: l.LimitedBy.String(), Target: l.Target, Busy: l.Busy, OrdersPerMin: l.ProviderPerMinute, ShowUp: l.ShowUp, UnitsPerHold: l.UnitsPerHold, PaidShare: l.PaidShare,
-			SessionMeanMs: l.SessionMean.Milliseconds()}}
+func newQueueOutput(queue *client.Queue) queueOutput {
+	o := queueOutput{Event: queue.Event.ID.String(), State: queue.State.String(), Paused: queue.Paused, Joined: queue.Joined, DrawnEntries: queue.DrawnEntries, CalledUpTo: uint32(queue.CalledUpTo),
+		Counts: map[string]uint32{}, Sessions: queue.Sessions, Browsing: queue.Browsing, Called: queue.Called, Ceiling: queue.Ceiling, Rate: queue.Rate, Waitlisted: queue.Waitlisted,
+		Units: console.CountsOf(queue.Units), OpenedMs: queue.OpenedMs, FrozenMs: queue.FrozenMs, DrawnMs: queue.DrawnMs,
+		Commitment: hashText(queue.Commitment), Chain: hashText(queue.Chain), Seed: hashText(queue.Seed),
+		Pacing: pacingOutput{LimitedBy: queue.LimitedBy.String(), Target: queue.Target, Busy: queue.Busy, OrdersPerMin: queue.ProviderPerMinute, ShowUp: queue.ShowUp, UnitsPerHold: queue.UnitsPerHold, PaidShare: queue.PaidShare,
+			SessionMeanMs: queue.SessionMean.Milliseconds()}}
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
-		if n := l.Counts[s]; n > 0 {
+		if n := queue.Counts[s]; n > 0 {
 			o.Counts[s.String()] = n
 		}
 	}

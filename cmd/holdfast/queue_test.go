@@ -93,7 +93,7 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	s.must("queue", "record", "club", "--file", file)
 	mustContain(t, s.must("queue", "record", "club"), `"headers"`)
 
-	alone := &shell{t: t, endpoints: "127.0.0.1:1"} // has no cluster
+	alone := &shell{t: t, endpoints: "127.0.0.1:1"} // cannot reach any cluster
 	alone.prints(exitOK, "the draw is valid", "queue", "verify-draw", file)
 	for what, change := range map[string]func(*draw.Record){
 		"the seed":                 func(r *draw.Record) { r.Seed[0] ^= 1 },
@@ -110,7 +110,7 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 		must(t, err)
 		alone.prints(exitUnhealthy, "INVALID", "queue", "verify-draw", tempFile(t, string(forged)))
 	}
-	alone.exits(exitUsage, "queue", "verify-draw", "queue_test.go") // a file that is no record
+	alone.exits(exitUsage, "queue", "verify-draw", "queue_test.go") // not a draw record
 	s.exits(exitNotFound, "queue", "verify-draw", "nothing")        // neither a file nor an event
 	if _, err := holdfast.ParseEventID(verified.Event); err != nil {
 		t.Error(err)

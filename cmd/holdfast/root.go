@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/venue"
 )
 
-// app has a method for each command of this package.
+// app is the state that all commands share. Each cobra command is built by a method of app, such as holdCreate.
 type app struct{ *cli.App }
 
 const (
@@ -31,12 +31,12 @@ const (
 )
 
 // run executes one command line and returns the exit code.
-func run(ctx context.Context, args []string, out, err io.Writer) int {
-	a := &app{&cli.App{Console: &console.Console{Out: out, Err: err, Format: console.FormatTable}}}
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	a := &app{&cli.App{Console: &console.Console{Out: stdout, Err: stderr, Format: console.FormatTable}}}
 	root := a.rootCommand(args)
 	root.SetArgs(args)
-	root.SetOut(out)
-	root.SetErr(err)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
 	failure := root.ExecuteContext(ctx)
 	if a.Client != nil {
 		if e := a.Client.Close(); failure == nil && e != nil {

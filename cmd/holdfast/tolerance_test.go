@@ -130,7 +130,7 @@ func (c *virtualCluster) openSale(name string) client.EventRef {
 	return applied.EventRef
 }
 
-// sell holds a seat for a new buyer.
+// sell checks that sales work, by holding a seat for a new buyer.
 func (c *virtualCluster) sell(timeout time.Duration) error {
 	c.buyers++
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)

@@ -96,11 +96,11 @@ In a cluster with certificates, --identity must be that of an operator.`,
 			if err != nil {
 				return err
 			}
-			own, err := a.OpenIdentity(nil)
+			self, err := a.OpenIdentity(nil)
 			if err != nil {
 				return err
 			}
-			link, err := secrets.DashboardLink(own, args[0], args[1], life)
+			link, err := secrets.DashboardLink(self, args[0], args[1], life)
 			if err != nil {
 				return err
 			}

@@ -4,7 +4,7 @@
 //
 // An authority is a folder:
 //
-//	ca.crt        the certificates that all programs trust: one, or two while the authority is replaced
+//	ca.crt        the certificates that all programs trust: normally one, but two while the key is rotated
 //	ca.key        their private keys, in the same order. The first one signs. Keep this file off the servers
 //	issued/       every certificate that was issued
 //	revoked.crl   the list of revoked certificates; copy it to all programs
@@ -48,7 +48,7 @@ const (
 // Authority issues certificates. Only one process may use its folder at a time.
 type Authority struct {
 	dir     string
-	signers []signer // the first one issues certificates; each can revoke its own
+	signers []signer // the first issues certificates; each signs a revocation list
 }
 
 type signer struct {
@@ -75,9 +75,9 @@ func Create(dir, cluster string) (*Authority, error) {
 	return a, a.write(nil)
 }
 
-// newSigner generates a CA key and its self-signed certificate. The parameter after is the NotBefore time of the
-// certificate being replaced. The new certificate gets a later one, so that Rotate can tell which is newer.
-func newSigner(cluster string, after time.Time) (s signer, err error) {
+// newSigner generates a CA key and its self-signed certificate. When a key is rotated, oldNotBefore is the NotBefore
+// time of the old certificate. The new one gets a later time, so that Rotate can tell which is newer.
+func newSigner(cluster string, oldNotBefore time.Time) (s signer, err error) {
 	if s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return s, err
 	}
@@ -87,7 +87,7 @@ func newSigner(cluster string, after time.Time) (s signer, err error) {
 		Subject:      pkix.Name{CommonName: cluster + " authority, " + now.UTC().Format(time.DateTime)},
 		URIs:         []*url.URL{{Scheme: "spiffe", Host: cluster}},
 		// Add a full second, because certificates store times in whole seconds.
-		NotBefore:             later(now.Add(-backdate), after.Add(time.Second)),
+		NotBefore:             later(now.Add(-backdate), oldNotBefore.Add(time.Second)),
 		NotAfter:              now.Add(authorityValidFor),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true,
@@ -185,8 +185,8 @@ func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 // Cluster returns the name of the authority's cluster.
 func (a *Authority) Cluster() string { return a.signers[0].cert.URIs[0].Host }
 
-// Issue writes a new key and its certificate to a folder, with the files that identity.Load reads. Files that exist are
-// replaced, so that a running program renews its certificate without a restart.
+// Issue writes a new key and its certificate to a folder, with the files that identity.Load reads. It replaces existing
+// files. A running program then picks up the new certificate without a restart.
 func (a *Authority) Issue(role identity.Role, instance, dir string, validFor time.Duration) (*x509.Certificate, error) {
 	name, err := identity.NewName(a.Cluster(), role, instance)
 	if err != nil {

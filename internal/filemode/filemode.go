@@ -12,6 +12,6 @@ func Exposed(info fs.FileInfo) bool {
 	return info.Mode().IsRegular() && exposed(info.Mode().Perm(), ownedByRoot(info) && os.Geteuid() != 0)
 }
 
-func exposed(perm fs.FileMode, fromRoot bool) bool {
-	return perm&0o037 != 0 || perm&0o040 != 0 && !fromRoot
+func exposed(perm fs.FileMode, groupMayRead bool) bool {
+	return perm&0o037 != 0 || perm&0o040 != 0 && !groupMayRead
 }

@@ -1,5 +1,6 @@
 // Package pace slows down long computations, such as reports, in processes that also serve buyers. Goroutines have no
-// priorities, and a busy one keeps its core for 10 ms, which is several times as long as a request to hold seats takes.
+// priorities. A busy one keeps its core for 10 ms, and would delay a request to hold seats by several times its normal
+// duration.
 package pace
 
 import (
@@ -16,8 +17,8 @@ const (
 // pausedCount counts the computations of this process that are in a pause.
 var pausedCount atomic.Int64
 
-// Pacer limits one computation, on one goroutine, to about a quarter of a core. Concurrent computations pause longer,
-// so that their combined share is only slightly higher. The zero value is ready to use.
+// Pacer limits one computation, on one goroutine, to about a quarter of a core. If several computations run at once,
+// each pauses longer, so that together they use little more than one does. The zero value is ready to use.
 type Pacer struct {
 	// Limit is how long the computation may be slowed down. After that it runs at full speed, so that it can meet a
 	// deadline. Zero means no limit.

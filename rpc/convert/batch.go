@@ -14,30 +14,30 @@ type BatchSummary struct {
 	Count         int  // number of commands
 	AllPriority   bool // all commands are high-priority: see command.Kind.Priority
 	AllFromBuyers bool // all commands are of kinds that buyers send, so no author is logged
-	AnyAudited    bool // at least one command is audited when sent by staff
+	AnyAudited    bool // at least one command is of a kind that the audit log records
 }
 
 // CheckBatch checks a batch from a client: all commands must be complete, valid and of a kind that the shard executes.
-func CheckBatch(d *command.Decoder, b *api.Batch) (o BatchSummary, err error) {
-	if o.Count, err = d.CheckBatch(b.GetCommands()); err != nil {
-		return o, err
+func CheckBatch(d *command.Decoder, b *api.Batch) (summary BatchSummary, err error) {
+	if summary.Count, err = d.CheckBatch(b.GetCommands()); err != nil {
+		return summary, err
 	}
-	o.AllPriority, o.AllFromBuyers = true, true
+	summary.AllPriority, summary.AllFromBuyers = true, true
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte
 		if cmd, rest, err = command.Split(rest); err != nil {
-			return o, err
+			return summary, err
 		}
 		kind := command.KindOf(cmd)
-		o.AllPriority = o.AllPriority && kind.Priority()
-		o.AllFromBuyers = o.AllFromBuyers && access.IsBuyerCommand(cmd)
-		o.AnyAudited = o.AnyAudited || command.Audited(cmd)
-		if directory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != directory && kind != command.KindHashState {
-			return o, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
+		summary.AllPriority = summary.AllPriority && kind.Priority()
+		summary.AllFromBuyers = summary.AllFromBuyers && access.IsBuyerCommand(cmd)
+		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
+		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != toDirectory && kind != command.KindHashState {
+			return summary, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
 				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
 		}
 	}
-	return o, nil
+	return summary, nil
 }
 
 // BatchResult returns the answer to a batch: its results, or an error.

@@ -6,7 +6,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// codesPerPage is the number of access codes per page. A full page is at least 60 KB.
+// codesPerPage is the number of access codes per page.
 const codesPerPage = 2000
 
 // Codes sends all access codes of an event in pages.
@@ -24,14 +24,14 @@ func Codes(view *fsm.StateView, event holdfast.EventID, logPosition *api.LogPosi
 	return send(page)
 }
 
-// FindCode looks up the access code in q. It returns a page with just that code, or an empty page if the code does not
-// exist. The caller must fill in the page's LogPosition.
-func FindCode(m *fsm.Machine, q *api.CodesRequest) (*api.CodePage, error) {
-	id, err := ID[holdfast.AccessCode]("code", q.GetCode())
+// FindCode looks up the access code in req. It returns a page with just that code, or an empty page if the code does
+// not exist. The caller must fill in the page's LogPosition.
+func FindCode(m *fsm.Machine, req *api.CodesRequest) (*api.CodePage, error) {
+	id, err := ID[holdfast.AccessCode]("code", req.GetCode())
 	if err != nil {
 		return nil, err
 	}
-	v, ok := m.Code(holdfast.EventID(q.GetEvent()), id)
+	v, ok := m.Code(holdfast.EventID(req.GetEvent()), id)
 	if !ok {
 		return &api.CodePage{}, nil
 	}

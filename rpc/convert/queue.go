@@ -62,23 +62,23 @@ func Queue(v *fsm.QueueView) *api.QueueState {
 		UnitsPerHoldMilli: v.UnitsPerHoldMilli, PayPermille: v.PayPermille, SessionMeanMs: v.SessionMeanMs}
 }
 
-// FindQueueEntry returns a visitor's entry in the waiting room as an API message. q must contain a valid Merkle proof
+// FindQueueEntry returns a visitor's entry in the waiting room as an API message. req must contain a valid Merkle proof
 // that the visitor joined. The caller must fill in the message's LogPosition.
-func FindQueueEntry(m *fsm.Machine, q *api.QueueEntryRequest) (*api.QueueEntry, error) {
-	if len(q.GetKey()) != len(holdfast.QueueKey{}) {
+func FindQueueEntry(m *fsm.Machine, req *api.QueueEntryRequest) (*api.QueueEntry, error) {
+	if len(req.GetKey()) != len(holdfast.QueueKey{}) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "key", Message: "must have 32 bytes"}
 	}
-	if len(q.GetPath()) > holdfast.PathMax {
+	if len(req.GetPath()) > holdfast.PathMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "path", Message: "is longer than the longest possible path"}
 	}
-	path := make([][32]byte, len(q.GetPath()))
-	for i, h := range q.GetPath() {
+	path := make([][32]byte, len(req.GetPath()))
+	for i, h := range req.GetPath() {
 		if len(h) != len(path[i]) {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "path", Message: "every hash must have 32 bytes"}
 		}
 		path[i] = [32]byte(h)
 	}
-	v, ok := m.QueueEntry(holdfast.EventID(q.GetEvent()), holdfast.QueueNumber(q.GetNumber()), holdfast.QueueKey(q.GetKey()), path)
+	v, ok := m.QueueEntry(holdfast.EventID(req.GetEvent()), holdfast.QueueNumber(req.GetNumber()), holdfast.QueueKey(req.GetKey()), path)
 	if !ok {
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: holdfast.QueueProofInvalid.Error()}
 	}
@@ -94,12 +94,12 @@ func QueueEntry(v fsm.QueueEntryView, now holdfast.Clock) *api.QueueEntry {
 }
 
 // FindVisitor returns a buyer's shopping session as an API message. The caller must fill in its LogPosition.
-func FindVisitor(m *fsm.Machine, q *api.VisitorRequest) (*api.QueueVisitor, error) {
-	buyer, err := ID[holdfast.BuyerID]("buyer", q.GetBuyer())
+func FindVisitor(m *fsm.Machine, req *api.VisitorRequest) (*api.QueueVisitor, error) {
+	buyer, err := ID[holdfast.BuyerID]("buyer", req.GetBuyer())
 	if err != nil {
 		return nil, err
 	}
-	v, ok := m.Visitor(holdfast.EventID(q.GetEvent()), buyer)
+	v, ok := m.Visitor(holdfast.EventID(req.GetEvent()), buyer)
 	if !ok {
 		return nil, notFound("visitor", buyer)
 	}
@@ -154,8 +154,8 @@ func Keys(keys []holdfast.FrontendKey) *api.KeysResponse {
 }
 
 // LatencyReport converts a frontend's latency measurements from the API message to the admission controller's type.
-func LatencyReport(q *api.LatencyReport) admission.Report {
-	return admission.Report{HoldCount: int(q.GetHolds()), HoldLatency: time.Duration(q.GetHoldMs()) * time.Millisecond, CheckoutCount: int(q.GetCheckouts()),
-		CheckoutLatency: time.Duration(q.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(q.GetOrdersPerMinute()) / 60,
-		FastestHold: time.Duration(q.GetFastestHoldMs()) * time.Millisecond}
+func LatencyReport(req *api.LatencyReport) admission.Report {
+	return admission.Report{HoldCount: int(req.GetHolds()), HoldLatency: time.Duration(req.GetHoldMs()) * time.Millisecond, CheckoutCount: int(req.GetCheckouts()),
+		CheckoutLatency: time.Duration(req.GetCheckoutMs()) * time.Millisecond, OrdersPerSecondMax: float64(req.GetOrdersPerMinute()) / 60,
+		FastestHold: time.Duration(req.GetFastestHoldMs()) * time.Millisecond}
 }

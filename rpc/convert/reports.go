@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Sales computes an event's sales figures. e and view must come from the same log index.
+// Sales computes an event's sales figures. The arguments e and view must have been read at the same log index.
 func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
 	layout, err := command.NewLayout(e.Spec, e.Grown)
 	if err != nil {
@@ -23,6 +23,7 @@ func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFig
 	// pacer.Step sleeps now and then, so that this long computation leaves CPU time for ticket sales. It stops sleeping
 	// after 5 s, because the client times out after 10 s.
 	pacer := pace.Pacer{Limit: 5 * time.Second}
+	// The callback returns the local date of a sale. It caches the result for the latest minute.
 	tally := view.Sales(e.ID, layout, func(ms int64) string {
 		pacer.Step()
 		if ms/60_000 != minute {
@@ -39,22 +40,22 @@ func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFig
 	return answer, err
 }
 
-// ReportPages sends the orders of an event, with their personal data if q asks for it, until ctx ends.
-func ReportPages(ctx context.Context, view *fsm.StateView, q *api.ReportOrdersRequest, at *api.LogPosition,
+// ReportPages sends the orders of an event, with their personal data if req asks for it, until ctx ends.
+func ReportPages(ctx context.Context, view *fsm.StateView, req *api.ReportOrdersRequest, at *api.LogPosition,
 	send func(*api.ReportPage) error) error {
 	var personOf func(holdfast.HoldID) []byte
-	var pages, search pace.Pacer
-	if q.GetPersons() {
-		personOf = view.Persons(search.Step)
+	var pagePacer, lookupPacer pace.Pacer
+	if req.GetPersons() {
+		personOf = view.Persons(lookupPacer.Step)
 	}
-	return Orders(view, &api.OrdersRequest{Event: q.GetEvent()}, at, func(orders *api.OrderPage) error {
+	return Orders(view, &api.OrdersRequest{Event: req.GetEvent()}, at, func(orders *api.OrderPage) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		pages.Step()
-		// The search for the next page sleeps now and then to save CPU time, but only during its first second, because
-		// the client waits just 3 s for each page.
-		search = pace.Pacer{Limit: time.Second}
+		pagePacer.Step()
+		// Give the next page a new pacer. It pauses the lookup of personal data to leave CPU time for ticket sales, but
+		// for at most one second, because the client waits only 3 s for each page.
+		lookupPacer = pace.Pacer{Limit: time.Second}
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})
 		}

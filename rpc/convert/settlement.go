@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
+// Effect converts an effect (work outside the cluster, such as a capture or refund) to its API message.
 func Effect(e fsm.EffectView) *api.Effect {
 	m := &api.Effect{Id: uint64(e.ID), Event: uint32(e.Event), Kind: uint32(e.Kind), Hold: e.Hold[:], Attempt: uint32(e.Attempt), Payment: e.Payment,
 		TotalMinor: e.Amount.AmountMinor, Currency: string(e.Amount.Currency), Method: uint32(e.Capture), BegunMs: e.BegunMs, RestoreEpoch: uint64(e.RestoreEpoch),
@@ -35,14 +36,14 @@ func Effects(views []fsm.EffectView) []*api.Effect {
 // effectsPerPageMax limits the page size of EffectPage. Each item takes a few hundred bytes.
 const effectsPerPageMax = 4096
 
-// EffectPage returns one page of a shard's effects (unfinished tasks such as captures and refunds), ordered by id.
-func EffectPage(view *fsm.StateView, q *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
-	most := int(min(cmp.Or(q.GetMax(), effectsPerPageMax), effectsPerPageMax))
-	views := view.Effects(holdfast.EffectID(q.GetFrom()), most+1)
+// EffectPage returns one page of a shard's unfinished effects, ordered by id.
+func EffectPage(view *fsm.StateView, req *api.EffectsRequest, logPosition *api.LogPosition) *api.EffectsResponse {
+	pageSize := int(min(cmp.Or(req.GetMax(), effectsPerPageMax), effectsPerPageMax))
+	views := view.Effects(holdfast.EffectID(req.GetFrom()), pageSize+1)
 	answer := &api.EffectsResponse{LogPosition: logPosition}
-	if len(views) > most {
-		answer.Next = uint64(views[most].ID)
-		views = views[:most]
+	if len(views) > pageSize {
+		answer.Next = uint64(views[pageSize].ID)
+		views = views[:pageSize]
 	}
 	answer.Effects = Effects(views)
 	return answer
@@ -60,17 +61,17 @@ func Payments(view *fsm.StateView, id holdfast.EventID, cluster string, logPosit
 	}
 	restoreEpoch, suspended := view.RestoreEpoch()
 	ledger := Ledger(view.Ledger(id), currency)
-	fresh := func() *api.PaymentPage {
+	newPage := func() *api.PaymentPage {
 		return &api.PaymentPage{LogPosition: logPosition, WallMs: view.WallMs(), Cluster: cluster, RestoreEpoch: uint64(restoreEpoch), Suspended: suspended, Ledger: ledger}
 	}
-	page, sent := fresh(), false
+	page, sent := newPage(), false
 	for p := range view.Payments(id) {
 		page.Payments = append(page.Payments, Payment(p))
 		if len(page.Payments) == paymentsPerPage {
 			if err := send(page); err != nil {
 				return err
 			}
-			page, sent = fresh(), true
+			page, sent = newPage(), true
 		}
 	}
 	if sent && len(page.Payments) == 0 {
@@ -91,25 +92,25 @@ func Ledger(l fsm.Ledger, currency holdfast.Currency) *api.Ledger {
 		RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack, OverdrawnMinor: l.Overdrawn, UnpaidMinor: l.Unpaid, OutsideMinor: l.Outside}
 }
 
-// Quote computes the price of a hold. If the hold cannot be paid for, the reason is in the response rather than in the
-// error. The caller must fill in the response's log position and cluster name.
-func Quote(m *fsm.Machine, q *api.QuoteRequest) (*api.QuoteResponse, error) {
-	hold, err := ID[holdfast.HoldID]("hold", q.GetHold())
+// Quote computes the total price of a hold. If the hold cannot be paid for, Quote returns no error, but puts the reason
+// into the response's Refused field. The caller must fill in the response's log position and cluster name.
+func Quote(m *fsm.Machine, req *api.QuoteRequest) (*api.QuoteResponse, error) {
+	hold, err := ID[holdfast.HoldID]("hold", req.GetHold())
 	if err != nil {
 		return nil, err
 	}
 	promo := holdfast.PromoCode{}
-	if len(q.GetPromo()) > 0 {
-		if promo, err = ID[holdfast.PromoCode]("promo", q.GetPromo()); err != nil {
+	if len(req.GetPromo()) > 0 {
+		if promo, err = ID[holdfast.PromoCode]("promo", req.GetPromo()); err != nil {
 			return nil, err
 		}
 	}
 	restoreEpoch, suspended := m.RestoreEpoch()
 	answer := &api.QuoteResponse{RestoreEpoch: uint64(restoreEpoch)}
-	view, outcome := m.Quote(holdfast.EventID(q.GetEvent()), hold, promo)
+	view, outcome := m.Quote(holdfast.EventID(req.GetEvent()), hold, promo)
 	switch {
 	case outcome == holdfast.EventUnknown:
-		return nil, notFound("event", holdfast.EventID(q.GetEvent()))
+		return nil, notFound("event", holdfast.EventID(req.GetEvent()))
 	case outcome != holdfast.OK:
 		answer.Refused = uint32(outcome)
 		return answer, nil
@@ -134,34 +135,34 @@ func lineItems(lines []command.LineItem) (all []*api.LineItem) {
 	return all
 }
 
-// LeaseQuery validates and decodes a worker's request for tasks from the outbox, such as captures and refunds.
-func LeaseQuery(q *api.LeaseRequest) (outbox.LeaseRequest, error) {
-	if n := len(q.GetWorker()); n == 0 || n > workerBytesMax {
+// LeaseQuery validates and decodes a worker's request for effects to execute.
+func LeaseQuery(req *api.LeaseRequest) (outbox.LeaseRequest, error) {
+	if n := len(req.GetWorker()); n == 0 || n > workerBytesMax {
 		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "worker", Message: fmt.Sprintf("the worker's name has %d bytes; 1 to %d are allowed", n, workerBytesMax)}
 	}
-	if n := len(q.GetHave()); n > outbox.LeasesMax {
+	if n := len(req.GetHave()); n > outbox.LeasesMax {
 		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "have", Message: fmt.Sprintf("%d leased effects; the maximum is %d", n, outbox.LeasesMax)}
 	}
-	ask := outbox.LeaseRequest{Worker: q.GetWorker(), Sequence: q.GetNumber(), Account: q.GetAccount(), Mode: holdfast.PaymentMode(q.GetMode()), KindsMask: q.GetKinds(), NewLeasesMax: int(q.GetMax())}
-	for _, id := range q.GetHave() {
-		ask.InProgress = append(ask.InProgress, holdfast.EffectID(id))
+	query := outbox.LeaseRequest{Worker: req.GetWorker(), Sequence: req.GetNumber(), Account: req.GetAccount(), Mode: holdfast.PaymentMode(req.GetMode()), KindsMask: req.GetKinds(), NewLeasesMax: int(req.GetMax())}
+	for _, id := range req.GetHave() {
+		query.InProgress = append(query.InProgress, holdfast.EffectID(id))
 	}
-	return ask, nil
+	return query, nil
 }
 
 // workerBytesMax is the maximum length of a worker's name.
 const workerBytesMax = 256
 
 // GrantQuery validates and decodes a frontend's request for a share of the payment provider's rate limit.
-func GrantQuery(q *api.GrantRequest) (outbox.PermitRequest, error) {
-	if n := len(q.GetAccount()); n > holdfast.NameBytesMax {
+func GrantQuery(req *api.GrantRequest) (outbox.PermitRequest, error) {
+	if n := len(req.GetAccount()); n > holdfast.NameBytesMax {
 		return outbox.PermitRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "account", Message: fmt.Sprintf("the account has %d bytes; the maximum is %d", n, holdfast.NameBytesMax)}
 	}
-	ask := outbox.PermitRequest{Account: q.GetAccount(), RateLimited: q.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: q.GetReadsPerSecond(),
-		WritesPerSecond: q.GetWritesPerSecond(), Burst: time.Duration(q.GetBurstMs()) * time.Millisecond}}
-	copy(ask.Want[:], q.GetWant())
-	copy(ask.Unused[:], q.GetBack())
-	return ask, nil
+	request := outbox.PermitRequest{Account: req.GetAccount(), RateLimited: req.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: req.GetReadsPerSecond(),
+		WritesPerSecond: req.GetWritesPerSecond(), Burst: time.Duration(req.GetBurstMs()) * time.Millisecond}}
+	copy(request.Want[:], req.GetWant())
+	copy(request.Unused[:], req.GetBack())
+	return request, nil
 }
 
 // GrantAnswer builds the API response that tells a frontend how many calls it may make to the payment provider.

@@ -60,9 +60,9 @@ func Status(err error) error {
 	if !ok {
 		code = codes.Internal
 	}
-	s, attached := status.New(code, errorText(e)).WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
-	if attached != nil {
-		return status.Error(codes.Internal, attached.Error())
+	s, detailsErr := status.New(code, errorText(e)).WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
+	if detailsErr != nil {
+		return status.Error(codes.Internal, detailsErr.Error())
 	}
 	return s.Err()
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// LogPosition converts a log position to its API message. A negative s.Stale means that the member has never heard from
-// a leader, and is sent as math.MaxUint32.
+// LogPosition converts a log position to its API message. If the member has never heard from a leader, the age of its
+// data (s.Stale) is negative, and is sent as math.MaxUint32.
 func LogPosition(s holdfast.LogPosition) *api.LogPosition {
 	ms := millis(s.Stale)
 	if s.Stale < 0 {
@@ -53,8 +53,8 @@ func Event(e EventView, logPosition *api.LogPosition) *api.Event {
 func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, error) {
 	h, ok := m.Hold(id)
 	if !ok {
-		if over, ok := m.HoldEndReason(id); ok {
-			return &api.Hold{Id: id[:], Over: uint32(over)}, nil
+		if outcome, ok := m.HoldEndReason(id); ok {
+			return &api.Hold{Id: id[:], Over: uint32(outcome)}, nil
 		}
 		return nil, notFound("hold", id)
 	}
@@ -112,12 +112,12 @@ func Order(o fsm.OrderView) *api.Order {
 // ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay claims.
 const ordersPerPage = 128
 
-// Orders sends the orders of an event in pages. If q has a contact (a hashed email address) or an access code, only
+// Orders sends the orders of an event in pages. If req has a contact (a hashed email address) or an access code, only
 // matching orders are sent. It returns an error if the event does not exist, or if send fails.
-func Orders(view *fsm.StateView, q *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
-	id, contact := holdfast.EventID(q.GetEvent()), q.GetContact()
+func Orders(view *fsm.StateView, req *api.OrdersRequest, logPosition *api.LogPosition, send func(*api.OrderPage) error) error {
+	id, contact := holdfast.EventID(req.GetEvent()), req.GetContact()
 	var withCode map[holdfast.HoldID]bool
-	if code := (holdfast.AccessCode{}); copy(code[:], q.GetCode()) > 0 {
+	if code := (holdfast.AccessCode{}); copy(code[:], req.GetCode()) > 0 {
 		withCode = view.HoldsWithCode(code)
 	}
 	if _, ok := view.Currency(id); !ok {

@@ -176,6 +176,7 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	}
 	// The folder is deleted afterwards, so errors on closing do not matter.
 	return r, func() {
+		// These two fail to compile if the layout exceeds the limits of an event.
 		_ = r.Shutdown().Error()
 		_ = transport.Close()
 		_ = store.Close()
@@ -191,19 +192,19 @@ func (m raftMember) proposeEntries(r *raft.Raft) (ceilingReport, error) {
 		at     time.Time
 		future raft.ApplyFuture
 	}
-	var flight []proposed
+	var inFlight []proposed
 	var took []time.Duration
 	began := time.Now()
-	for time.Since(began) < m.duration || len(flight) > 0 {
-		if time.Since(began) < m.duration && len(flight) < m.entriesInFlight {
-			flight = append(flight, proposed{time.Now(), r.Apply(entry, 0)})
+	for time.Since(began) < m.duration || len(inFlight) > 0 {
+		if time.Since(began) < m.duration && len(inFlight) < m.entriesInFlight {
+			inFlight = append(inFlight, proposed{time.Now(), r.Apply(entry, 0)})
 			continue
 		}
-		if err := flight[0].future.Error(); err != nil {
+		if err := inFlight[0].future.Error(); err != nil {
 			return ceilingReport{}, err
 		}
-		took = append(took, time.Since(flight[0].at))
-		flight = flight[1:]
+		took = append(took, time.Since(inFlight[0].at))
+		inFlight = inFlight[1:]
 	}
 	return ceilingReport{EntriesPerS: float64(len(took)) / time.Since(began).Seconds(), EntryP50Ms: timing.Percentile(took, 50)}, nil
 }

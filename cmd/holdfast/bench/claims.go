@@ -1,7 +1,9 @@
 // Package bench benchmarks a cluster of real processes on this machine.
 //
-// "bench claims" sells one event after another on a cluster that syncs every entry to disk. --contend sets how many
-// buyers compete for each seat. Each successful hold, refused hold and sale counts as one operation.
+// "bench claims" (claims.go) measures throughput. It sells out one event after another, with several buyers competing
+// for each seat. Each successful hold, refused hold and sale counts as one operation. It then measures Raft alone,
+// which gives the upper limit, or "ceiling" (ceiling.go). "bench snapshots" (snapshots.go) measures how snapshots delay
+// holds, and how long restarts take.
 package bench
 
 import (
@@ -285,9 +287,9 @@ func (b *claimsLoad) check(ctx context.Context, o *claimsReport) error {
 				return err
 			}
 			for _, seat := range order.Seats {
-				told := e.owners[seat].Load()
+				confirmedBuyer := e.owners[seat].Load()
 				// A seat is sold twice if it is in two orders, or if its sale was confirmed to a different buyer.
-				if seen[seat] || told != 0 && order.Buyer != benchBuyer(told) {
+				if seen[seat] || confirmedBuyer != 0 && order.Buyer != benchBuyer(confirmedBuyer) {
 					o.DoubleSells++
 				}
 				seen[seat] = true

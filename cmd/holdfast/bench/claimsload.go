@@ -56,13 +56,13 @@ type claimsLoad struct {
 	client *client.Client
 	end    time.Time
 
-	mu             sync.Mutex // guards the fields from `rng` to `failed`
+	mu             sync.Mutex // guards the fields from rng to err
 	rng            *rand.Rand
 	events         []*benchEvent // the last one is on sale
 	seats          []uint32      // seats not yet offered to buyers, in random order
 	contestedSeats []uint32      // the seats that buyers currently compete for
-	handedOut      int           // how many seats in `window` have been given to callers in this round
-	round          int           // how many times all seats of the window have been handed out
+	handedOut      int           // how many of contestedSeats have been given to callers in this round
+	round          int           // how many times all of contestedSeats have been handed out
 	lastBuyer      uint32        // the most recently assigned buyer number
 	err            error         // set if creating the next event, or watching one, failed
 
@@ -110,8 +110,9 @@ func selectSeat(seat uint32) []command.SeatSelection {
 // nextBatch returns the seats that a caller should try to hold next, without duplicates. Each seat is for a new buyer;
 // these buyers are numbered consecutively, starting at the returned number.
 //
-// To create contention, nextBatch takes a group of seats (b.window) and hands it out --contend times in different
-// orders before it moves on. The group is small enough that the competing requests are in flight at the same time.
+// To create contention, nextBatch takes a group of seats (b.contestedSeats) and hands it out once for each competing
+// buyer, each time in a different order. The group is small enough that the competing requests are in flight at the
+// same time.
 func (b *claimsLoad) nextBatch(ctx context.Context, to []uint32) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -30,7 +30,7 @@ func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
 	}
 }
 
-// maybeTrace returns the context for a call. With --monitored, one in a hundred is traced, which is a frontend's default.
+// maybeTrace returns the context for a call. With --monitored, 1% of calls are traced, as in a frontend by default.
 func (b *claimsLoad) maybeTrace(ctx context.Context) context.Context {
 	if !b.monitored || mathrand.IntN(100) != 0 {
 		return ctx
@@ -40,5 +40,5 @@ func (b *claimsLoad) maybeTrace(ctx context.Context) context.Context {
 	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(parent))
 }
 
-// discardSpans is the trace collector.
+// discardSpans is a fake trace collector that ignores what it receives.
 func discardSpans(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }

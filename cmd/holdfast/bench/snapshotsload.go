@@ -143,36 +143,36 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 }
 
 // report fills in the latency figures, separately for holds that did and did not overlap a snapshot.
-func (s *steadyLoad) report(windows []snapshotPeriod, out *SnapshotsReport) {
-	var calm, during, leaders []time.Duration
-	for _, one := range s.samples {
-		took := one.to.Sub(one.from)
-		any, leader := false, false
-		for _, w := range windows {
-			if one.from.Before(w.to) && one.to.After(w.from) {
-				any, leader = true, leader || w.leader
+func (s *steadyLoad) report(periods []snapshotPeriod, out *SnapshotsReport) {
+	var outside, during, duringLeaders []time.Duration
+	for _, hold := range s.samples {
+		took := hold.to.Sub(hold.from)
+		overlaps, leader := false, false
+		for _, w := range periods {
+			if hold.from.Before(w.to) && hold.to.After(w.from) {
+				overlaps, leader = true, leader || w.leader
 			}
 		}
-		if any {
+		if overlaps {
 			during = append(during, took)
 		} else {
-			calm = append(calm, took)
+			outside = append(outside, took)
 		}
 		if leader {
-			leaders = append(leaders, took)
+			duringLeaders = append(duringLeaders, took)
 		}
 	}
-	out.HoldP50Ms, out.HoldP99Ms = timing.Percentile(calm, 50), timing.Percentile(calm, 99)
+	out.HoldP50Ms, out.HoldP99Ms = timing.Percentile(outside, 50), timing.Percentile(outside, 99)
 	out.HoldP50SnapshotMs, out.HoldP99SnapshotMs = timing.Percentile(during, 50), timing.Percentile(during, 99)
-	out.HoldP99LeaderMs = timing.Percentile(leaders, 99)
-	out.HoldMaxMs = max(timing.Percentile(calm, 100), timing.Percentile(during, 100))
+	out.HoldP99LeaderMs = timing.Percentile(duringLeaders, 99)
+	out.HoldMaxMs = max(timing.Percentile(outside, 100), timing.Percentile(during, 100))
 	if out.HoldP99Ms > 0 {
 		out.Ratio = out.HoldP99SnapshotMs / out.HoldP99Ms
 	}
 	out.Claims, out.ClaimsSnapshot, out.Errors, out.firstError = len(s.samples), len(during), s.errors, s.firstError
-	out.Snapshots = len(windows)
-	for _, w := range windows {
-		out.SnapshotMs += milliseconds(w.to.Sub(w.from)) / float64(len(windows))
+	out.Snapshots = len(periods)
+	for _, w := range periods {
+		out.SnapshotMs += milliseconds(w.to.Sub(w.from)) / float64(len(periods))
 		if w.leader {
 			out.SnapshotsLeader++
 		}
@@ -210,29 +210,29 @@ func (w *snapshotWatch) start(ctx context.Context, endpoints []string) (stop fun
 // watchMember polls one node and records when it takes snapshots. A snapshot that starts and ends between two polls is
 // detected by the change in the node's snapshot index.
 func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
-	var at snapshotPeriod
+	var period snapshotPeriod
 	var before *api.ShardStatus
-	last, open := time.Now(), false
+	previousPoll, inPeriod := time.Now(), false
 	for timing.Sleep(ctx, statusInterval) {
-		looked := time.Now()
+		polledAt := time.Now()
 		status, err := w.client.Status(ctx, address)
 		if err != nil {
 			continue
 		}
 		now := shardStatus(status, w.shard)
-		busy := now.GetSnapshotting() || before != nil && now.GetSnapshotIndex() != before.GetSnapshotIndex()
+		snapshotting := now.GetSnapshotting() || before != nil && now.GetSnapshotIndex() != before.GetSnapshotIndex()
 		switch {
-		case busy && !open:
-			at, open = snapshotPeriod{from: last, leader: now.GetRole() == "leader"}, true
-		case !busy && open:
-			open = false
-			w.add(at)
+		case snapshotting && !inPeriod:
+			period, inPeriod = snapshotPeriod{from: previousPoll, leader: now.GetRole() == "leader"}, true
+		case !snapshotting && inPeriod:
+			inPeriod = false
+			w.add(period)
 		}
-		at.to = time.Now() // extend the time window of the snapshot in progress, if any
-		last, before = looked, now
+		period.to = time.Now() // extend the period of the snapshot in progress, if any
+		previousPoll, before = polledAt, now
 	}
-	if open {
-		w.add(at)
+	if inPeriod {
+		w.add(period)
 	}
 }
 

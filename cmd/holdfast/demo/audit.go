@@ -24,11 +24,11 @@ type evidence struct {
 	orders         []client.Order
 	blocked        int // seats that the demo took off sale
 	confirmed      []crowd.Sale
-	unconfirmed    map[holdfast.HoldID]bool
-	holdViolations []string
+	unconfirmed    map[holdfast.HoldID]bool // holds whose buyers left without learning whether they had paid
+	holdViolations []string                 // holds that ended earlier than their buyers were told
 
 	queue            client.Queue
-	drawError        error             // error from verifying the queue's lottery, or nil
+	drawError        error             // error from verifying the queue's draw, or nil
 	queueNumbers     int               // number of distinct queue numbers that buyers received
 	duplicateNumbers int               // queue numbers that two buyers received
 	lostEntries      int               // buyers who were told that their queue entry does not exist
@@ -53,11 +53,11 @@ func (d *demonstration) collectEvidence(ctx context.Context, observed *crowd.Rec
 		return e, err
 	}
 	e.drawError = draw.Verify(record)
-	book, err := c.Payments(ctx, d.event.EventRef)
+	payments, err := c.Payments(ctx, d.event.EventRef)
 	if err != nil {
 		return e, err
 	}
-	e.payments = book.Payments
+	e.payments = payments.Payments
 	e.reconciliation, err = d.shop.Reconcile(ctx, c, d.event.EventRef)
 	return e, err
 }
@@ -113,139 +113,139 @@ type auditCheck struct {
 	Detail string `json:"detail"`
 }
 
-func (v *auditReport) check(name string, ok bool, format string, args ...any) {
-	v.Checks = append(v.Checks, auditCheck{name, ok, fmt.Sprintf(format, args...)})
+func (r *auditReport) check(name string, ok bool, format string, args ...any) {
+	r.Checks = append(r.Checks, auditCheck{name, ok, fmt.Sprintf(format, args...)})
 }
 
 // auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
 func auditSale(e evidence) auditReport {
-	v := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
+	r := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
 	states := [holdfast.SeatStates]int{}
 	for _, s := range e.seats {
 		states[s]++
 	}
-	v.Free, v.Held, v.Paying, v.Sold, v.Blocked =
+	r.Free, r.Held, r.Paying, r.Sold, r.Blocked =
 		states[holdfast.Free], states[holdfast.Held], states[holdfast.Paying], states[holdfast.Sold], states[holdfast.Blocked]
 
-	v.checkOwners(e)
-	v.checkConfirmedSales(e)
-	v.checkSections(e)
-	v.checkSeatMap(e)
-	v.checkQueue(e)
-	v.checkMoney(e)
-	return v
+	r.checkOwners(e)
+	r.checkConfirmedSales(e)
+	r.checkSections(e)
+	r.checkSeatMap(e)
+	r.checkQueue(e)
+	r.checkMoney(e)
+	return r
 }
 
 // checkQueue checks that every queue entry is counted in exactly one state, and that no queue number was issued twice
 // or lost.
-func (v *auditReport) checkQueue(e evidence) {
+func (r *auditReport) checkQueue(e evidence) {
 	sum := 0
 	for _, n := range e.queue.Counts {
 		sum += int(n)
 	}
-	v.Joined, v.QueueEntriesLost, v.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
+	r.Joined, r.QueueEntriesLost, r.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
 	// Count the visitors who were admitted at some point. The count may be too high, because EntryLeft also includes
 	// visitors who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
-		v.Admitted += int(e.queue.Counts[s])
+		r.Admitted += int(e.queue.Counts[s])
 	}
-	v.check("every queue entry has exactly one outcome", sum == v.Joined, "%d entries, %d outcomes", v.Joined, sum)
-	v.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= v.Joined, "buyers received %d of %d numbers, %d of them twice", e.queueNumbers, v.Joined, e.duplicateNumbers)
-	v.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist", e.lostEntries)
+	r.check("every queue entry has exactly one outcome", sum == r.Joined, "%d entries, %d outcomes", r.Joined, sum)
+	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined, "buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
+	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist", e.lostEntries)
 	why := "recomputed from its public record; entries in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
 	if e.drawError != nil {
 		why = e.drawError.Error()
 	}
-	v.check("the draw can be verified", v.DrawVerified, "%s", why)
+	r.check("the draw can be verified", r.DrawVerified, "%s", why)
 }
 
 // checkMoney compares what the provider charged with the total of the orders.
-func (v *auditReport) checkMoney(e evidence) {
+func (r *auditReport) checkMoney(e evidence) {
 	for _, o := range e.orders {
-		v.SoldMinor += o.Amount.AmountMinor - o.RefundedMinor - o.OwedMinor
+		r.SoldMinor += o.Amount.AmountMinor - o.RefundedMinor - o.OwedMinor
 	}
 	for _, p := range e.payments {
 		switch {
 		case p.State == holdfast.PaymentVoided || p.State == holdfast.PaymentFailed:
-			v.Voided++
+			r.Voided++
 		case p.UnmatchedPayment && p.Ordered:
-			v.OrdersPaidLate++
+			r.OrdersPaidLate++
 		}
 		if p.RefundedMinor > 0 {
-			v.Refunded++
+			r.Refunded++
 		}
 	}
-	v.CapturedMinor, v.PaymentDifferences = e.reconciliation.CapturedMinor-e.reconciliation.RefundedMinor, len(e.reconciliation.Differences)
+	r.CapturedMinor, r.PaymentDifferences = e.reconciliation.CapturedMinor-e.reconciliation.RefundedMinor, len(e.reconciliation.Differences)
 	currency, example := e.event.Spec.Currency, ""
-	if v.PaymentDifferences > 0 {
+	if r.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
-	v.check("money taken equals the value of seats sold", v.CapturedMinor == v.SoldMinor, "the provider took %s, the orders total %s",
-		console.Minor(v.CapturedMinor, currency), console.Minor(v.SoldMinor, currency))
-	v.check("payments match the provider's records", v.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
-		v.PaymentDifferences, e.reconciliation.PaymentsInShard, e.reconciliation.PaymentsInProgress, v.Voided, example)
+	r.check("money taken equals the value of seats sold", r.CapturedMinor == r.SoldMinor, "the provider took %s, the orders total %s",
+		console.Minor(r.CapturedMinor, currency), console.Minor(r.SoldMinor, currency))
+	r.check("payments match the provider's records", r.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0, "%d of %d payments differ, %d are in progress; %d were cancelled%s",
+		r.PaymentDifferences, e.reconciliation.PaymentsInShard, e.reconciliation.PaymentsInProgress, r.Voided, example)
 }
 
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
 // received.
-func (v *auditReport) checkOwners(e evidence) {
-	twice, owner := map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]holdfast.BuyerID{}
+func (r *auditReport) checkOwners(e evidence) {
+	soldTwice, owner := map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]holdfast.BuyerID{}
 	claim := func(seat holdfast.SeatIndex, buyer holdfast.BuyerID) {
 		if other, taken := owner[seat]; taken && other != buyer {
-			twice[seat] = true
+			soldTwice[seat] = true
 		}
 		owner[seat] = buyer
 	}
-	for _, t := range e.confirmed {
-		for _, s := range t.Seats {
-			claim(s, t.Buyer)
+	for _, sale := range e.confirmed {
+		for _, s := range sale.Seats {
+			claim(s, sale.Buyer)
 		}
 	}
 	inOrders := map[holdfast.SeatIndex]bool{}
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
 			if inOrders[s] {
-				twice[s] = true
+				soldTwice[s] = true
 			}
 			inOrders[s] = true
 			claim(s, o.Buyer)
 		}
 	}
-	v.DoubleSells = len(twice)
-	v.check("no seat was sold twice", v.DoubleSells == 0, "%d of %d seats have two buyers", v.DoubleSells, len(owner))
+	r.DoubleSells = len(soldTwice)
+	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d seats have two buyers", r.DoubleSells, len(owner))
 }
 
 // checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
 // order belongs to a known buyer.
-func (v *auditReport) checkConfirmedSales(e evidence) {
+func (r *auditReport) checkConfirmedSales(e evidence) {
 	orders := make(map[holdfast.OrderID]client.Order, len(e.orders))
 	for _, o := range e.orders {
 		orders[o.ID] = o
 	}
-	known, lost := map[holdfast.OrderID]bool{}, 0
+	confirmed, lost := map[holdfast.OrderID]bool{}, 0
 	var toldMinor, ordersMinor int64
-	for _, t := range e.confirmed {
-		known[t.Order] = true
-		toldMinor += t.Amount.AmountMinor
-		o, ok := orders[t.Order]
-		if !ok || o.Buyer != t.Buyer || o.Amount != t.Amount || !sameSeats(o.Seats, t.Seats) {
+	for _, sale := range e.confirmed {
+		confirmed[sale.Order] = true
+		toldMinor += sale.Amount.AmountMinor
+		o, ok := orders[sale.Order]
+		if !ok || o.Buyer != sale.Buyer || o.Amount != sale.Amount || !sameSeats(o.Seats, sale.Seats) {
 			lost++
 		}
 	}
 	for _, o := range e.orders {
 		switch {
-		case known[o.ID]:
+		case confirmed[o.ID]:
 			ordersMinor += o.Amount.AmountMinor
 		case !e.unconfirmed[o.ID.Hold()]:
-			v.UnexplainedOrders++
+			r.UnexplainedOrders++
 		}
 	}
-	v.LostAcknowledged = lost + len(e.holdViolations)
-	v.check("every confirmed sale exists", lost == 0, "%d of %d sales that buyers were told of are missing or different", lost, len(e.confirmed))
-	v.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s", len(e.holdViolations), firstExample(e.holdViolations))
-	v.check("every order belongs to a known buyer", v.UnexplainedOrders == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", v.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
+	r.LostAcknowledged = lost + len(e.holdViolations)
+	r.check("every confirmed sale exists", lost == 0, "%d of %d sales that buyers were told of are missing or different", lost, len(e.confirmed))
+	r.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s", len(e.holdViolations), firstExample(e.holdViolations))
+	r.check("every order belongs to a known buyer", r.UnexplainedOrders == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
-	v.check("order totals match what buyers were told", toldMinor == ordersMinor, "buyers were told %s, their orders total %s",
+	r.check("order totals match what buyers were told", toldMinor == ordersMinor, "buyers were told %s, their orders total %s",
 		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))
 }
 
@@ -261,15 +261,15 @@ func sameSeats(a, b []holdfast.SeatIndex) bool {
 }
 
 // checkSections compares the sales of each section with its capacity and with the cluster's counters.
-func (v *auditReport) checkSections(e evidence) {
+func (r *auditReport) checkSections(e evidence) {
 	sold := make([]int, len(e.event.Spec.Sections))
-	astray := 0
+	outsideLayout := 0
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
 			if p, ok := e.event.Layout.SeatLocation(s); ok {
 				sold[p.Section]++
 			} else {
-				astray++
+				outsideLayout++
 			}
 		}
 	}
@@ -280,18 +280,18 @@ func (v *auditReport) checkSections(e evidence) {
 		for _, row := range sec.Rows {
 			units += int(row.Seats)
 		}
-		v.Oversold += max(n-units, 0)
+		r.Oversold += max(n-units, 0)
 		if c := console.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units {
 			wrong++
 		}
 	}
-	v.Oversold += astray
-	v.check("no section is oversold", v.Oversold == 0, "%d seats sold beyond the capacity", v.Oversold)
-	v.check("the section counters are correct", wrong == 0, "%d of %d sections have wrong counters", wrong, len(sold))
+	r.Oversold += outsideLayout
+	r.check("no section is oversold", r.Oversold == 0, "%d seats sold beyond the capacity", r.Oversold)
+	r.check("the section counters are correct", wrong == 0, "%d of %d sections have wrong counters", wrong, len(sold))
 }
 
 // checkSeatMap compares the state of every seat with the orders and the counters.
-func (v *auditReport) checkSeatMap(e evidence) {
+func (r *auditReport) checkSeatMap(e evidence) {
 	differ, sold := 0, 0
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
@@ -300,11 +300,11 @@ func (v *auditReport) checkSeatMap(e evidence) {
 			}
 		}
 	}
-	v.check("the seat map matches the orders", differ == 0 && v.Sold == sold, "%d seats sold on the map, %d in orders, %d differ", v.Sold, sold, differ)
-	sum := v.Free + v.Held + v.Paying + v.Sold + v.Blocked
+	r.check("the seat map matches the orders", differ == 0 && r.Sold == sold, "%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
+	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
 	total := console.CountsOf(e.event.Total)
-	adds := sum == v.Capacity && total == console.Counts{Capacity: v.Capacity, Free: v.Free, Held: v.Held, Paying: v.Paying, Sold: v.Sold, Blocked: v.Blocked}
-	v.check("seats by state add up to the capacity", adds, "free %d + held %d + paying %d + sold %d + blocked %d = %d of %d", v.Free, v.Held, v.Paying, v.Sold, v.Blocked, sum, v.Capacity)
-	v.check("abandoned seats are back on sale", v.Held+v.Paying == 0, "%d seats held and %d in payment after all buyers have left", v.Held, v.Paying)
-	v.check("blocked seats stayed blocked", v.Blocked == e.blocked, "%d blocked, %d were taken off sale", v.Blocked, e.blocked)
+	addsUp := sum == r.Capacity && total == console.Counts{Capacity: r.Capacity, Free: r.Free, Held: r.Held, Paying: r.Paying, Sold: r.Sold, Blocked: r.Blocked}
+	r.check("seats by state add up to the capacity", addsUp, "free %d + held %d + paying %d + sold %d + blocked %d = %d of %d", r.Free, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
+	r.check("abandoned seats are back on sale", r.Held+r.Paying == 0, "%d seats held and %d in payment after all buyers have left", r.Held, r.Paying)
+	r.check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale", r.Blocked, e.blocked)
 }

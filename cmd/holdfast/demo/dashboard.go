@@ -18,6 +18,7 @@ func (d *demonstration) openDashboard(ctx context.Context) error {
 	if err := d.client.PutUser(ctx, owner); err != nil {
 		return err
 	}
+	// The file "fleet" holds the secret that the frontends share.
 	secrets, err := frontend.ReadSecrets(filepath.Join(d.dir, "shop", "fleet"), nil)
 	if err != nil {
 		return err

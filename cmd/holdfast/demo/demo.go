@@ -34,7 +34,7 @@ const (
 	demoCeiling   = 4000             // limit on concurrent sessions; raised for more than 5000 buyers
 	demoRate      = 200              // buyers admitted per second; raised for more than 6000 buyers
 
-	// prequeueDefault is how long the queue is open before the lottery orders the waiting buyers.
+	// prequeueDefault is how long the queue is open before the draw, which puts the waiting buyers in random order.
 	prequeueDefault = 2 * time.Second
 
 	// restartDelay is how long a killed process stays down, to show that the sale continues without it.
@@ -116,8 +116,8 @@ that you kill are restarted.`,
 type faultReport struct {
 	Kind        string `json:"kind"`
 	Member      string `json:"member"`
-	AtMs        int64  `json:"at_ms"` // time of the fault, counted from the opening of the sale
-	WriteGapMs  int64  `json:"write_gap_ms"`
+	AtMs        int64  `json:"at_ms"`        // time of the fault, counted from the opening of the sale
+	WriteGapMs  int64  `json:"write_gap_ms"` // how long no write was acknowledged
 	RestartedMs int64  `json:"restarted_at_ms,omitempty"`
 	at          time.Time
 }

@@ -26,6 +26,7 @@ import (
 // This file measures the CPU and memory use of nodes and frontends for "bench minute". It needs no special support from
 // those processes, so it also works with older builds of holdfast.
 
+// measurements holds the readings that one run takes.
 type measurements struct {
 	start, atDraw, atOpening, end meters
 	atMostlySold                  meters // readings taken when 90% of the seats were sold
@@ -40,11 +41,12 @@ type measurements struct {
 type meters struct {
 	nodes, frontends time.Duration // CPU time
 	generator        time.Duration // CPU time of this process, which simulates buyers, CDN and payment provider
-	joined           int
-	requests, cdn    int64
+	joined           int           // visitors who have joined the queue
+	requests, cdn    int64         // requests answered by the frontends, and by the CDN
 	provider         sandbox.Counts
 }
 
+// serverCPU returns the CPU time of the nodes and frontends, without that of the load generator.
 func (m meters) serverCPU() time.Duration { return m.nodes + m.frontends }
 
 func (d *demonstration) readMeters() meters {
@@ -168,7 +170,7 @@ type basicCosts struct {
 }
 
 func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, err error) {
-	each := func(cpu func(meters) time.Duration, do func() error) float64 {
+	cpuPerCall := func(cpu func(meters) time.Duration, do func() error) float64 {
 		const times = 200
 		before := cpu(d.readMeters())
 		for i := 0; i < times && err == nil; i++ {
@@ -177,7 +179,7 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 		return per(ms(cpu(d.readMeters())-before), times)
 	}
 	read := func(options ...client.ReadOption) float64 {
-		return each(func(m meters) time.Duration { return m.nodes }, func() error {
+		return cpuPerCall(func(m meters) time.Duration { return m.nodes }, func() error {
 			_, err := d.client.Queue(ctx, d.event.EventRef, options...)
 			return err
 		})
@@ -185,21 +187,22 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 	idle, began := d.readMeters().serverCPU(), time.Now()
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
+	// A linearizable read on an idle shard commits one empty log entry, so it gives the cost of an entry.
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
-	b.RequestMs = each(func(m meters) time.Duration { return m.frontends }, func() error {
+	b.RequestMs = cpuPerCall(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")
 		return err
 	})
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	b.SignatureMs = each(func(m meters) time.Duration { return m.generator }, func() error {
+	b.SignatureMs = cpuPerCall(func(m meters) time.Duration { return m.generator }, func() error {
 		ed25519.Sign(key, make([]byte, 256))
 		return nil
 	})
 	// Load each page once now, so that the memory for its template is not counted as a cost per visitor.
 	for _, address := range d.shop.Addresses {
-		for _, below := range []string{"", "/queue"} {
+		for _, suffix := range []string{"", "/queue"} {
 			if err == nil {
-				_, err = localcluster.Download(ctx, address+"/e/"+d.spec.Name+below)
+				_, err = localcluster.Download(ctx, address+"/e/"+d.spec.Name+suffix)
 			}
 		}
 	}

@@ -148,9 +148,9 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats); err != nil {
 		return nil, err
 	}
-	// CallMs is how long a visitor has to respond when their turn comes. Before the lottery, each visitor polls four
-	// times in that period. A longer run has more visitors, so raise CallMs to limit the polling load, as "holdfast
-	// event capacity" recommends.
+	// CallMs is how long a visitor has to respond when their turn comes. Before the draw, each visitor polls four times
+	// in that period. A longer run has more visitors, so raise CallMs to limit the polling load, as "holdfast event
+	// capacity" recommends.
 	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
 	cleanUp, err := d.createDir()
 	if err != nil {
@@ -189,8 +189,8 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	return r, nil
 }
 
-// measureSale runs the sale and records resource usage in m: at the start, at the queue's lottery, and when all
-// payments are settled.
+// measureSale runs the sale and records resource usage in m: at the start, at the draw, and when all payments are
+// settled.
 func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *minuteFlags) (err error) {
 	if m.memoryAtStart, err = d.readMemory(ctx); err != nil {
 		return err

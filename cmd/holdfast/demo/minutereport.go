@@ -57,7 +57,7 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 	return math.Round(float64(sum)/float64(count)*1e4) / 1e4
 }
 
-// setCosts computes the resource usage per waiting visitor and per order. Before the lottery no one can buy, so that
+// setCosts computes the resource usage per waiting visitor and per order. Before the draw no one can buy, so that
 // period gives the cost of a waiting visitor. Visitors who join later are assumed to cost the same, and all remaining
 // usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {

@@ -62,16 +62,16 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 	})
 	d.crowd.Arrive(ctx, d.earlyBuyers(), d.prequeue)
 	try(open)
-	var beside sync.WaitGroup
-	beside.Go(func() { try(faults) })
+	var faultsDone sync.WaitGroup
+	faultsDone.Go(func() { try(faults) })
 	d.crowd.Arrive(ctx, d.buyers-d.earlyBuyers(), d.arrivalWindow)
 	d.crowd.Wait(ctx)
-	beside.Wait()
+	faultsDone.Wait()
 	d.report.SaleMs = time.Since(d.saleOpenedAt).Milliseconds()
 	return context.Cause(ctx)
 }
 
-// openSale runs the lottery that orders the queue, and then opens the sale.
+// openSale makes the draw, which puts the queue in random order, and then opens the sale.
 func (d *demonstration) openSale(ctx context.Context) error {
 	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
 		return err

@@ -50,19 +50,19 @@ func plainScreen(a *console.Console) *screen {
 // newScreen creates the progress display. On a terminal it also reads the keyboard, and calls quit when q or Ctrl-C is
 // pressed. Call the release method to restore the terminal.
 func newScreen(a *console.Console, quit func()) *screen {
-	v := plainScreen(a)
+	s := plainScreen(a)
 	screen, ok := a.Err.(*os.File)
 	if !ok || !term.IsTerminal(int(screen.Fd())) || !term.IsTerminal(int(os.Stdin.Fd())) {
-		return v
+		return s
 	}
 	before, err := term.MakeRaw(int(os.Stdin.Fd()))
 	if err != nil {
-		return v // the full-screen view needs raw mode, so fall back to plain lines
+		return s // the full-screen view needs raw mode, so fall back to plain lines
 	}
 	out, errs := a.Out, a.Err
 	a.Out, a.Err = crlfWriter{out}, crlfWriter{errs}
-	v.terminal, v.out = true, a.Err
-	v.restore = func() {
+	s.terminal, s.out = true, a.Err
+	s.restore = func() {
 		a.Out, a.Err = out, errs
 		_ = term.Restore(int(os.Stdin.Fd()), before) // nothing can be done about a terminal that cannot be reset
 	}
@@ -80,7 +80,7 @@ func newScreen(a *console.Console, quit func()) *screen {
 			}
 		}
 	}()
-	return v
+	return s
 }
 
 // ctrlC is the byte that a terminal in raw mode sends instead of SIGINT.
@@ -95,26 +95,26 @@ func (c crlfWriter) Write(b []byte) (int, error) {
 }
 
 // log shows a message, prefixed with the time since the demo started.
-func (v *screen) log(format string, args ...any) {
-	line := fmt.Sprintf("%6.1fs  %s", time.Since(v.began).Seconds(), fmt.Sprintf(format, args...))
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.messages = append(v.messages, line); len(v.messages) > messagesMax {
-		v.messages = v.messages[1:]
+func (s *screen) log(format string, args ...any) {
+	line := fmt.Sprintf("%6.1fs  %s", time.Since(s.began).Seconds(), fmt.Sprintf(format, args...))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.messages = append(s.messages, line); len(s.messages) > messagesMax {
+		s.messages = s.messages[1:]
 	}
-	if !v.hasFrame || v.closed {
-		fmt.Fprintln(v.out, line)
+	if !s.hasFrame || s.closed {
+		fmt.Fprintln(s.out, line)
 	}
 }
 
 // watch updates the screen until close is called.
-func (v *screen) watch(ctx context.Context, d *demonstration) {
-	ctx, v.stop = context.WithCancel(ctx)
+func (s *screen) watch(ctx context.Context, d *demonstration) {
+	ctx, s.stop = context.WithCancel(ctx)
 	every := progressInterval
-	if v.terminal {
+	if s.terminal {
 		every = frameInterval
 	}
-	v.wg.Go(func() {
+	s.wg.Go(func() {
 		before, latest := int64(0), holdfast.Revision(0)
 		for timing.Sleep(ctx, every) {
 			acked := d.crowd.Live.Answers.Load()
@@ -126,11 +126,11 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 				continue
 			}
 			latest = e.Revision
-			if v.terminal {
-				v.render(ctx, d, e, rate)
+			if s.terminal {
+				s.render(ctx, d, e, rate)
 			} else {
 				live := &d.crowd.Live
-				v.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
+				s.log("sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free,
 					d.spec.Units(), live.InQueue.Load(), live.Shopping.Load(), d.paid(), rate)
 			}
 		}
@@ -138,14 +138,14 @@ func (v *screen) watch(ctx context.Context, d *demonstration) {
 }
 
 // render prints one frame.
-func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, rate float64) {
+func (s *screen) render(ctx context.Context, d *demonstration, e client.Event, rate float64) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(v.began).Seconds())
+	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(s.began).Seconds())
 	live := &d.crowd.Live
 	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n", live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
 	fmt.Fprintf(&b, "responses %6d  %6.0f/s\n", live.Answers.Load(), rate)
-	if l := e.Queue; l != nil {
-		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n", l.Joined, l.CalledUpTo, l.Called, l.State, l.LimitedBy)
+	if queue := e.Queue; queue != nil {
+		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n", queue.Joined, queue.CalledUpTo, queue.Called, queue.State, queue.LimitedBy)
 	}
 	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n", live.Orders.Load(), d.paid(), soldValue(e))
 	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n", e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.spec.Units())
@@ -158,22 +158,22 @@ func (v *screen) render(ctx context.Context, d *demonstration, e client.Event, r
 		fmt.Fprintln(&b, m)
 	}
 	b.WriteString("\n")
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if v.closed || ctx.Err() != nil {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed || ctx.Err() != nil {
 		return
 	}
-	for _, line := range v.messages {
+	for _, line := range s.messages {
 		fmt.Fprintln(&b, line)
 	}
 	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboardLink)
-	const clear, home, clearQueue, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
-	frame := home + strings.ReplaceAll(b.String(), "\n", clearQueue) + clearBelow
-	if !v.hasFrame {
+	const clear, home, clearLine, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
+	frame := home + strings.ReplaceAll(b.String(), "\n", clearLine) + clearBelow
+	if !s.hasFrame {
 		frame = clear + frame
 	}
-	v.hasFrame = true
-	fmt.Fprint(v.out, frame)
+	s.hasFrame = true
+	fmt.Fprint(s.out, frame)
 }
 
 // paid returns the formatted total of all purchases that were confirmed to buyers.
@@ -221,16 +221,16 @@ func memberLines(ctx context.Context, d *demonstration) (lines []string) {
 }
 
 // close stops the updates. Later messages are printed below the last frame.
-func (v *screen) close() {
-	v.stop()
-	v.wg.Wait()
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.closed = true
+func (s *screen) close() {
+	s.stop()
+	s.wg.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
 }
 
 // release stops the updates and resets the terminal.
-func (v *screen) release() {
-	v.close()
-	v.restore()
+func (s *screen) release() {
+	s.close()
+	s.restore()
 }

@@ -15,14 +15,13 @@ import (
 )
 
 // The default size of a demo is scaled to the machine's current capacity, so that the event sells out within half a
-// minute. The nodes, the frontends and the buyers share its cores, and other programs may be busy, too.
+// minute. The speed is measured at each start, because other programs may be using the same cores.
 
 const (
 	// measureTime is the duration of the speed test in measureMachine.
 	measureTime = 300 * time.Millisecond
-	// requestsPerSeat sets the size of the demo: it gets one seat for every 20 small HTTP requests per second that the
-	// machine can serve. Selling a seat costs as much CPU as about 200 such requests, so the sale then takes 20 seconds
-	// at half of the machine's capacity.
+	// requestsPerSeat sizes the demo: seats = small HTTP requests per second that this machine can serve / 20. Selling
+	// a seat costs as much CPU as 200 such requests, so the sale takes 10 s at full load, or 20 s at half load.
 	requestsPerSeat = 20
 	seatsMin        = 300
 

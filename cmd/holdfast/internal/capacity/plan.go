@@ -20,9 +20,9 @@ type Costs struct {
 	// VisitorMs is the CPU time per visitor. The plan assumes that all of it is spent on the frontends.
 	VisitorMs   float64 `json:"product_cpu_ms_per_buyer"`
 	OrderMs     float64 `json:"product_cpu_ms_per_order"`
-	NodeOrderMs float64 `json:"node_cpu_ms_per_order"` // the part of Order that the three nodes use together
+	NodeOrderMs float64 `json:"node_cpu_ms_per_order"` // the three nodes' part of OrderMs
 	Bare        struct {
-		Request float64 `json:"http_request_cpu_ms"`
+		Request float64 `json:"http_request_cpu_ms"` // one HTTP request that does no work
 	} `json:"bare"`
 }
 
@@ -51,13 +51,13 @@ type Plan struct {
 	Cores     int `json:"cores"`
 
 	PollBudget int `json:"polls_per_second"` // status polls per second allowed for all queues together
-	InFlight   int `json:"in_flight"`
+	InFlight   int `json:"in_flight"`        // limit on concurrent requests per frontend
 	// Ceiling is the number of visitors per event who may shop at the same time.
 	Ceiling         int `json:"ceiling"`
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
-	ProviderLimit           int   `json:"provider_limit"`
-	PaymentWrites           int   `json:"payments_writes"`
+	ProviderLimit           int   `json:"provider_limit"`  // the rate limit to ask the provider for, per second
+	PaymentWrites           int   `json:"payments_writes"` // write requests to the provider per second
 	SaleWithCurrentLimitsMs int64 `json:"sale_with_current_limits_ms"`
 
 	Warnings []string `json:"warnings"`
@@ -92,13 +92,14 @@ func New(s Sale, c Costs) Plan {
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
 	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()), queue.PollBudgetDefault)
-	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax) // the back gets half of the budget
-	shared := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
+	// Visitors far back in the queues use half of the budget. Those near the front of each queue add their own polls.
+	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax)
+	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
 	if s.CDN {
-		p.CDNRequestsPerS = ceil(shared)
+		p.CDNRequestsPerS = ceil(cacheablePerS)
 	} else {
-		frontendMs += shared * c.Bare.Request
+		frontendMs += cacheablePerS * c.Bare.Request
 	}
 	machineMs := float64(s.Cores) * 1000 * cpuShare
 	p.Frontends = ceil(frontendMs/machineMs) + 1 // add a spare, so that one frontend may fail
@@ -132,16 +133,16 @@ func (p *Plan) planJoins(s *Sale) {
 func (p *Plan) planAdmission(s *Sale, orders float64) {
 	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
 	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
-	calls := p.OrdersPerS / orderShare / float64(s.Dates)
-	p.Ceiling = ceil(calls * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
+	admitsPerS := p.OrdersPerS / orderShare / float64(s.Dates)
+	p.Ceiling = ceil(admitsPerS * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
 	speed := math.Inf(1)
 	for _, limit := range []struct {
 		name       string
 		have, need float64
 	}{
 		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
-		{"queue.ceiling", float64(s.Queue.CeilingMax), calls * s.ShoppingTime.Seconds()},
-		{"queue.rate", float64(s.Queue.RateMax), calls},
+		{"queue.ceiling", float64(s.Queue.CeilingMax), admitsPerS * s.ShoppingTime.Seconds()},
+		{"queue.rate", float64(s.Queue.RateMax), admitsPerS},
 	} {
 		if limit.have == 0 { // 0 means unlimited
 			continue

@@ -19,8 +19,8 @@ import (
 // MasterKeysEnv is the environment variable with the default of --master-keys-file.
 const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
 
-// ReadLine reads a line of standard input, such as an email address, which as an argument would show in the process
-// list.
+// ReadLine reads one line of input. Commands read personal data, such as an email address, this way, because arguments
+// are visible in the process list.
 func ReadLine(in io.Reader) (string, error) {
 	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -61,12 +61,12 @@ func ParseBuyer(text string) (id holdfast.BuyerID) {
 	return id
 }
 
-// FindName returns the index of name among the n names at(0) to at(n-1). If it is not there, the error suggests a
-// similar name.
-func FindName(cmd *cobra.Command, noun, name string, n int, at func(int) string) (int, error) {
+// FindName returns the index of name in a list of n names, of which nameAt(i) returns the i-th. If name is missing, the
+// error suggests a similar one. noun says what kind of name it is, such as "tier".
+func FindName(cmd *cobra.Command, noun, name string, n int, nameAt func(int) string) (int, error) {
 	names := make([]string, n)
 	for i := range names {
-		if names[i] = at(i); names[i] == name {
+		if names[i] = nameAt(i); names[i] == name {
 			return i, nil
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/login"
 )
 
-// SessionFileEnv is the environment variable with the path of the session file. Without it, the file is in the
-// configuration folder of the operating system's user.
+// SessionFileEnv is the environment variable with the path of the session file. By default, the file is in
+// os.UserConfigDir.
 const SessionFileEnv = "HOLDFAST_SESSION_FILE"
 
 // SavedSession is the content of the session file.
@@ -61,7 +61,7 @@ func (a *App) SessionOptions() (endpoints []string, options []client.Option, err
 	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
 }
 
-// Session returns the session saved by "holdfast login". It returns nil if there is none, or if a.Direct is set.
+// Session returns the session saved by "holdfast login". It returns nil if there is none, or with a.ConnectDirectly.
 func (a *App) Session() (*SavedSession, error) {
 	path, err := SessionFile()
 	if a.ConnectDirectly || err != nil { // an error means that there is no home folder, and so no saved session

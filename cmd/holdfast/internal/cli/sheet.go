@@ -17,6 +17,7 @@ func (a *App) IsTerminal() bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
+// CheckBinaryOutput returns a usage error if XLSX would be written to a terminal.
 func (a *App) CheckBinaryOutput(cmd *cobra.Command) error {
 	if a.IsTerminal() && a.Format == sheet.XLSX {
 		return console.Usage(cmd, "xlsx is not text: add > FILE.xlsx")

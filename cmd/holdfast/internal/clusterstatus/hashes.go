@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
+// Hashes is the output of "cluster verify": the state hash of every replica.
 type Hashes struct {
 	Equal  bool          `json:"equal"`
 	Shards []shardHashes `json:"shards"`

@@ -150,6 +150,7 @@ func advice(s Status) (steps []string) {
 // nameOf extracts the name from a member id of the form NAME-RANDOM.
 func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-'))] }
 
+// ToError returns nil if the cluster is healthy. Otherwise its error determines the exit code.
 func (o Health) ToError() error {
 	switch {
 	case !o.Serving:

@@ -110,6 +110,7 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 
 var errNoAddress = &holdfast.Error{Kind: holdfast.Unavailable, Message: "its client address is not known"}
 
+// Status is the output of "cluster status": the answers of all nodes, combined.
 type Status struct {
 	Cluster string         `json:"cluster"`
 	Members []memberOutput `json:"members"`
@@ -166,6 +167,7 @@ type replicaOutput struct {
 	Halted        string `json:"halted,omitempty"`
 }
 
+// New combines the answers that Survey collected.
 func New(members []memberStatus) Status {
 	out := Status{Members: []memberOutput{}, Shards: []shardOutput{}}
 	median := medianWall(members)

@@ -14,6 +14,7 @@ type UsageError struct {
 
 func (e *UsageError) Error() string { return e.Message }
 
+// Usage returns a UsageError with a formatted message.
 func Usage(cmd *cobra.Command, format string, args ...any) error {
 	return &UsageError{Command: cmd.CommandPath(), Message: fmt.Sprintf(format, args...)}
 }

@@ -105,25 +105,25 @@ func (b *buyer) loadFiles(ctx context.Context, kind string, page *resource, name
 }
 
 // open loads one of the event's personalized pages, bypassing the CDN, and then loads its scripts.
-func (b *buyer) open(ctx context.Context, below string) error {
-	page, err := b.fetch(ctx, b.pagePath(below))
+func (b *buyer) open(ctx context.Context, suffix string) error {
+	page, err := b.fetch(ctx, b.pagePath(suffix))
 	if err == nil {
-		b.loadFiles(ctx, below, page, scripts)
+		b.loadFiles(ctx, suffix, page, scripts)
 	}
 	return err
 }
 
-func (w *Crowd) pagePath(below string) string { return "/e/" + w.cfg.Event.Spec.Name + below }
-func (w *Crowd) apiPath(below string) string {
-	return "/api/v1/events/" + w.cfg.Event.Spec.Name + below
+func (crowd *Crowd) pagePath(suffix string) string { return "/e/" + crowd.cfg.Event.Spec.Name + suffix }
+func (crowd *Crowd) apiPath(suffix string) string {
+	return "/api/v1/events/" + crowd.cfg.Event.Spec.Name + suffix
 }
 
 // openSeatMap loads the page with the seat map, and follows its changes until stop is called.
 func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	err = b.open(ctx, "/seats")
-	for _, below := range []string{"/map", "/seats"} {
+	for _, suffix := range []string{"/map", "/seats"} {
 		if err == nil {
-			_, err = b.load(ctx, b.apiPath(below))
+			_, err = b.load(ctx, b.apiPath(suffix))
 		}
 	}
 	if err != nil {

@@ -35,11 +35,11 @@ const (
 	impatientWaitMin      = 3 * time.Second // minimum time before an impatient buyer leaves
 	impatientWaitMax      = 8 * time.Second
 	firstPollDelay        = time.Second
-	// With Config.Eager, a buyer polls every eagerPoll once fewer than eagerAhead people are ahead in the queue.
+	// With Config.EagerPolling, a buyer polls every eagerPoll once fewer than eagerAhead visitors are ahead.
 	eagerAhead     = 10
 	eagerPoll      = 200 * time.Millisecond
 	reconnectDelay = 4 * time.Second           // pause after a poll has failed
-	patience       = 30 * time.Second          // see visitor.Config.Patience
+	patience       = 30 * time.Second          // how long a buyer retries a request: see visitor.Config.Patience
 	queueTimeout   = 2 * queue.PollIntervalMax // buyers give up if the queue does not move for this long
 )
 
@@ -62,28 +62,28 @@ type buyer struct {
 }
 
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
-func (w *Crowd) newBuyer(state waiter, cookies string) *buyer {
-	b, n := &buyer{Crowd: w, waiter: state}, state.buyerNumber
+func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
+	b, n := &buyer{Crowd: crowd, waiter: state}, state.buyerNumber
 	b.rng = rand.New(&b.random)
-	b.Visitor = visitor.New(visitor.Config{Frontends: w.frontends[n%len(w.frontends)], Event: w.cfg.Event.Spec.Name,
-		HTTP: w.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: w.recordRetry,
+	b.Visitor = visitor.New(visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
+		HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
 		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()})
 	return b
 }
 
 // end records the outcome of the visit.
-func (b *buyer) end(how outcome) {
-	b.updateRecord(func(r *Record) { r.outcomes[how]++ })
+func (b *buyer) end(result outcome) {
+	b.updateRecord(func(r *Record) { r.outcomes[result]++ })
 	b.visits.Done()
 }
 
 // recordRetry counts a request that is repeated.
-func (w *Crowd) recordRetry(err error) {
+func (crowd *Crowd) recordRetry(err error) {
 	code := "unreachable"
 	if p, ok := errors.AsType[*visitor.APIError](err); ok {
 		code = p.Code
 	}
-	w.updateRecord(func(r *Record) { r.Retried[code]++ })
+	crowd.updateRecord(func(r *Record) { r.Retried[code]++ })
 }
 
 func (b *buyer) chance(share int) bool { return b.rng.IntN(100) < share }
@@ -92,7 +92,7 @@ func (b *buyer) between(shortest, longest time.Duration) time.Duration {
 	return shortest + time.Duration(b.rng.Int64N(int64(longest-shortest)+1))
 }
 
-// think simulates the buyer's pause before a click. It saves the planned end of the pause, so that any oversleeping is
+// think simulates the buyer's pause before a click. It saves the planned end of the pause, so that a late wake-up is
 // included in the next request's latency.
 func (b *buyer) think(ctx context.Context) {
 	b.plannedClick = time.Now().Add(b.between(0, thinkMax))
@@ -115,9 +115,9 @@ func (b *buyer) shop(ctx context.Context) outcome {
 		return b.outcomeOfError(err, gaveUp)
 	}
 	b.think(ctx)
-	hold, how := b.findSeats(ctx)
-	if closeMap(); how != ongoing {
-		return how
+	hold, result := b.findSeats(ctx)
+	if closeMap(); result != ongoing {
+		return result
 	}
 	if err := b.open(ctx, "/checkout"); err != nil {
 		return b.outcomeOfError(err, abandonedHold)
@@ -132,11 +132,11 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	return b.pay(ctx, hold)
 }
 
-// outcomeOfError decides how a visit ends after a failed request. It returns the argument `refused` if a frontend
-// responded with an error, and the outcome `unanswered` if there was no response.
-func (b *buyer) outcomeOfError(err error, refused outcome) outcome {
+// outcomeOfError decides how a visit ends after a failed request. It returns ifRefused if a frontend responded with an
+// error, and `unanswered` if there was no response.
+func (b *buyer) outcomeOfError(err error, ifRefused outcome) outcome {
 	if _, ok := errors.AsType[*visitor.APIError](err); ok {
-		return refused
+		return ifRefused
 	}
 	return unanswered
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// Config describes a crowd. All fields but Seed, CDN and Eager are required.
+// Config describes a crowd. All fields but Seed, CDN and EagerPolling are required.
 type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
@@ -96,19 +96,19 @@ func (p pools) CloseIdleConnections() {
 
 // New returns a crowd without buyers.
 func New(cfg Config) *Crowd {
-	w := &Crowd{cfg: cfg, queueNumbers: map[uint32]struct{}{}, pollSlots: map[time.Duration]*pollSlot{},
+	crowd := &Crowd{cfg: cfg, queueNumbers: map[uint32]struct{}{}, pollSlots: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},
 		http:   &http.Client{Transport: pools{arrivals: newPool(), others: newPool()}}}
 	for i := range cfg.Frontends {
-		w.frontends = append(w.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
+		crowd.frontends = append(crowd.frontends, slices.Concat(cfg.Frontends[i:], cfg.Frontends[:i]))
 	}
-	w.findGoodSeats()
-	return w
+	crowd.findGoodSeats()
+	return crowd
 }
 
 // Arrive starts the given number of buyers, evenly spread over the time window. It returns once each has joined the
 // queue or left. The buyers then continue in the background; use Wait to wait for them.
-func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
+func (crowd *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 	var joining sync.WaitGroup
 	defer joining.Wait()
 	began := time.Now()
@@ -117,9 +117,9 @@ func (w *Crowd) Arrive(ctx context.Context, buyers int, window time.Duration) {
 		if !timing.Sleep(ctx, time.Until(due)) {
 			return
 		}
-		n := w.Live.Arrived.Add(1)
-		b := w.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(w.cfg.Seed, uint64(n))}, "")
-		w.visits.Add(1)
+		n := crowd.Live.Arrived.Add(1)
+		b := crowd.newBuyer(waiter{buyerNumber: int(n), random: *rand.NewPCG(crowd.cfg.Seed, uint64(n))}, "")
+		crowd.visits.Add(1)
 		joining.Go(func() { b.arrive(ctx, due) })
 	}
 }
@@ -143,39 +143,39 @@ func Probe(ctx context.Context, request func() error) (l Latencies) {
 }
 
 // Wait waits until all buyers have left. Call it after Arrive has returned, with the same ctx.
-func (w *Crowd) Wait(ctx context.Context) {
-	defer context.AfterFunc(ctx, w.Reload)()
-	w.visits.Wait()
-	w.Disconnect()
+func (crowd *Crowd) Wait(ctx context.Context) {
+	defer context.AfterFunc(ctx, crowd.Reload)()
+	crowd.visits.Wait()
+	crowd.Disconnect()
 }
 
 // Disconnect closes the connections that are not in use.
-func (w *Crowd) Disconnect() { w.http.CloseIdleConnections() }
+func (crowd *Crowd) Disconnect() { crowd.http.CloseIdleConnections() }
 
 // Reload makes all waiting buyers poll immediately.
-func (w *Crowd) Reload() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, slot := range w.pollSlots {
+func (crowd *Crowd) Reload() {
+	crowd.mu.Lock()
+	defer crowd.mu.Unlock()
+	for _, slot := range crowd.pollSlots {
 		if slot.timer.Stop() {
 			slot.timer.Reset(0)
 		}
 	}
 }
 
-// updateRecord calls change on the crowd's Record while holding w.mu.
-func (w *Crowd) updateRecord(change func(r *Record)) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	change(&w.record)
+// updateRecord calls change on the crowd's Record while holding crowd.mu.
+func (crowd *Crowd) updateRecord(change func(r *Record)) {
+	crowd.mu.Lock()
+	defer crowd.mu.Unlock()
+	change(&crowd.record)
 }
 
 // Record returns a copy of the results recorded so far.
-func (w *Crowd) Record() Record {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	r := w.record
+func (crowd *Crowd) Record() Record {
+	crowd.mu.Lock()
+	defer crowd.mu.Unlock()
+	r := crowd.record
 	r.Unconfirmed, r.Refused, r.Retried = maps.Clone(r.Unconfirmed), maps.Clone(r.Refused), maps.Clone(r.Retried)
-	r.QueueNumbers = len(w.queueNumbers)
+	r.QueueNumbers = len(crowd.queueNumbers)
 	return r
 }

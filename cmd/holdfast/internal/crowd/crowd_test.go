@@ -46,7 +46,7 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 }
 
 func TestWriteGapBelongsToTheFault(t *testing.T) {
-	ms := func(all ...int) (d Latencies) { // writes that were sent at time 0
+	ms := func(all ...int) (d Latencies) { // returns writes that were sent at time 0 and took these milliseconds
 		for _, n := range all {
 			d = append(d, sample{took: time.Duration(n) * time.Millisecond})
 		}

@@ -35,8 +35,8 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 			c, err = b.Checkout(ctx, key, hold.ID, who)
 			return err
 		})
-		var no *visitor.APIError
-		again = errors.As(err, &no) && no.Code == "payment_over" && timing.Sleep(ctx, retryDelayMin)
+		var apiErr *visitor.APIError
+		again = errors.As(err, &apiErr) && apiErr.Code == "payment_over" && timing.Sleep(ctx, retryDelayMin)
 	}
 	b.updateRecord(func(r *Record) { r.Checkouts = append(r.Checkouts, sampleSince(asked)) })
 	if err != nil {
@@ -59,8 +59,8 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 		case card == cardAccepted && b.chance(skipConfirmationShare):
 			return b.leaveUnconfirmed(hold, paidUnconfirmed)
 		}
-		if how := b.awaitConfirmation(ctx, hold, c); how != ongoing {
-			return how
+		if result := b.awaitConfirmation(ctx, hold, c); result != ongoing {
+			return result
 		}
 	}
 	return abandonedPayment // the last card was declined
@@ -94,11 +94,11 @@ func (b *buyer) cards() []string {
 
 // leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The check after the sale
 // then accepts an order for this hold, even though no buyer saw it confirmed.
-func (b *buyer) leaveUnconfirmed(hold buyerHold, how outcome) outcome {
+func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
 		b.updateRecord(func(r *Record) { r.Unconfirmed[id] = true })
 	}
-	return how
+	return result
 }
 
 // awaitConfirmation polls until the payment succeeds or fails. It returns `ongoing` if the buyer may try another card.
@@ -155,15 +155,15 @@ func parseHoldName(name string) (holdfast.HoldID, error) {
 }
 
 // checkRefusal returns how a visit ends after a request about the buyer's hold has failed. A frontend may refuse such a
-// request only because the hold has expired, and not before hold.until. Any other refusal is added to
+// request only because the hold has expired, and not before hold.earliestExpiry. Any other refusal is added to
 // Record.HoldViolations.
 func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
-	var no *visitor.APIError
-	if !errors.As(err, &no) {
+	var apiErr *visitor.APIError
+	if !errors.As(err, &apiErr) {
 		return unanswered
 	}
-	if early := time.Until(hold.earliestExpiry); early > 0 || no.Code != holdfast.HoldExpired.String() {
-		b.recordHoldViolation("%s: %s of %s, %v before it should expire", what, no.Error(), hold.ID, early.Round(time.Millisecond))
+	if early := time.Until(hold.earliestExpiry); early > 0 || apiErr.Code != holdfast.HoldExpired.String() {
+		b.recordHoldViolation("%s: %s of %s, %v before it should expire", what, apiErr.Error(), hold.ID, early.Round(time.Millisecond))
 	}
 	return paidTooLate
 }

@@ -128,7 +128,7 @@ type Latencies []sample
 // from then until the response.
 type sample struct{ at, took time.Duration }
 
-func sampleSince(meant time.Time) sample { return sample{meant.Sub(epoch), time.Since(meant)} }
+func sampleSince(due time.Time) sample { return sample{due.Sub(epoch), time.Since(due)} }
 
 // Outside returns the samples that do not overlap the period with the given start and length.
 func (l Latencies) Outside(from time.Time, length time.Duration) Latencies {

@@ -21,8 +21,8 @@ func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
 	selections := []visitor.SeatSelection{b.firstChoice(count)}
 	for round := 0; ; round++ {
 		for _, want := range selections {
-			if hold, how := b.tryHold(ctx, want); how != soldOut && how != gaveUp {
-				return hold, how
+			if hold, result := b.tryHold(ctx, want); result != soldOut && result != gaveUp {
+				return hold, result
 			}
 		}
 		if round > 0 && !timing.Sleep(ctx, b.between(retryDelayMin, retryDelayMax)) {
@@ -96,20 +96,20 @@ func (s *availability) selections(count int) (wants []visitor.SeatSelection) {
 func (b *buyer) tryHold(ctx context.Context, want visitor.SeatSelection) (buyerHold, outcome) {
 	for first := true; ; first = false {
 		hold, err := b.hold(ctx, want)
-		var no *visitor.APIError
+		var apiErr *visitor.APIError
 		switch {
 		case err == nil:
 			return hold, ongoing
-		case !errors.As(err, &no):
+		case !errors.As(err, &apiErr):
 			return hold, unanswered
-		case no.Code == holdfast.SessionRequired.String():
+		case apiErr.Code == holdfast.SessionRequired.String():
 			return hold, sessionExpired
-		case no.Code == holdfast.SoldOut.String() || no.Code == holdfast.SeatRestricted.String() || no.Code == holdfast.SeatSold.String():
+		case apiErr.Code == holdfast.SoldOut.String() || apiErr.Code == holdfast.SeatRestricted.String() || apiErr.Code == holdfast.SeatSold.String():
 			return hold, soldOut
-		case !first || len(want.Seats) == 0 || len(no.Alternatives) != len(want.Seats):
+		case !first || len(want.Seats) == 0 || len(apiErr.Alternatives) != len(want.Seats):
 			return hold, gaveUp
 		}
-		want = visitor.SeatSelection{Seats: no.Alternatives}
+		want = visitor.SeatSelection{Seats: apiErr.Alternatives}
 	}
 }
 
@@ -143,17 +143,17 @@ type frontRow struct {
 }
 
 // findGoodSeats finds the front rows and the sections with general admission.
-func (w *Crowd) findGoodSeats() {
-	event := &w.cfg.Event
+func (crowd *Crowd) findGoodSeats() {
+	event := &crowd.cfg.Event
 	for i := range event.Spec.Sections {
 		sec, index := &event.Spec.Sections[i], holdfast.SectionIndex(i)
 		if sec.General() {
-			w.general = append(w.general, index)
+			crowd.general = append(crowd.general, index)
 			continue
 		}
 		for r := range sec.Rows[:(len(sec.Rows)+2)/3] {
 			if first, ok := event.Layout.Unit(command.SeatLocation{Section: index, Row: r}); ok {
-				w.rows = append(w.rows, frontRow{first, int(sec.Rows[r].Seats)})
+				crowd.rows = append(crowd.rows, frontRow{first, int(sec.Rows[r].Seats)})
 			}
 		}
 	}

@@ -99,50 +99,50 @@ const slotLength = 5 * time.Millisecond
 
 // sleep schedules the next poll. The caller must not use the buyer afterwards.
 func (b *buyer) sleep(ctx context.Context, d time.Duration) {
-	w := b.Crowd
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	crowd := b.Crowd
+	crowd.mu.Lock()
+	defer crowd.mu.Unlock()
 	if ctx.Err() != nil {
 		d = 0
 	}
 	due := (time.Since(epoch) + d).Truncate(slotLength)
-	slot := w.pollSlots[due]
+	slot := crowd.pollSlots[due]
 	if slot == nil {
-		slot = &pollSlot{timer: time.AfterFunc(d, func() { w.wakeSlot(ctx, due) })}
-		w.pollSlots[due] = slot
+		slot = &pollSlot{timer: time.AfterFunc(d, func() { crowd.wakeSlot(ctx, due) })}
+		crowd.pollSlots[due] = slot
 	}
 	slot.waiters, slot.cookies = append(slot.waiters, b.waiter), append(slot.cookies, b.Cookies())
 }
 
-func (w *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
-	w.mu.Lock()
-	slot := w.pollSlots[due]
-	delete(w.pollSlots, due)
-	w.mu.Unlock()
+func (crowd *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
+	crowd.mu.Lock()
+	slot := crowd.pollSlots[due]
+	delete(crowd.pollSlots, due)
+	crowd.mu.Unlock()
 	for i, state := range slot.waiters {
-		go w.newBuyer(state, slot.cookies[i]).wake(ctx)
+		go crowd.newBuyer(state, slot.cookies[i]).wake(ctx)
 	}
 }
 
 // wake polls the queue. Depending on the result, the buyer keeps waiting, starts shopping or leaves.
 func (b *buyer) wake(ctx context.Context) {
-	next, how := b.poll(ctx)
-	if how == ongoing && next > 0 {
+	next, result := b.poll(ctx)
+	if result == ongoing && next > 0 {
 		b.sleep(ctx, next)
 		return
 	}
 	b.Live.InQueue.Add(-1)
-	if how == ongoing {
-		how = b.shop(ctx)
-		if (how == gaveUp || how == soldOut) && !b.chance(closePageShare) {
-			how = b.leaveQueue(ctx, how)
+	if result == ongoing {
+		result = b.shop(ctx)
+		if (result == gaveUp || result == soldOut) && !b.chance(closePageShare) {
+			result = b.leaveQueue(ctx, result)
 		}
 	}
-	b.end(how)
+	b.end(result)
 }
 
 // poll checks the buyer's progress in the queue. It returns the delay until the next poll, or 0 if the wait is over.
-func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
+func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 	if ctx.Err() != nil || time.Since(epoch)-b.queueMovedAt > queueTimeout {
 		return 0, unanswered
 	}
@@ -153,9 +153,9 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, how outcome) {
 			o.NextPoll = eagerPoll
 		}
 	}
-	var no *visitor.APIError
+	var apiErr *visitor.APIError
 	switch {
-	case errors.As(err, &no) && no.Status == http.StatusUnauthorized:
+	case errors.As(err, &apiErr) && apiErr.Status == http.StatusUnauthorized:
 		return 0, entryLost
 	case err != nil:
 		return reconnectDelay, ongoing
@@ -179,7 +179,7 @@ func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 		return queue.Outlook{TurnHasCome: true}, nil
 	}
 	r, err := b.load(ctx, b.apiPath("/queue"))
-	if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Status == http.StatusMethodNotAllowed {
+	if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Status == http.StatusMethodNotAllowed {
 		b.noSharedStatus.Store(true)
 		return queue.Outlook{TurnHasCome: true}, nil
 	} else if err != nil {
@@ -206,7 +206,7 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 	var entry visitor.QueueEntry
 	err := b.request(ctx, func(ctx context.Context) (err error) {
 		entry, err = b.QueueEntry(ctx)
-		if no := (*visitor.APIError)(nil); errors.As(err, &no) && no.Code == "token_expired" {
+		if apiErr := (*visitor.APIError)(nil); errors.As(err, &apiErr) && apiErr.Code == "token_expired" {
 			entry, err = b.Join(ctx)
 		}
 		return err
@@ -223,13 +223,13 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 }
 
 // leaveQueue leaves the queue and then loads the event's page, as a browser would.
-func (b *buyer) leaveQueue(ctx context.Context, how outcome) outcome {
+func (b *buyer) leaveQueue(ctx context.Context, result outcome) outcome {
 	err := b.request(ctx, b.Leave)
 	if err == nil {
 		_, err = b.fetch(ctx, b.pagePath(""))
 	}
 	if err != nil {
-		return b.outcomeOfError(err, how)
+		return b.outcomeOfError(err, result)
 	}
-	return how
+	return result
 }

@@ -107,25 +107,25 @@ type allocationSeats struct {
 }
 
 // spansIn returns the allocated seats of one section.
-func (q *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+func (sel *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
 	if sec.General() {
-		return q.unitsIn(sec, index)
+		return sel.unitsIn(sec, index)
 	}
-	if q.units != nil {
+	if sel.units != nil {
 		return nil, fmt.Errorf("it has rows: give rows and seats instead of units")
 	}
-	rows, err := q.rowsIn(sec)
+	rows, err := sel.rowsIn(sec)
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
 		row := &sec.Rows[r]
-		if q.seats == nil {
+		if sel.seats == nil {
 			spans = append(spans, command.Span{Section: index, Row: uint16(r), Last: uint32(row.Seats) - 1})
 			continue
 		}
 		begin := len(spans)
-		for _, s := range q.seats {
+		for _, s := range sel.seats {
 			at, ok := row.FindSeat(s.Label)
 			if !ok {
 				return nil, fmt.Errorf("row %q has no seat %q", row.Label, s.Label)
@@ -140,13 +140,13 @@ func (q *allocationSeats) spansIn(sec *command.Section, index holdfast.SectionIn
 	return spans, nil
 }
 
-// unitsIn returns the ranges of places that q selects in a general admission section. The event file numbers these
+// unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
 // places from 1.
-func (q *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
-	if q.rows != "" || q.seats != nil {
+func (sel *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIndex) (spans []command.Span, err error) {
+	if sel.rows != "" || sel.seats != nil {
 		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
 	}
-	units := q.units
+	units := sel.units
 	if units == nil {
 		units = []numberRange{{1, sec.Capacity}}
 	}
@@ -159,20 +159,20 @@ func (q *allocationSeats) unitsIn(sec *command.Section, index holdfast.SectionIn
 	return spans, nil
 }
 
-// rowsIn returns the indexes of the section's rows that q selects. A text such as "A-C" means the row with exactly this
-// label, if there is one, and otherwise the rows A to C.
-func (q *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
+// rowsIn returns the indexes of the section's rows that sel selects. A text such as "A-C" means the row with exactly
+// this label, if there is one, and otherwise the rows A to C.
+func (sel *allocationSeats) rowsIn(sec *command.Section) (rows []int, err error) {
 	at, all := make(map[string]int, len(sec.Rows)), make([]int, len(sec.Rows))
 	for i, row := range sec.Rows {
 		at[row.Label], all[i] = i, i
 	}
-	if q.rows == "" {
+	if sel.rows == "" {
 		return all, nil
 	}
-	if i, ok := at[q.rows]; ok {
+	if i, ok := at[sel.rows]; ok {
 		return []int{i}, nil
 	}
-	labels, err := expandLabels(q.rows)
+	labels, err := expandLabels(sel.rows)
 	for _, label := range labels {
 		i, ok := at[label]
 		if !ok {

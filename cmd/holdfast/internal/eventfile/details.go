@@ -98,7 +98,7 @@ func (f *reader) readTimeZone(name string) {
 	}
 	if _, err := timezone.Load(name); err != nil {
 		f.addError("venue.time_zone", "%v%s", err, suggest.DidYouMean(name, timezone.Names()))
-		name = "UTC" // fall back to UTC, or every time field would report an error too
+		name = "UTC" // continue with UTC; otherwise every time field would report an error too
 	}
 	f.spec.TimeZone = command.TimeZone{Name: name, Release: timezone.Release()}
 }

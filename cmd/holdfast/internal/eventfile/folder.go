@@ -61,8 +61,8 @@ func eventFilesIn(path string) (files []string, err error) {
 	return files, err
 }
 
-// isEvent reports whether text has any of several fields that only event files have, so that one typo cannot hide a
-// file. It also returns true for invalid YAML, so that the syntax error is reported.
+// isEvent reports whether text looks like an event file. One field that only event files have is enough, so a file with
+// a misspelt field is not skipped. Invalid YAML also counts, so that the syntax error is reported.
 func isEvent(text []byte) bool {
 	var top struct{ Currency, Starts, Venue, Checkout any }
 	return yaml.Unmarshal(text, &top) != nil ||

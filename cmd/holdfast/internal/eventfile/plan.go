@@ -81,6 +81,7 @@ func (f *reader) positions(in []point, seats int, field string) []command.Point 
 	return pointsInTenths(in)
 }
 
+// inTenths converts p to a command.Point, whose unit is a tenth of the event file's.
 func (p point) inTenths() command.Point {
 	tenths := func(v float64) int32 {
 		return int32(math.Round(max(min(v*10, command.CoordinateMax+1), -command.CoordinateMax-1)))

@@ -36,7 +36,8 @@ func (d PretixFields) MarshalYAML() (any, error) {
 	return &n, err
 }
 
-// planFile holds the top-level fields of a plan file. Empty fields are omitted, so the file can be written piecemeal.
+// planFile holds the top-level fields of a plan file. Empty fields are omitted, so that PlanWriter can write it in
+// parts.
 type planFile struct {
 	Name     string                  `yaml:"name,omitempty"`
 	Sections []sectionFile           `yaml:"sections,omitempty"`

@@ -8,7 +8,7 @@ import (
 )
 
 // This file reads and writes the queue block, which configures the waiting room. An empty block, `queue: {}`, enables a
-// waiting room without a schedule: the organizer opens it and starts its lottery by hand.
+// waiting room without a schedule: the organizer opens it and makes its draw by hand.
 
 type queueFile struct {
 	Opens     string      `yaml:"opens,omitempty"`
@@ -54,8 +54,8 @@ func (f *reader) readQueue(in *queueFile) {
 	z := &f.spec.TimeZone
 	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
 	if b := in.Beacon; b != nil {
-		// A beacon is a public source of randomness for the queue's lottery. The schema allows only drand's Quicknet,
-		// so there is no name to look up.
+		// A beacon is a public source of randomness for the queue's draw. The schema allows only drand's Quicknet, so
+		// there is no name to look up.
 		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback)
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}

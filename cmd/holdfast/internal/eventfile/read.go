@@ -6,6 +6,8 @@
 //   - add it to eventFile or one of its nested structs, with a matching yaml tag;
 //   - convert it to EventSpec in that struct's read… method, and back in its format… function.
 //
+// Types whose names end in File, such as tierFile, mirror a block of the YAML file.
+//
 // Unknown and duplicate fields are errors. A file's errors are reported together, each with its line number.
 package eventfile
 

@@ -141,8 +141,8 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 		}
 		add(at, "needs either %s", strings.Join(names, " or "))
 	case *kind.AnyOf:
-		// The value matches none of its allowed forms. Report only the error for the last form, which is the most
-		// common.
+		// The schema allows several forms for this value, and none matches. Report only the error for the last form,
+		// which is the one most often used.
 		f.addSchemaError(e.Causes[len(e.Causes)-1])
 	case *kind.Enum:
 		var words []string

@@ -16,7 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// printChanged prints the order after a change. If the change failed with err, it returns err instead.
+// printChanged prints the order after a change. err is the result of that change; if it is not nil, printChanged only
+// returns it.
 func (r *orderRun) printChanged(err error) error {
 	if err != nil {
 		return err

@@ -1,5 +1,6 @@
-// Package payments implements the "holdfast payments" commands, which list and retry background tasks such as captures
-// and refunds. It also defines the flags that select the payment provider.
+// Package payments implements the "holdfast payments" commands, which list and retry effects, and reconcile payments.
+// An effect is work outside the cluster, such as a capture or refund. It also defines the flags that select the payment
+// provider.
 package payments
 
 import (
@@ -135,7 +136,7 @@ type paymentsStatusOutput struct {
 type effectCounts struct {
 	Kind         string `json:"kind"`
 	Pending      int    `json:"pending"`
-	Retrying     int    `json:"retrying"` // pending tasks that have been tried at least once
+	Retrying     int    `json:"retrying"` // pending effects that have been tried at least once
 	DeadLettered int    `json:"dead_lettered"`
 	TriesMax     int    `json:"tries_max"`
 }
@@ -365,8 +366,8 @@ func (o markedRefundedOutput) Table(w io.Writer) {
 	console.Row(w, o.Effect, "is completed: the money was returned by other means, "+o.Reference)
 }
 
-// parseEffects parses args as ids of effects, which are background tasks such as refunds. If args is empty, it returns
-// the ids of the event's effects that have failed permanently (dead-lettered).
+// parseEffects parses args as ids of effects. If args is empty, it returns the ids of the event's effects that have
+// failed permanently (dead-lettered).
 func parseEffects(cmd *cobra.Command, c *client.Client, event client.EventRef, args []string) (ids []holdfast.EffectID, err error) {
 	for _, arg := range args {
 		id, err := holdfast.ParseEffectID(arg)

@@ -264,7 +264,8 @@ func withSeatCounts(rows []any) (counted []any) {
 	return counted
 }
 
-// rowPart is one row of pretix. It has the seats first to first+count-1 of a row of holdfast.
+// rowPart is a run of seats in a holdfast row that pretix stores as a separate row. It has `count` seats, starting at
+// index `first`.
 type rowPart struct {
 	row          *command.Row
 	first, count int
@@ -272,7 +273,7 @@ type rowPart struct {
 	origin       position // pretix stores the position of each seat relative to this point
 }
 
-// rowParts divides a section into rows of pretix. It restores the rows that the import merged or dropped, unless seats
+// rowParts divides a section into pretix rows. It restores the rows that the import merged or dropped, unless seats
 // have been added or removed since.
 func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
 	zone := plan.Pretix[sec.Name]
