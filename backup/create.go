@@ -25,13 +25,14 @@ import (
 // Options configure Create.
 type Options struct {
 	Recipient age.Recipient // public key to which the backup is encrypted
-	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are not
-	// backed up, and names and addresses are unreadable after a restore.
+	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are
+	// not backed up, and names and addresses are unreadable after a restore.
 	PersonalRecipient age.Recipient
 	PersonalRetention time.Duration // how long to keep those keys; 0 means PersonalRetentionDefault
 	KeepCount         int           // number of backups to keep; 0 keeps all
-	// OnMemberSkipped is optional. It is called when a member could not send its archive of a shard, for example because it is
-	// down or the archive is damaged. Create then tries the next member. It may be called from another goroutine.
+	// OnMemberSkipped is optional. It is called when a member could not send its archive of a shard, for example
+	// because it is down or the archive is damaged. Create then tries the next member. It may be called from another
+	// goroutine.
 	OnMemberSkipped func(member string, err error)
 }
 

@@ -46,8 +46,8 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// directoryReplayMargin is how far past the requested time a point-in-time restore replays the event directory. The margin
-// ensures that the directory lists every event on the other shards, even if the nodes' clocks differed slightly.
+// directoryReplayMargin is how far past the requested time a point-in-time restore replays the event directory. The
+// margin ensures that the directory lists every event on the other shards, even if the nodes' clocks differed slightly.
 const directoryReplayMargin = 2 * time.Second
 
 // Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is

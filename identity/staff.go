@@ -21,7 +21,8 @@ type staffToken struct {
 // StaffTokenLife is how long VerifyStaffToken accepts a signature, even if the signer's certificate has expired since.
 const StaffTokenLife = 24 * time.Hour
 
-// signingInput returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake message.
+// signingInput returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake
+// message.
 func (s *staffToken) signingInput() string { return fmt.Sprintf("holdfast staff %d %s", s.At, s.Text) }
 
 // SignStaffToken returns a token that contains the payload text, this program's signature, and its certificate chain.

@@ -41,8 +41,8 @@ func (s *Server) authorize(ctx context.Context, method string) (context.Context,
 	return context.WithValue(ctx, callerKey{}, caller), access.CheckMethod(caller, method)
 }
 
-// authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see. Only
-// staff users are restricted to their organization's events. Messages that name no event always pass.
+// authorizeEvent returns an error if message, a request or a response, is about an event that the caller may not see.
+// Only staff users are restricted to their organization's events. Messages that name no event always pass.
 func (s *Server) authorizeEvent(ctx context.Context, message any) error {
 	withEvent, ok := message.(interface{ GetEvent() uint32 })
 	caller, authenticated := callerOf(ctx)

@@ -28,18 +28,18 @@ const (
 	idleTimeout          = 5 * time.Minute                // a connection without calls is closed
 	unansweredBatchesMax = 32                             // unanswered batches per stream; at the limit, reading pauses
 	callDurationMax      = 30 * time.Second               // duration of a call, even if its client allows more
-	listDurationMax      = 2 * time.Minute                // duration of a call that sends a long list, such as all orders
+	listDurationMax      = 2 * time.Minute                // duration of a call that streams a list, such as all orders
 	windowBytes          = 4 << 20                        // flow-control window of a stream: room for several batches
-	connWindowBytes      = 16 << 20                       // flow-control window of a connection: room for several streams
+	connWindowBytes      = 16 << 20                       // the same for a connection: room for several streams
 	bufferBytes          = 128 << 10                      // read and write buffers; large enough for most batches
 	keepaliveTime        = 30 * time.Second               // idle time before the server pings a client
 	keepaliveTimeout     = 10 * time.Second               // time limit for the answer to a ping
 	keepaliveMinTime     = 10 * time.Second               // a client that pings more often is disconnected
 )
 
-// limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing a busy
-// connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed size,
-// so that gRPC sends no pings to estimate the bandwidth.
+// limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing
+// a busy connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed
+// size, so that gRPC sends no pings to estimate the bandwidth.
 func limitOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(streamsMax),

@@ -28,7 +28,8 @@ func personKey(hold, salt []byte) (k holdfast.PersonKey, err error) {
 	return k, copyFixedSize("salt", k.Salt[:], salt)
 }
 
-// copyFixedSize copies a request's bytes into a fixed-size destination. If the lengths differ, the error names the field.
+// copyFixedSize copies a request's bytes into a fixed-size destination. If the lengths differ, the error names the
+// field.
 func copyFixedSize(field string, to, from []byte) error {
 	if copy(to, from) != len(to) || len(from) != len(to) {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: "has the wrong size"}

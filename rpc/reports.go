@@ -19,8 +19,8 @@ type reports struct {
 	*Server
 }
 
-// reportDurationMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts buyers'
-// names and forwards the data to a user's download as it goes.
+// reportDurationMax is the time limit for streaming a report. It is long because the client reads slowly: it decrypts
+// buyers' names and forwards the data to a user's download as it goes.
 const reportDurationMax = 20 * time.Minute
 
 func (s *reports) Sales(ctx context.Context, req *api.GetEventRequest) (*api.SalesFigures, error) {

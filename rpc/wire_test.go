@@ -28,8 +28,8 @@ type wire struct {
 	mu          sync.Mutex // guards the fields below
 	answer      func(proto.Message) ([]proto.Message, error)
 	lastRequest proto.Message // the client's last request
-	// fabricatedAnswer is true while a test case answers with a generated protobuf message instead of one that the server's
-	// code has built. Such a message proves nothing about the server, so its fields are not recorded in seen.
+	// fabricatedAnswer is true while a test case answers with a generated protobuf message instead of one that the
+	// server's code has built. Such a message proves nothing about the server, so its fields are not recorded in seen.
 	fabricatedAnswer bool
 	seen             coverage // fields that were set in messages, in commands, and in the client's results
 	traced           coverage // input fields that were shown to affect the resulting message

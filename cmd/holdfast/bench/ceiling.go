@@ -25,8 +25,8 @@ import (
 // This file measures the "ceiling": the highest throughput that Raft itself reaches on this machine. It runs plain
 // hashicorp/raft with a no-op state machine, using the same log store and entry size as "bench claims".
 
-// ceilingEntriesInFlight is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet applied). It
-// matches the limit in a holdfast node.
+// ceilingEntriesInFlight is how many log entries the plain Raft benchmark keeps in flight (proposed but not yet
+// applied). It matches the limit in a holdfast node.
 const ceilingEntriesInFlight = 2
 
 // ceilingDurationMax limits how long the plain Raft benchmark runs.

@@ -92,7 +92,7 @@ type auditReport struct {
 	Orders             int          `json:"orders"`
 	DoubleSells        int          `json:"double_sells"`      // seats in two orders, or promised to two buyers
 	Oversold           int          `json:"oversold"`          // seats sold beyond the capacity of their section
-	LostAcknowledged   int          `json:"lost_acknowledged"` // confirmed sales that the cluster does not have, and holds that ended early
+	LostAcknowledged   int          `json:"lost_acknowledged"` // lost confirmed sales, and holds that ended early
 	UnexplainedOrders  int          `json:"unexplained_orders"`
 	Joined             int          `json:"joined"` // number of queue entries
 	Admitted           int          `json:"admitted"`

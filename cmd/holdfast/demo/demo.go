@@ -132,7 +132,7 @@ type demoReport struct {
 	VisitOutcomes    map[string]int `json:"endings"`
 	Refused          map[string]int `json:"refused"`
 	JoinsRefused     int            `json:"refused_with_reason"` // buyers who could not join the queue and were told why
-	Retried          map[string]int `json:"failed"`              // requests that were repeated because their outcome was unknown
+	Retried          map[string]int `json:"failed"`              // requests repeated after an unknown outcome
 	Claims           int64          `json:"claims_acknowledged"`
 	ClaimsPerS       float64        `json:"claims_per_s"`
 	HoldP50Ms        float64        `json:"hold_p50_ms"` // excludes holds delayed by a leader election

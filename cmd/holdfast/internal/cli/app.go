@@ -22,8 +22,8 @@ type App struct {
 	*console.Console
 
 	Endpoints []string
-	// ConnectDirectly is true if the user specified node addresses or a certificate. Commands then connect directly to the
-	// nodes, and ignore any session saved by "holdfast login".
+	// ConnectDirectly is true if the user specified node addresses or a certificate. Commands then connect directly to
+	// the nodes, and ignore any session saved by "holdfast login".
 	ConnectDirectly bool
 	Timeout         time.Duration
 	IdentityDir     string             // folder with the TLS certificate and key, or empty for no TLS

@@ -13,12 +13,12 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 )
 
-// lagEntriesMax is the number of log entries by which a replica may lag and still count as healthy. Under full load, that
-// is less than one second's worth.
+// lagEntriesMax is the number of log entries by which a replica may lag and still count as healthy. Under full load,
+// that is less than one second's worth.
 const lagEntriesMax = 500
 
-// appendDurationMax is the longest that a log write may take before the disk is reported as slow. It equals the time after
-// which a leader with a stalled disk steps down: two election timeouts.
+// appendDurationMax is the longest that a log write may take before the disk is reported as slow. It equals the time
+// after which a leader with a stalled disk steps down: two election timeouts.
 const appendDurationMax = 600 * time.Millisecond
 
 type Health struct {

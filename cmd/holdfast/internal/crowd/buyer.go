@@ -56,8 +56,8 @@ type buyer struct {
 	*visitor.Visitor
 	waiter
 	rng *rand.Rand
-	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is zero if
-	// that request is sent without a pause.
+	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is
+	// zero if that request is sent without a pause.
 	plannedClick time.Time
 }
 
@@ -99,8 +99,8 @@ func (b *buyer) think(ctx context.Context) {
 	timing.Sleep(ctx, time.Until(b.plannedClick))
 }
 
-// takeClickTime returns the start time for measuring the next request's latency: the planned click time if set, otherwise
-// now.
+// takeClickTime returns the start time for measuring the next request's latency: the planned click time if set,
+// otherwise now.
 func (b *buyer) takeClickTime() (at time.Time) {
 	at, b.plannedClick = cmp.Or(b.plannedClick, time.Now()), time.Time{}
 	return at

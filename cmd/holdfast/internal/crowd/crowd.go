@@ -31,7 +31,8 @@ type Config struct {
 	Seed      uint64
 	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
 	CDN bool
-	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell sooner.
+	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell
+	// sooner.
 	EagerPolling bool
 	// Each payment attempt takes a buyer between PayMin and PayMax. AbandonPercent is the percentage of payments that
 	// are never finished.

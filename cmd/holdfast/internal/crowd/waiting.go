@@ -172,8 +172,8 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
 
-// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If TurnHasCome
-// is set in the result, the buyer must next ask a frontend directly.
+// readDocument fetches the queue status that all visitors share, and derives this buyer's position from it. If
+// TurnHasCome is set in the result, the buyer must next ask a frontend directly.
 func (b *buyer) readDocument(ctx context.Context) (queue.Outlook, error) {
 	if b.noSharedStatus.Load() {
 		return queue.Outlook{TurnHasCome: true}, nil

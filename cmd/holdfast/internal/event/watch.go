@@ -108,8 +108,8 @@ func (w *watchPrinter) print(c client.Changes) error {
 	return w.printLine(out)
 }
 
-// printLine prints a progress line, at most once per second and only if seats have changed. If o is a full snapshot of the
-// seats, it always prints.
+// printLine prints a progress line, at most once per second and only if seats have changed. If o is a full snapshot of
+// the seats, it always prints.
 func (w *watchPrinter) printLine(o changesOutput) error {
 	if !o.Full && (w.changed == 0 || time.Since(w.lastPrintAt) < time.Second) {
 		return nil

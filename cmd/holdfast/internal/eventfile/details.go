@@ -132,7 +132,8 @@ func (f *reader) readPicture(in *pictureFile) (p command.Picture, err error) {
 	return command.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
 }
 
-// readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event file's folder.
+// readReferencedFile reads a file that the event file refers to, such as a picture. name is relative to the event
+// file's folder.
 func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error) {
 	example, missing := exampleFiles.ReadFile(name)
 	if f.folder == nil && missing == nil {

@@ -37,8 +37,8 @@ func expandLabels(text string) ([]string, error) {
 	return labels, nil
 }
 
-// expandLabelRange returns all labels in a range. The range can consist of numbers ("1-20", "01-20"), letters ("A-Z", or
-// "Y-AC", where AA follows Z) or Roman numerals ("I-VIII roman").
+// expandLabelRange returns all labels in a range. The range can consist of numbers ("1-20", "01-20"), letters ("A-Z",
+// or "Y-AC", where AA follows Z) or Roman numerals ("I-VIII roman").
 func expandLabelRange(from, to string) ([]string, error) {
 	to, word, _ := strings.Cut(to, " ")
 	if word == "" && maybeRoman(from, to) {

@@ -126,8 +126,8 @@ func (f *reader) readRows(in *rowFile, field string) []command.Row {
 	return makeRows(labels, f.planRow(in, field), tier)
 }
 
-// shorthandRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may contain
-// several such groups, separated by commas.
+// shorthandRows parses the shorthand for rows, such as "A-Z x 24" for rows A to Z with 24 seats each. The text may
+// contain several such groups, separated by commas.
 func (f *reader) shorthandRows(text, field string) (rows []command.Row) {
 	for part := range strings.SplitSeq(text, ",") {
 		run, seats, ok := strings.Cut(part, " x ")

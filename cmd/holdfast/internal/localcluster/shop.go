@@ -43,8 +43,8 @@ type Shop struct {
 const (
 	shopFrontends = 2
 	ShopAccount   = "acct_demo"
-	// ProviderLimitDefault is the sandbox's default rate limit, in requests per second. It models a payment provider that has
-	// raised a merchant's limit for a large sale.
+	// ProviderLimitDefault is the sandbox's default rate limit, in requests per second. It models a payment provider
+	// that has raised a merchant's limit for a large sale.
 	ProviderLimitDefault = 4000
 )
 

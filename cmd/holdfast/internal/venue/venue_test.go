@@ -38,7 +38,8 @@ func parsed(t *testing.T, text []byte) (v any) {
 	return v
 }
 
-// TestPlansSurviveTheWayThroughHoldfast imports a plan with the fields that pretix's editor writes, and exports it again.
+// TestPlansSurviveTheWayThroughHoldfast imports a plan with the fields that pretix's editor writes, and exports it
+// again.
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
