@@ -1,9 +1,10 @@
 // Package eventcache caches the cluster's events in a frontend, so that visitors' requests need not read from the
 // cluster.
 //
-// A EventList lists all events. An Event holds the settings, seat states and queue state of one event, and is kept up
-// to date by a single stream of changes from the cluster (a "watch"). A Cache holds the Events that visitors requested
-// recently.
+// Start with Cache, which holds the events that visitors have requested recently. Each Event has the settings, seat
+// states and queue state of one event. It stays up to date through one stream of changes from the cluster, called a
+// watch. A handler takes a View, a snapshot of an Event, to build its response. EventList caches the names of all
+// events.
 package eventcache
 
 import (
@@ -26,10 +27,10 @@ import (
 type Config struct {
 	Client *client.Client   // required
 	Now    func() time.Time // required
-	// LeaderTimeout is how long the leader of an event's shard may be silent before it is considered lost (default 1.2
-	// s).
+	// LeaderTimeout is how long the leader of an event's shard may be silent before the event counts as leaderless. The
+	// default is 1.2 seconds.
 	LeaderTimeout time.Duration
-	// Prepare sets the fields of a new Event that do not come from the cluster, such as Joins. It is required.
+	// Prepare sets Joins and Challenger in a new Event. It is required.
 	Prepare func(*Event)
 	// EventsMax is the maximum number of cached events (default 512). When the cache is full, it evicts the least
 	// recently used event that no browser is streaming.
@@ -38,14 +39,13 @@ type Config struct {
 
 const (
 	eventsMaxDefault = 512
-	// leaderTimeoutDefault is the default of Config.LeaderTimeout. A healthy member sends an update every half second, so this
-	// tolerates one missed update.
+	// A healthy node sends an update every half second, so this timeout tolerates one missed update.
 	leaderTimeoutDefault = 1200 * time.Millisecond
 	// idleTimeout is how long an event stays in the cache after the last request for it.
 	idleTimeout = 10 * time.Minute
 	// refreshInterval is how often an event's settings are reloaded. Prices and rules may change during the sale.
 	refreshInterval = 5 * time.Second
-	readTimeout     = 5 * time.Second
+	readTimeout     = 5 * time.Second // for one read from the cluster
 )
 
 // Cache holds the events that visitors requested recently. It is safe for concurrent use.
@@ -60,10 +60,10 @@ type Cache struct {
 	byID    map[holdfast.EventID]*Event
 	loading map[string]*pendingLoad
 
-	waitingVisitors atomic.Int64 // visitors in the queues of all events, counted once a second: see PollShare
+	waitingVisitors atomic.Int64 // total of all cached queues, updated once a second; see PollShare
 }
 
-// pendingLoad tracks an event that is being fetched from the cluster. Concurrent requests for it wait on the same load.
+// pendingLoad is a read of an event from the cluster that has not finished yet. All requests for the event wait for it.
 type pendingLoad struct {
 	done  chan struct{}
 	event *Event
@@ -106,7 +106,8 @@ func (c *Cache) get(ctx context.Context, name string) (*Event, error) {
 	return event, nil
 }
 
-// OpenStream is like Get, but the event is not evicted until done is called.
+// OpenStream is like Get, for a handler that streams changes to a browser. The event stays in the cache until the
+// handler calls done.
 func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done func(), err error) {
 	for {
 		if e, err = c.Get(ctx, name); err != nil {
@@ -114,9 +115,9 @@ func (c *Cache) OpenStream(ctx context.Context, name string) (e *Event, done fun
 		}
 		e.openStreams.Add(1)
 		c.mu.RLock()
-		open := c.byName[e.Ref.Name] == e
+		stillCached := c.byName[e.Ref.Name] == e
 		c.mu.RUnlock()
-		if open {
+		if stillCached {
 			return e, func() { e.openStreams.Add(-1) }, nil
 		}
 		e.openStreams.Add(-1) // e was evicted in the meantime and gets no more changes: get the event again
@@ -149,9 +150,9 @@ func (c *Cache) runLoad(l *pendingLoad, ref client.EventRef) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(c.ctx, readTimeout)
 	defer cancel()
-	description, err := c.cfg.Client.Event(ctx, ref, client.AllowStale())
+	event, err := c.cfg.Client.Event(ctx, ref, client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
-		description, err = c.cfg.Client.Event(ctx, ref) // a follower may not know the event yet: ask the leader
+		event, err = c.cfg.Client.Event(ctx, ref) // a follower may not know the event yet: ask the leader
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -163,14 +164,14 @@ func (c *Cache) runLoad(l *pendingLoad, ref client.EventRef) {
 		l.err = err
 		return
 	}
-	l.event = c.watch(description)
-	c.byName[description.Name], c.byID[description.ID] = l.event, l.event
+	l.event = c.watch(event)
+	c.byName[event.Name], c.byID[event.ID] = l.event, l.event
 }
 
 // watch creates the cache entry for an event and keeps it up to date in the background.
-func (c *Cache) watch(description client.Event) *Event {
+func (c *Cache) watch(event client.Event) *Event {
 	ctx, cancel := context.WithCancel(c.ctx)
-	e := newEvent(description, c.cfg.LeaderTimeout, c.cfg.Now())
+	e := newEvent(event, c.cfg.LeaderTimeout, c.cfg.Now())
 	e.cancel = cancel
 	c.cfg.Prepare(e)
 	e.lastUsedAt.Store(c.cfg.Now().Unix())

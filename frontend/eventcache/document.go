@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// QueueDocument builds the public queue status that waiting visitors poll. pollBudget is the total number of polls per
-// second that they may send.
+// QueueDocument builds the JSON document that the event's waiting visitors poll. pollBudget is how many polls per
+// second they may send in total.
 func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
 	d := queue.StatusDocument{Screen: "before_draw", SaleState: v.Sale.String(), Leaderless: v.Leaderless, FreeSeats: v.Stock.Free,
 		HeldSeats: v.Stock.Held + v.Stock.Paying, Tiers: make([]queue.TierStock, len(v.Tiers))}
@@ -46,8 +46,8 @@ func (v *View) waitingVisitors() int64 {
 	return max(int64(v.Queue.Joined)-int64(v.Queue.CalledUpTo), 0)
 }
 
-// PollShare divides the cluster's budget of polls per second among the queues, in proportion to their waiting visitors,
-// and returns the share of one. The result is at least 1.
+// PollShare returns one event's share of the budget of polls per second. The budget is divided among all queues in
+// proportion to their waiting visitors. The result is at least 1.
 func (c *Cache) PollShare(v *View, budget int) int {
 	own := max(v.waitingVisitors(), 1)
 	return max(int(int64(budget)*own/max(c.waitingVisitors.Load(), own)), 1)

@@ -26,42 +26,43 @@ type Event struct {
 	WaitEstimator queue.WaitEstimator
 	picture       pictureCache
 
-	// HoldLatencies and Checkouts record request latencies, which are used to pace admission from the waiting room. The time to
-	// upload a request is left out, because a visitor could inflate it on purpose.
+	// The latencies of buyers' requests. They exclude the time for uploading a request, because a visitor could inflate
+	// it on purpose to slow down the queue.
 	HoldLatencies, CheckoutLatencies Latencies
 
-	// Pages and Documents cache the responses that all visitors share. Arrivals counts the new visitors of the event's
-	// page.
+	// Pages and Documents cache the HTML and JSON responses that are the same for all visitors.
 	Pages, Documents httpcache.Cache
-	ArrivalSpike     httpcache.SpikeDetector
+	// ArrivalSpike detects that many new visitors are opening the event's page. They then all get one cached page.
+	ArrivalSpike httpcache.SpikeDetector
 
 	settings     atomic.Pointer[settings]
-	queueSummary atomic.Pointer[client.QueueSummary] // nil means not known yet
+	queueSummary atomic.Pointer[client.QueueSummary] // nil if not received yet
 
-	mu              sync.RWMutex // guards the fields below
-	seatStates      []holdfast.SeatState
-	revision        holdfast.Revision
+	mu              sync.RWMutex         // guards the fields below
+	seatStates      []holdfast.SeatState // by seat index; nil if not received yet
+	revision        holdfast.Revision    // version number of seatStates
 	sale            holdfast.SaleState
 	countsBySection []client.Counts
 	countsByTier    []client.Counts
-	// These fields count the unsold wheelchair and companion seats. The two fields above count those seats as blocked.
+	// Unsold wheelchair and companion seats are counted here. countsBySection and countsByTier count them as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
-	clock                                 holdfast.Clock   // the shard's hold clock in its last message
-	clockShard                            holdfast.ShardID // the shard that sent that message
-	clockAt                               time.Time        // when that message came
-	recent                                recentChanges
-	changed                               chan struct{} // closed at the next change
-	seatsDocument                         seatsDocument
+
+	clock         holdfast.Clock   // the shard's hold clock in its last message
+	clockShard    holdfast.ShardID // the shard that sent that message; it changes if the event moves
+	clockAt       time.Time        // when that message arrived
+	recent        recentChanges
+	changed       chan struct{} // closed at the next change
+	seatsDocument seatsDocument
 
 	leaderTimeout time.Duration
-	leaderSeenAt  atomic.Int64 // when a member last heard from the leader, in Unix nanoseconds
-	openStreams   atomic.Int64
-	lastUsedAt    atomic.Int64 // Unix seconds of the last request
-	cancel        context.CancelFunc
+	leaderSeenAt  atomic.Int64       // when a node last heard from the shard's leader, in Unix nanoseconds
+	openStreams   atomic.Int64       // number of browsers to which changes are being streamed
+	lastUsedAt    atomic.Int64       // time of the last request, in Unix seconds
+	cancel        context.CancelFunc // stops the goroutines that update the event
 }
 
-// settings is an immutable snapshot of an event's settings. A sale phase, such as a presale, can override the
-// event's limits and queue settings. Spec has the current phase's overrides already applied.
+// settings is an immutable snapshot of what the organizer has configured for an event. A sale phase, such as a presale,
+// can override the event's limits and queue settings. In the embedded Event, these overrides are already applied.
 type settings struct {
 	client.Event
 	geometry     *Geometry
@@ -71,17 +72,17 @@ type settings struct {
 }
 
 func newSettings(event client.Event, now time.Time) *settings {
-	d, ms := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
-	spec := &d.Event.Spec
-	d.phase = spec.PhaseAt(ms)
-	spec.Rules, spec.Queue = spec.RulesIn(d.phase)
-	if d.phase < len(spec.Phases) {
-		spec.Queue.SaleMs = spec.Phases[d.phase].Opens.UnixMs
+	s, nowMs := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
+	spec := &s.Event.Spec
+	s.phase = spec.PhaseAt(nowMs)
+	spec.Rules, spec.Queue = spec.RulesIn(s.phase)
+	if s.phase < len(spec.Phases) {
+		spec.Queue.SaleMs = spec.Phases[s.phase].Opens.UnixMs
 	}
-	if at := spec.NextChangeMs(ms); at != 0 {
-		d.nextChangeAt = time.UnixMilli(at)
+	if at := spec.NextChangeMs(nowMs); at != 0 {
+		s.nextChangeAt = time.UnixMilli(at)
 	}
-	return d
+	return s
 }
 
 const (
@@ -90,7 +91,7 @@ const (
 	leaderCheckInterval = 100 * time.Millisecond
 	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every member.
 	watchRetryPause = time.Second
-	// staleMax is how long a member may go without hearing from its leader before its reports count as stale.
+	// staleMax is how long a node may go without hearing from its leader before its messages count as out of date.
 	staleMax = 1200 * time.Millisecond
 )
 
@@ -112,22 +113,22 @@ func (e *Event) Spec() *command.EventSpec { return &e.settings.Load().Spec }
 
 // Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
 func (e *Event) Phase() *command.Phase {
-	d := e.settings.Load()
-	if d.phase >= len(d.Spec.Phases) {
+	s := e.settings.Load()
+	if s.phase >= len(s.Spec.Phases) {
 		return nil
 	}
-	return &d.Spec.Phases[d.phase]
+	return &s.Spec.Phases[s.phase]
 }
 
 // published reports whether visitors may see the event.
 func (e *Event) published() bool {
-	d, queue := e.settings.Load(), holdfast.QueueClosed
+	s, queue := e.settings.Load(), holdfast.QueueClosed
 	if q := e.Queue(); q != nil {
 		queue = q.State
 	}
 	e.mu.RLock()
 	defer e.mu.RUnlock()
-	return d.Spec.Published(max(e.sale, d.Sale), queue)
+	return s.Spec.Published(max(e.sale, s.Sale), queue)
 }
 
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
@@ -153,7 +154,7 @@ func (e *Event) followChanges(ctx context.Context, c *client.Client, now func() 
 	}
 }
 
-// leaderless reports whether no member has heard from the leader for leaderTimeout.
+// leaderless reports whether the shard's leader has been silent for longer than leaderTimeout.
 func (e *Event) leaderless(now time.Time) bool {
 	return now.Sub(time.Unix(0, e.leaderSeenAt.Load())) > e.leaderTimeout
 }
@@ -161,10 +162,10 @@ func (e *Event) leaderless(now time.Time) bool {
 // watchLeader wakes the streams to browsers whenever the event's shard loses or regains its leader. It runs until ctx
 // is cancelled.
 func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
-	was := false
+	wasLeaderless := false
 	for range timing.Ticks(ctx, leaderCheckInterval) {
-		if is := e.leaderless(now()); is != was {
-			was = is
+		if leaderless := e.leaderless(now()); leaderless != wasLeaderless {
+			wasLeaderless = leaderless
 			e.mu.Lock()
 			e.wake()
 			e.mu.Unlock()
@@ -172,30 +173,30 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// refresh periodically reloads the event's description and its count of queue join batches, until ctx ends. It also
-// wakes up for scheduled changes, such as the start of the next phase.
+// refresh periodically reloads the event's settings and its queue's batch count, until ctx ends. It also applies
+// scheduled changes, such as the start of the next phase, when they are due.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.Tick(refreshInterval)
 	for {
-		var change <-chan time.Time
-		if until := e.settings.Load().nextChangeAt; !until.IsZero() {
-			change = time.After(max(until.Sub(now()), time.Millisecond))
+		var changeDue <-chan time.Time
+		if dueAt := e.settings.Load().nextChangeAt; !dueAt.IsZero() {
+			changeDue = time.After(max(dueAt.Sub(now()), time.Millisecond))
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-change:
+		case <-changeDue:
 			e.updateSettings(e.settings.Load().original, now())
 			continue
 		case <-tick:
 		}
-		ask, cancel := context.WithTimeout(ctx, readTimeout)
-		event, err := c.Event(ask, e.Ref, client.AllowStale())
+		readCtx, cancel := context.WithTimeout(ctx, readTimeout)
+		event, err := c.Event(readCtx, e.Ref, client.AllowStale())
 		if err == nil {
 			e.updateSettings(event, now())
 		}
 		if err == nil && event.Spec.Queue.Enabled {
-			if q, err := c.Queue(ask, e.Ref, client.AllowStale()); err == nil {
+			if q, err := c.Queue(readCtx, e.Ref, client.AllowStale()); err == nil {
 				e.Joins.SetBatchCount(q.JoinBatches)
 			}
 		}
@@ -206,20 +207,20 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 // updateSettings replaces the event's cached settings and prices if the given ones are newer, or if a scheduled change,
 // such as a new sale phase, has taken effect.
 func (e *Event) updateSettings(event client.Event, now time.Time) {
-	before := e.settings.Load()
-	due := !before.nextChangeAt.IsZero() && !now.Before(before.nextChangeAt)
-	behind := event.LogPosition.Shard == before.LogPosition.Shard && event.LogPosition.Index < before.LogPosition.Index
-	if behind || event.Version == before.Version && slices.Equal(event.Prices, before.Prices) && !due {
+	old := e.settings.Load()
+	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
+	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
+	if outdated || event.Version == old.Version && slices.Equal(event.Prices, old.Prices) && !changeDue {
 		return // unchanged, or an older version from a lagging member
 	}
-	d := newSettings(event, now)
-	if d.phase != before.phase && e.Joins != nil {
+	s := newSettings(event, now)
+	if s.phase != old.phase && e.Joins != nil {
 		e.Joins.Reset() // the new phase starts with an empty queue
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.settings.Store(d)
-	if !d.Spec.Queue.Enabled {
+	e.settings.Store(s)
+	if !s.Spec.Queue.Enabled {
 		e.queueSummary.Store(nil)
 	}
 	e.seatsDocument = seatsDocument{}
@@ -228,39 +229,39 @@ func (e *Event) updateSettings(event client.Event, now time.Time) {
 }
 
 // apply updates the cached event with one message from the watch stream.
-func (e *Event) apply(c client.Changes, now time.Time) {
+func (e *Event) apply(update client.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at := now.Add(-c.LogPosition.Stale).UnixNano(); c.LogPosition.Stale >= 0 && at > e.leaderSeenAt.Load() {
+	if at := now.Add(-update.LogPosition.Stale).UnixNano(); update.LogPosition.Stale >= 0 && at > e.leaderSeenAt.Load() {
 		e.leaderSeenAt.Store(at)
 	}
-	if c.LogPosition.Clock > e.clock || c.LogPosition.Shard != e.clockShard {
-		e.clock, e.clockShard, e.clockAt = c.LogPosition.Clock, c.LogPosition.Shard, now
+	if update.LogPosition.Clock > e.clock || update.LogPosition.Shard != e.clockShard {
+		e.clock, e.clockShard, e.clockAt = update.LogPosition.Clock, update.LogPosition.Shard, now
 	}
-	changed := e.applyQueue(c, now) || c.Sale != e.sale
-	e.sale = c.Sale
+	changed := e.applyQueue(update, now) || update.Sale != e.sale
+	e.sale = update.Sale
 	switch {
-	case c.Full:
+	case update.Full:
 		// This message is a full snapshot. Drop the change history, so that browser streams reload all seats.
-		e.seatStates, e.revision = c.States, c.Revision
-		e.recent = recentChanges{after: c.Revision}
+		e.seatStates, e.revision = update.States, update.Revision
+		e.recent = recentChanges{after: update.Revision}
 		e.recount()
 		e.wake()
 		return
-	case c.Revision < e.revision:
+	case update.Revision < e.revision:
 		return
 	}
 	g := e.settings.Load().geometry
-	changes := Changes{Revision: c.Revision, Seats: c.Seats, States: make([]holdfast.SeatState, len(c.Seats))}
-	for i, seat := range c.Seats {
-		changes.States[i] = g.publicState(seat, c.SeatStates[i])
+	changes := Changes{Revision: update.Revision, Seats: update.Seats, States: make([]holdfast.SeatState, len(update.Seats))}
+	for i, seat := range update.Seats {
+		changes.States[i] = g.publicState(seat, update.SeatStates[i])
 		if int(seat) < len(e.seatStates) {
 			e.addToCounts(g, seat, e.seatStates[seat], -1)
-			e.seatStates[seat] = c.SeatStates[i]
+			e.seatStates[seat] = update.SeatStates[i]
 			e.addToCounts(g, seat, e.seatStates[seat], 1)
 		}
 	}
-	e.revision = c.Revision
+	e.revision = update.Revision
 	if len(changes.Seats) > 0 || changed {
 		e.recent.add(changes)
 		e.wake()
@@ -268,23 +269,23 @@ func (e *Event) apply(c client.Changes, now time.Time) {
 }
 
 // applyQueue stores the state of the queue, and reports whether it has changed. The caller must hold e.mu.
-func (e *Event) applyQueue(c client.Changes, now time.Time) bool {
-	if c.Queue == nil {
+func (e *Event) applyQueue(update client.Changes, now time.Time) bool {
+	if update.Queue == nil {
 		return false
 	}
-	if c.Queue.DrawnMs != 0 {
-		e.WaitEstimator.Observe(now, uint64(c.Queue.CalledUpTo), e.waitReason(c))
+	if update.Queue.DrawnMs != 0 {
+		e.WaitEstimator.Observe(now, uint64(update.Queue.CalledUpTo), e.waitReason(update))
 	}
-	old := e.queueSummary.Swap(c.Queue)
-	return old == nil || *old != *c.Queue
+	old := e.queueSummary.Swap(update.Queue)
+	return old == nil || *old != *update.Queue
 }
 
 // waitReason returns why the queue is not moving, if there is a known reason. The caller must hold e.mu.
-func (e *Event) waitReason(c client.Changes) queue.WaitReason {
+func (e *Event) waitReason(update client.Changes) queue.WaitReason {
 	switch {
-	case c.LogPosition.Stale > staleMax:
+	case update.LogPosition.Stale > staleMax:
 		return queue.WaitNoLeader
-	case c.Queue.Paused || c.Sale == holdfast.SalePaused:
+	case update.Queue.Paused || update.Sale == holdfast.SalePaused:
 		return queue.WaitPaused
 	case e.seatStates != nil && e.ticketStock(e.countsByTier).Free == 0:
 		return queue.WaitForFreeSeats
@@ -300,44 +301,45 @@ func (e *Event) wake() {
 
 // recount recomputes the seat counts by section and tier. The caller must hold e.mu, unless e is still being created.
 func (e *Event) recount() {
-	d := e.settings.Load()
-	e.countsBySection = make([]client.Counts, len(d.Spec.Sections))
-	e.countsByTier = make([]client.Counts, len(d.Spec.Tiers))
-	e.accessibleBySection = make([]client.Counts, len(d.Spec.Sections))
-	e.accessibleByTier = make([]client.Counts, len(d.Spec.Tiers))
+	s := e.settings.Load()
+	e.countsBySection = make([]client.Counts, len(s.Spec.Sections))
+	e.countsByTier = make([]client.Counts, len(s.Spec.Tiers))
+	e.accessibleBySection = make([]client.Counts, len(s.Spec.Sections))
+	e.accessibleByTier = make([]client.Counts, len(s.Spec.Tiers))
 	for seat, state := range e.seatStates {
-		e.addToCounts(d.geometry, holdfast.SeatIndex(seat), state, 1)
+		e.addToCounts(s.geometry, holdfast.SeatIndex(seat), state, 1)
 	}
 }
 
-func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatState, by int) {
+// addToCounts adds delta (1 or -1) to the counts of the given state in the seat's section and tier.
+func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast.SeatState, delta int) {
 	section, tier, ok := g.SectionAndTier(seat)
 	if !ok {
 		return // the seat was just added to the event, and the cached layout does not include it yet
 	}
 	state = g.publicState(seat, state)
 	if g.isAccessible(seat) && state != holdfast.Sold {
-		// Accessible seats are counted separately. withReleased adds them in once they go on general sale.
-		addTo(&e.accessibleBySection[section], state, by)
-		addTo(&e.accessibleByTier[tier], state, by)
+		// Accessible seats are counted separately. addAccessible adds them in once they go on general sale.
+		addTo(&e.accessibleBySection[section], state, delta)
+		addTo(&e.accessibleByTier[tier], state, delta)
 		state = holdfast.Blocked
 	}
-	addTo(&e.countsBySection[section], state, by)
-	addTo(&e.countsByTier[tier], state, by)
+	addTo(&e.countsBySection[section], state, delta)
+	addTo(&e.countsByTier[tier], state, delta)
 }
 
-func addTo(n *client.Counts, state holdfast.SeatState, by int) {
+func addTo(counts *client.Counts, state holdfast.SeatState, delta int) {
 	switch state {
 	case holdfast.Free:
-		n.Free += by
+		counts.Free += delta
 	case holdfast.Held:
-		n.Held += by
+		counts.Held += delta
 	case holdfast.Paying:
-		n.Paying += by
+		counts.Paying += delta
 	case holdfast.Sold:
-		n.Sold += by
+		counts.Sold += delta
 	default:
-		n.Blocked += by
+		counts.Blocked += delta
 	}
 }
 
@@ -347,7 +349,8 @@ func (e *Event) accessibleOnGeneralSale() bool {
 	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
-// addAccessible adds the counts of wheelchair and companion seats to counts, which until then listed them as blocked.
+// addAccessible corrects counts, in which all unsold wheelchair and companion seats appear as blocked, to show the real
+// states of these seats. It modifies and returns counts.
 func addAccessible(counts, accessible []client.Counts) []client.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free

@@ -12,25 +12,27 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/apierror"
 )
 
-// EventList caches the list of the cluster's events. A lookup of an unknown name reloads the list, because the event
-// may be new, and concurrent lookups share that reload. Names that still do not exist are cached briefly as not found.
+// EventList caches the list of the cluster's events, which it reads from the directory (shard 0). A lookup of an
+// unknown name reloads the list, because the event may be new. Concurrent lookups share that reload. If the name is
+// still unknown, this result is cached briefly.
 type EventList struct {
-	readCluster func(context.Context, ...client.ReadOption) ([]client.EventSummary, error) // reads from the cluster
+	readCluster func(context.Context, ...client.ReadOption) ([]client.EventSummary, error) // Client.Events
 	ctx         context.Context                                                            // cancelled when the server closes
 	now         func() time.Time
 
-	readLock       chan struct{}         // a lock for reading the list from the cluster; taken before mu
-	readEndedAt    time.Time             // when the last read finished; guarded by the lock above
+	readLock    chan struct{} // held during a read from the cluster; take it before mu
+	readEndedAt time.Time     // when the last read finished; guarded by readLock
+
 	mu             sync.RWMutex          // guards the fields below
 	list           []client.EventSummary // ordered by id
 	loadedAt       time.Time             // when list was read
-	failedAt       time.Time             // when a read last failed at all members
+	failedAt       time.Time             // when a read last failed at all nodes
 	failure        error                 // the error at failedAt; nil after a later successful read
-	readsStarted   uint64                // number of cluster reads started so far
+	readsStarted   uint64                // counts the reads from the cluster, which gives each a sequence number
 	lastLeaderRead uint64                // sequence number of the last read answered by the leader
 	leaderFailedAt time.Time             // when the leader last failed to answer
-	leaderFailure  error                 // the error at noLeaderAt; nil if the leader answered the last read
-	notFoundUntil  map[string]time.Time  // negative cache: unknown names and when each entry expires
+	leaderFailure  error                 // the error at leaderFailedAt; nil if the leader answered the last read
+	notFoundUntil  map[string]time.Time  // names that do not exist, each with the time at which that result expires
 }
 
 const (
@@ -44,7 +46,7 @@ const (
 	reloadIntervalMin = 200 * time.Millisecond
 	// notFoundLifetime is how long a not-found result is cached.
 	notFoundLifetime = time.Second
-	// notFoundMax is the maximum size of the EventList.absent map. The map is cleared when it is full.
+	// notFoundMax limits the size of EventList.notFoundUntil. The map is cleared when it is full.
 	notFoundMax = 4096
 )
 
@@ -83,22 +85,22 @@ func (l *EventList) unlockReading() { <-l.readLock }
 func (l *EventList) read() ([]client.EventSummary, error) {
 	l.mu.Lock()
 	l.readsStarted++
-	this := l.readsStarted
+	sequence := l.readsStarted
 	l.mu.Unlock()
 	ctx, cancel := context.WithTimeout(l.ctx, listTimeout)
 	defer cancel()
-	strict, stop := context.WithTimeout(ctx, listTimeout/2)
-	fresh, noLeader := l.readCluster(strict)
+	leaderCtx, stop := context.WithTimeout(ctx, listTimeout/2)
+	fresh, leaderErr := l.readCluster(leaderCtx)
 	stop()
-	err := noLeader
+	err := leaderErr
 	// The leader did not answer, so accept a possibly stale list from any member.
-	if noLeader != nil {
+	if leaderErr != nil {
 		fresh, err = l.readCluster(ctx, client.AllowStale())
 	}
 	l.readEndedAt = time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.leaderFailure = noLeader; noLeader != nil {
+	if l.leaderFailure = leaderErr; leaderErr != nil {
 		l.leaderFailedAt = l.now()
 	}
 	if err != nil {
@@ -108,8 +110,8 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 		}
 		return nil, err
 	}
-	if noLeader == nil {
-		l.lastLeaderRead = this
+	if leaderErr == nil {
+		l.lastLeaderRead = sequence
 	}
 	l.list, l.loadedAt, l.failure = mergeEvents(fresh, l.list), l.now(), nil
 	return l.list, nil
@@ -160,7 +162,7 @@ func (l *EventList) Find(ctx context.Context, name string) (event client.EventSu
 		return event, apierror.NotFound("event")
 	}
 	l.mu.RLock()
-	before := l.readsStarted
+	readsBefore := l.readsStarted
 	l.mu.RUnlock()
 	list, err := l.List(ctx)
 	if err != nil {
@@ -179,28 +181,28 @@ func (l *EventList) Find(ctx context.Context, name string) (event client.EventSu
 		return event, err
 	}
 	defer l.unlockReading()
-	if event, found, err := l.findSince(before, name); found || err != nil {
+	if event, found, err := l.findSince(readsBefore, name); found || err != nil {
 		return event, err // another request refreshed the list while this one waited for the lock
 	}
 	time.Sleep(time.Until(l.readEndedAt.Add(reloadIntervalMin)))
 	if _, err := l.read(); err != nil {
 		return event, err
 	}
-	event, _, err = l.findSince(before, name)
+	event, _, err = l.findSince(readsBefore, name)
 	return event, err
 }
 
-// findSince looks up an event in the cached list. The first argument is the value of l.reads when the lookup began. A
-// missing event is reported as holdfast.NotFound only if the leader has answered since then. If found is false and err
-// is nil, the caller must refresh the list.
-func (l *EventList) findSince(reads uint64, name string) (event client.EventSummary, found bool, err error) {
+// findSince looks up an event in the cached list. readsBefore is the value of l.readsStarted when the visitor's request
+// began. A missing event is reported as holdfast.NotFound only if the leader has answered a later read, because an
+// earlier read could predate the event. If found is false and err is nil, the caller must reload the list.
+func (l *EventList) findSince(readsBefore uint64, name string) (event client.EventSummary, found bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	event, found = findEvent(l.list, name)
 	switch {
 	case found:
 		return event, true, nil
-	case l.lastLeaderRead > reads:
+	case l.lastLeaderRead > readsBefore:
 		if l.notFoundUntil == nil || len(l.notFoundUntil) >= notFoundMax {
 			l.notFoundUntil = map[string]time.Time{}
 		}

@@ -19,13 +19,13 @@ import (
 type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
-	// Outlines holds one polygon per section for the hall plan. An entry is nil if the seats have no coordinates.
+	// Outlines holds one polygon per section for the seating plan. An entry is nil if the seats have no coordinates.
 	Outlines [][]command.Point
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
 	restricted []bool   // true for each seat that is not on public sale; nil if there are none
-	accessible []bool   // wheelchair spaces and companion seats; nil means none
+	accessible []bool   // true for each wheelchair space or companion seat; nil if there are none
 }
 
 // mapDocument is the JSON form of an event's seat map. To keep it small, a row with consecutive seat indexes is stored
@@ -33,7 +33,7 @@ type Geometry struct {
 type mapDocument struct {
 	Event    string    `json:"event"`
 	Version  uint32    `json:"version"`
-	Units    int       `json:"units"`
+	Units    int       `json:"units"` // number of seats, standing places and extras
 	Currency string    `json:"currency"`
 	Tiers    []Tier    `json:"tiers"`
 	Sections []Section `json:"sections"`
@@ -87,34 +87,35 @@ type Section struct {
 	Index   int       `json:"index"`
 	Name    string    `json:"name"`
 	Tier    int       `json:"tier"`
-	General bool      `json:"general"`
+	General bool      `json:"general"` // general admission: the section has no numbered seats
 	Free    *int      `json:"free,omitempty"`
 	Total   int       `json:"total"`
 	Rows    []Row     `json:"rows,omitempty"`
 	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
 }
 
-// Row is a row of seats: indexes First to First+Seats-1. Its per-seat slices are in seat order.
+// Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. A
+// position is a seat's offset in the row, starting at 0.
 type Row struct {
 	Label       string             `json:"label"`
 	First       holdfast.SeatIndex `json:"first"`
 	Seats       int                `json:"seats"`
-	FirstNumber int                `json:"number"` // first seat number; ignored if Labels is set
+	FirstNumber int                `json:"number"` // the number printed on the first seat; ignored if Labels is set
 	Tier        int                `json:"tier"`
 
 	Indexes []holdfast.SeatIndex `json:"indexes,omitempty"` // one index per seat, if they are not consecutive
 
 	Labels      []string `json:"labels,omitempty"`      // one label per seat
 	Tiers       []int    `json:"tiers,omitempty"`       // one tier per seat, if the row mixes tiers
-	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats after an aisle, from 0
+	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats that follow an aisle
 	Wheelchairs []int    `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
 	Companions  []int    `json:"companions,omitempty"`  // positions of the seats for companions
-	X           []int32  `json:"x,omitempty"`           // position of each seat in the drawing of the hall; neighbours are 25 apart
+	X           []int32  `json:"x,omitempty"`           // coordinates of each seat in the seating plan; neighbours are 25 apart
 	Y           []int32  `json:"y,omitempty"`
 }
 
-func newRow(row *command.Row, section holdfast.TierIndex) Row {
-	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(section, row.Tier))}
+func newRow(row *command.Row, sectionTier holdfast.TierIndex) Row {
+	out := Row{Label: row.Label, Seats: int(row.Seats), FirstNumber: int(row.First), Tier: int(RowTier(sectionTier, row.Tier))}
 	for _, p := range row.Points {
 		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
 	}
@@ -164,7 +165,7 @@ type SeatRun struct {
 	Count int                `json:"count"`
 }
 
-func newGeometry(event client.Event, ms int64) *Geometry {
+func newGeometry(event client.Event, nowMs int64) *Geometry {
 	spec := &event.Spec
 	units := spec.Units()
 	g := &Geometry{section: make([]uint16, units), tier: make([]uint8, units), ETag: fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices))}
@@ -193,24 +194,24 @@ func newGeometry(event client.Event, ms int64) *Geometry {
 		if !ok {
 			continue
 		}
-		sec, so := &spec.Sections[location.Section], &out.Sections[location.Section]
+		sec, sectionJSON := &spec.Sections[location.Section], &out.Sections[location.Section]
 		g.section[unit], g.tier[unit] = uint16(location.Section), uint8(spec.TierAt(location))
 		if !sec.General() {
 			stored, row := &sec.Rows[location.Row], rowIndexes[location.Section][location.Row]
 			if position, kept := stored.Position(location.Seat); kept && row >= 0 {
-				so.Total++
-				so.Rows[row].setIndex(position, unit, stored.Places == nil)
+				sectionJSON.Total++
+				sectionJSON.Rows[row].setIndex(position, unit, stored.Places == nil)
 			}
 			continue
 		}
-		so.Total++
-		if n := len(so.Runs); n > 0 && so.Runs[n-1].First+holdfast.SeatIndex(so.Runs[n-1].Count) == unit {
-			so.Runs[n-1].Count++
+		sectionJSON.Total++
+		if n := len(sectionJSON.Runs); n > 0 && sectionJSON.Runs[n-1].First+holdfast.SeatIndex(sectionJSON.Runs[n-1].Count) == unit {
+			sectionJSON.Runs[n-1].Count++
 		} else {
-			so.Runs = append(so.Runs, SeatRun{First: unit, Count: 1})
+			sectionJSON.Runs = append(sectionJSON.Runs, SeatRun{First: unit, Count: 1})
 		}
 	}
-	g.setRestricted(event, ms)
+	g.setRestricted(event, nowMs)
 	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
 	g.Document = httpcache.NewBody(document)
 	return g
@@ -250,11 +251,13 @@ func priceHash(prices []int64) uint32 {
 	return h.Sum32()
 }
 
-// setRestricted marks the seats that the public cannot buy at the given time (Unix milliseconds). These seats belong to
-// an allocation, a block set aside for a group such as sponsors, that is not on public sale at that time. Wheelchair
-// and companion seats are never marked.
-func (g *Geometry) setRestricted(event client.Event, ms int64) {
-	soldAs := event.Spec.AllocationsAt(ms)
+// setRestricted marks the seats that the public cannot buy at the time nowMs, because they belong to an allocation
+// (seats set aside for a group, such as sponsors) that is not on public sale. It marks wheelchair and companion seats
+// in g.accessible instead.
+func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
+	// Allocation 0 is the public one, and Spec.Allocations[i] is allocation i+1. soldAs[i] is Public if allocation i is
+	// on public sale now. If soldAs is nil, only allocation 0 is.
+	soldAs := event.Spec.AllocationsAt(nowMs)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
 	if len(event.Spec.Allocations) > 0 {
 		g.restricted = make([]bool, len(g.section))
@@ -297,11 +300,11 @@ func (g *Geometry) isAccessible(unit holdfast.SeatIndex) bool {
 }
 
 // RowTier returns the row's tier, or the section's tier if the row has none of its own.
-func RowTier(section, row holdfast.TierIndex) holdfast.TierIndex {
-	if row == holdfast.AnyTier {
-		return section
+func RowTier(sectionTier, rowTier holdfast.TierIndex) holdfast.TierIndex {
+	if rowTier == holdfast.AnyTier {
+		return sectionTier
 	}
-	return row
+	return rowTier
 }
 
 // SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was built.

@@ -12,11 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// Latencies collects how long one kind of request took. The zero value is ready to use and safe for concurrent use.
+// Latencies collects the durations of one kind of request. The shard's leader uses them to decide how many visitors to
+// admit from the waiting room. The zero value is ready to use and safe for concurrent use.
 type Latencies struct {
 	mu      sync.Mutex
-	samples []time.Duration
-	fastest time.Duration
+	samples []time.Duration // since the last call of take
+	fastest time.Duration   // of all successful requests so far
 }
 
 // latenciesMax is the maximum number of samples kept per second.
@@ -31,7 +32,7 @@ func (l *Latencies) Record(began time.Time) {
 	}
 }
 
-// RecordSuccess records the latency of a successful request if it is the lowest so far.
+// RecordSuccess updates the lowest latency after a successful request. Call it in addition to Record.
 func (l *Latencies) RecordSuccess(began time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -55,16 +56,15 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 }
 
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
-// The leaders use them to pace admission from the waiting room.
 //
-// ordersPerSecond is the payment provider's rate limit (0 if unknown). It is divided among the events that have waiting
-// visitors. slowest is called each second with the p90 hold latency of the slowest event.
-func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowest func(time.Duration)) {
+// ordersPerSecond is the payment provider's rate limit, or 0 if it is unknown. Each event with a moving queue is told
+// an equal share of it. observe is called each second with the highest 90th-percentile hold latency of any event.
+func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, observe func(time.Duration)) {
 	for range timing.Ticks(c.ctx, time.Second) {
-		reports, waiting, hold := c.takeLatencies()
-		slowest(hold)
+		reports, movingQueues, slowestHold := c.takeLatencies()
+		observe(slowestHold)
 		for _, r := range reports {
-			r.Frontend, r.OrdersPerMinute = frontend, uint32(math.Ceil(ordersPerSecond*60/float64(max(waiting, 1))))
+			r.Frontend, r.OrdersPerMinute = frontendName, uint32(math.Ceil(ordersPerSecond*60/float64(max(movingQueues, 1))))
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
@@ -75,9 +75,9 @@ func (c *Cache) ReportLatencies(frontend string, ordersPerSecond float64, slowes
 	}
 }
 
-// takeLatencies collects and resets the latencies of all cached events. It also returns how many events have visitors
-// queuing for available seats, and the highest p90 hold latency. On the way it updates c.waiting.
-func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, slowest time.Duration) {
+// takeLatencies collects and resets the latencies of all cached events, and updates c.waitingVisitors. A queue counts
+// as moving if visitors are waiting in it and it is neither paused nor sold out.
+func (c *Cache) takeLatencies() (reports []client.LatencyReport, movingQueues int, slowestHold time.Duration) {
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
@@ -85,17 +85,17 @@ func (c *Cache) takeLatencies() (reports []client.LatencyReport, waiting int, sl
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
-		slowest = max(slowest, r.Hold)
+		slowestHold = max(slowestHold, r.Hold)
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
 			continue
 		}
-		waits := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.SoldOut()
-		if waits {
-			waiting++
+		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.SoldOut()
+		if moving {
+			movingQueues++
 		}
-		if waits || r.Holds+r.Checkouts > 0 {
+		if moving || r.Holds+r.Checkouts > 0 {
 			reports = append(reports, r)
 		}
 	}
-	return reports, waiting, slowest
+	return reports, movingQueues, slowestHold
 }

@@ -14,7 +14,7 @@ import (
 type View struct {
 	Event      *client.Event // the event's settings and prices; must not be modified
 	Sale       holdfast.SaleState
-	Revision   holdfast.Revision
+	Revision   holdfast.Revision // version number of the seat states
 	Geometry   *Geometry
 	Sections   []client.Counts // counts by section; Summary leaves it nil
 	Tiers      []client.Counts // counts by tier
@@ -90,8 +90,8 @@ func (v *View) SaleEnded() bool {
 	return v.Sale == holdfast.SaleClosed || v.Queue != nil && v.Queue.State == holdfast.QueueOver
 }
 
-// HoldClock estimates the shard's hold clock: the last known value plus the time since then. It adds at most staleMax,
-// since the clock stops while the shard has no leader.
+// HoldClock estimates the shard's hold clock, by which holds and sessions expire. It returns the last known value plus
+// the time since then. It adds at most staleMax, because the clock stops while the shard has no leader.
 func (e *Event) HoldClock(now time.Time) holdfast.Clock {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -116,6 +116,7 @@ type recentChanges struct {
 	seats int               // the number of changed seats in list
 }
 
+// Limits on the size of recentChanges.
 const (
 	recentChangesMax = 2048
 	recentSeatsMax   = 1 << 16
@@ -166,11 +167,11 @@ const seatsDocumentInterval = 200 * time.Millisecond
 // SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document
 // is nil until the seat states have arrived from the cluster.
 func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision) {
-	current := func() bool {
+	isUsable := func() bool {
 		return e.seatsDocument.body != nil && (e.seatsDocument.revision == e.revision || now.Sub(e.seatsDocument.at) < seatsDocumentInterval)
 	}
 	e.mu.RLock()
-	if doc := e.seatsDocument; current() {
+	if doc := e.seatsDocument; isUsable() {
 		e.mu.RUnlock()
 		return doc.body, doc.revision
 	}
@@ -180,7 +181,7 @@ func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision
 	if e.seatStates == nil {
 		return nil, 0
 	}
-	if !current() {
+	if !isUsable() {
 		body := e.settings.Load().geometry.appendSeats(nil, e.revision, e.sale, e.seatStates)
 		e.seatsDocument = seatsDocument{revision: e.revision, at: now, body: httpcache.NewBody(body)}
 	}

@@ -18,7 +18,7 @@ const ForOneSecond = "public, max-age=0, s-maxage=1"
 
 // Body is the content of a response. It does not change, and is safe for concurrent use.
 type Body struct {
-	Plain   []byte
+	Plain   []byte // not compressed
 	gzipped func() []byte
 }
 
@@ -61,7 +61,7 @@ type Response struct {
 	Policy string // the Content-Security-Policy of a page
 }
 
-// maxAge is how long a Cache reuses a response. It is short, because a CDN adds up to another second of staleness.
+// maxAge is how long a Cache reuses a response. It is short, because a CDN may keep the response for another second.
 const maxAge = 50 * time.Millisecond
 
 // Cache reuses each response for maxAge. Entries are never evicted, so keys must not come from visitor input. The zero
@@ -94,39 +94,40 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 }
 
 const (
-	// SpikeRequestsPerSecond is the request rate above which traffic counts as a rush.
+	// SpikeRequestsPerSecond is the request rate above which traffic counts as a spike.
 	SpikeRequestsPerSecond = 20
-	// spikeDuration is how long a rush stays in effect after the rate has fallen.
+	// spikeDuration is how long a spike still counts as active after the rate has fallen.
 	spikeDuration = time.Minute
 )
 
-// SpikeDetector detects that many visitors ask for the same page. The zero value is ready to use and safe for concurrent use.
+// SpikeDetector detects that many visitors are requesting a page, so that it is worth serving them one cached copy. The
+// zero value is ready to use and safe for concurrent use.
 type SpikeDetector struct {
 	mu                       sync.Mutex
-	count                    int
+	count                    int // requests since windowStart
 	windowStart, spikeEndsAt time.Time
 }
 
-// Record records a request and reports whether a rush is in effect.
-func (r *SpikeDetector) Record(now time.Time) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if now.Sub(r.windowStart) > time.Second {
-		r.count, r.windowStart = 0, now
+// Record counts a request, and reports whether a spike is active.
+func (d *SpikeDetector) Record(now time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if now.Sub(d.windowStart) > time.Second {
+		d.count, d.windowStart = 0, now
 	}
-	if r.count++; r.count > SpikeRequestsPerSecond {
-		r.spikeEndsAt = now.Add(spikeDuration)
+	if d.count++; d.count > SpikeRequestsPerSecond {
+		d.spikeEndsAt = now.Add(spikeDuration)
 	}
-	return now.Before(r.spikeEndsAt)
+	return now.Before(d.spikeEndsAt)
 }
 
-// Prolong is like Count, but never starts a rush. Call it for requests that bypass the CDN, such as joins: once the CDN
-// caches the page, they are the only sign that visitors are still arriving.
-func (r *SpikeDetector) Prolong(now time.Time) {
-	r.mu.Lock()
-	active := now.Before(r.spikeEndsAt)
-	r.mu.Unlock()
+// Prolong counts a request only if a spike is already active. During a spike, a CDN serves the page, so the frontend no
+// longer sees the requests for it. Call Prolong for requests that still arrive, such as joins.
+func (d *SpikeDetector) Prolong(now time.Time) {
+	d.mu.Lock()
+	active := now.Before(d.spikeEndsAt)
+	d.mu.Unlock()
 	if active {
-		r.Record(now)
+		d.Record(now)
 	}
 }

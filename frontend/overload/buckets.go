@@ -7,18 +7,20 @@ import (
 )
 
 // Buckets is a rate limiter with one token bucket per key. A bucket is stored as the time at which it will be full
-// again (the generic cell rate algorithm). Full buckets are deleted, so idle keys use no memory. If there are still too
-// many, the least recently used half is deleted, and those keys start again with a full bucket.
+// again (the generic cell rate algorithm). Full buckets are deleted, so idle keys use no memory. If more than
+// bucketKeysMax keys remain, the least recently used half is deleted, and those keys start again with a full bucket.
 type Buckets[K comparable] struct {
 	tokenInterval time.Duration // time to refill one token
 	refillTime    time.Duration // time to refill an empty bucket completely
 	keysPerMapMax int
 	now           func() time.Time
 
-	mu           sync.Mutex          // guards the fields below
-	current, old map[K]time.Duration // when each bucket is full, counted from origin
+	mu sync.Mutex // guards the fields below
+	// current and old say when each bucket will be full, as a time since origin. A key moves to current when it is
+	// used. When current is full, it replaces old.
+	current, old map[K]time.Duration
 	origin       time.Time
-	sweptAt      time.Duration
+	sweptAt      time.Duration // when full buckets were last deleted, as a time since origin
 }
 
 const (
@@ -28,8 +30,8 @@ const (
 
 // NewBuckets returns a limiter that allows each key the given rate and burst.
 func NewBuckets[K comparable](perSecond float64, burst int) *Buckets[K] {
-	token := max(time.Duration(float64(time.Second)/perSecond), 1)
-	return &Buckets[K]{tokenInterval: token, refillTime: token * time.Duration(max(burst, 1)), keysPerMapMax: bucketKeysMax / 2, now: time.Now,
+	interval := max(time.Duration(float64(time.Second)/perSecond), 1)
+	return &Buckets[K]{tokenInterval: interval, refillTime: interval * time.Duration(max(burst, 1)), keysPerMapMax: bucketKeysMax / 2, now: time.Now,
 		current: map[K]time.Duration{}, origin: time.Now()}
 }
 
@@ -48,8 +50,9 @@ func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / floa
 // Credit puts tokens into the key's bucket, up to its burst.
 func (b *Buckets[K]) Credit(key K, tokens int) { b.take(key, -tokens) }
 
-func (b *Buckets[K]) waitForToken(missing time.Duration) (time.Duration, bool) {
-	if wait := missing + b.tokenInterval - b.refillTime; wait > 0 {
+// waitForToken reports whether a bucket that will be full in untilFull has a token, and if not, how long that takes.
+func (b *Buckets[K]) waitForToken(untilFull time.Duration) (time.Duration, bool) {
+	if wait := untilFull + b.tokenInterval - b.refillTime; wait > 0 {
 		return max(wait, time.Millisecond), false
 	}
 	return 0, true
@@ -57,28 +60,28 @@ func (b *Buckets[K]) waitForToken(missing time.Duration) (time.Duration, bool) {
 
 // take removes tokens from the key's bucket if it has enough; a negative count adds tokens. It returns how long the
 // bucket, as it was before the call, would have needed to refill completely.
-func (b *Buckets[K]) take(key K, tokens int) (missing time.Duration) {
+func (b *Buckets[K]) take(key K, tokens int) (untilFull time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now().Sub(b.origin)
 	if now-b.sweptAt > bucketSweepInterval {
 		b.sweptAt = now
-		full := func(_ K, at time.Duration) bool { return at <= now }
-		maps.DeleteFunc(b.current, full)
-		maps.DeleteFunc(b.old, full)
+		isFull := func(_ K, at time.Duration) bool { return at <= now }
+		maps.DeleteFunc(b.current, isFull)
+		maps.DeleteFunc(b.old, isFull)
 	}
-	missing = max(b.current[key], b.old[key], now) - now
-	next := missing + time.Duration(tokens)*b.tokenInterval
-	if next > b.refillTime {
-		next = missing
+	untilFull = max(b.current[key], b.old[key], now) - now
+	newUntilFull := untilFull + time.Duration(tokens)*b.tokenInterval
+	if newUntilFull > b.refillTime {
+		newUntilFull = untilFull
 	}
 	delete(b.old, key)
 	delete(b.current, key)
-	if next > 0 {
+	if newUntilFull > 0 {
 		if len(b.current) >= b.keysPerMapMax {
 			b.old, b.current = b.current, map[K]time.Duration{}
 		}
-		b.current[key] = now + next
+		b.current[key] = now + newUntilFull
 	}
-	return missing
+	return untilFull
 }

@@ -1,6 +1,15 @@
-// Package overload protects a frontend from more requests than it can answer. When the load is high, a Gate sheds
-// (refuses) requests, the least important class first. A Listener bounds connections, and Buckets limit the rate of
-// each address or buyer.
+// Package overload protects a frontend from more requests than it can answer, and from visitors who take more than
+// their share.
+//
+//	Gate            refuses (sheds) requests under high load, the least important Class first
+//	Listener        limits open connections
+//	Buckets         limits the request rate of each key, such as a buyer
+//	NetworkBuckets  limits the request rate of each IP network
+//	NetworkUsage    keeps one IP network from using up a resource, such as connections
+//	HoldLimiter     limits the held seats and failed payments of each IP network
+//	ServiceLimiter  limits concurrent calls to an outside service
+//
+// An IP network is a single IPv4 address, or the /64, /56 or /48 prefix of an IPv6 address.
 package overload
 
 import (
@@ -12,17 +21,17 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Class says how important a request is. Lower classes are shed first.
+// Class is the priority of a request, named after the kind of sender. Lower classes are shed first.
 type Class uint8
 
 // The request classes, from least to most important.
 const (
-	Arrival  Class = iota // opens an event's page, signs in or joins the queue
-	Waiter                // polls in the queue
-	Viewer                // browses the seat map
-	Buyer                 // holds seats and pays
-	Staff                 // organizers' controls and ticket scans: never shed, but limited by address
-	Internal              // health checks, webhooks, other frontends: never shed
+	Arrival  Class = iota // a new visitor, who opens an event's page, signs in or joins the queue
+	Waiter                // a visitor who waits in the queue and polls
+	Viewer                // a visitor who browses the seat map
+	Buyer                 // a visitor who holds seats or pays
+	Staff                 // the organizer's dashboard and ticket scans; never shed
+	Internal              // health checks, webhooks and other frontends; never shed
 	classCount
 )
 
@@ -33,22 +42,23 @@ func (c Class) String() string {
 // SheddableClasses returns the request classes that can be refused under load.
 func SheddableClasses() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
 
-// loadPercentMax is the highest load, in percent of the capacity, at which a class is still admitted.
+// loadPercentMax is the highest load, in percent of Gate.Capacity, at which a class is still admitted. This array and
+// the next cover only the classes below Staff.
 var loadPercentMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
 var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
 
-// Gate counts the requests in flight and refuses those over the capacity. It also keeps CPU time free for buyers: see
-// Observe.
+// Gate decides whether the frontend handles a request or sheds it. It limits the number of requests in flight. When the
+// CPU is saturated, it also limits the rate of the classes below Buyer (see Observe).
 type Gate struct {
-	Capacity int64
+	Capacity int64 // maximum number of requests in flight
 	inFlight atomic.Int64
-	shed     [classCount]atomic.Uint64
+	shed     [classCount]atomic.Uint64 // number of refused requests, by class
 	networks NetworkUsage
 	throttle throttle
 }
 
-// requestsPerNetworkMin is the lowest value that the per-network limit on concurrent requests can fall to (see Enter).
+// requestsPerNetworkMin is how many concurrent requests an IP network may have even if little capacity is free.
 const requestsPerNetworkMin = 8
 
 // Enter admits a request, or returns an error if the frontend is too busy. Call Leave when an admitted request ends.
@@ -62,8 +72,8 @@ func (g *Gate) Enter(c Class, from netip.Addr) error {
 	if !g.throttle.allow(c, time.Now()) {
 		return g.Refuse(c)
 	}
-	n := g.inFlight.Add(1)
-	if n*100 <= g.Capacity*int64(loadPercentMax[c]) && g.networks.Take(from, 1, g.Capacity-n, requestsPerNetworkMin) {
+	inFlight := g.inFlight.Add(1)
+	if inFlight*100 <= g.Capacity*int64(loadPercentMax[c]) && g.networks.Take(from, 1, g.Capacity-inFlight, requestsPerNetworkMin) {
 		return nil
 	}
 	g.inFlight.Add(-1)

@@ -9,8 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// HoldLimiter tracks the open holds that were made through this frontend. For each IP network, it limits the number of seats
-// held per event and the number of failed payments. It is safe for concurrent use.
+// HoldLimiter keeps one IP network from holding most of an event's seats, and from testing stolen cards. For this it
+// tracks the open holds that were made through this frontend, and their payments. It limits each network's held seats
+// per event, and its rate of failed payments. It is safe for concurrent use.
 type HoldLimiter struct {
 	failures *NetworkBuckets // rate-limits failed payments per network
 
@@ -24,10 +25,10 @@ type openHold struct {
 	event          holdfast.EventID
 	addr           netip.Addr
 	seats          int64
-	deadline       time.Time
+	deadline       time.Time        // when the hold or its payment attempt expires
 	attempt        holdfast.Attempt // the latest payment attempt; 0 until a payment begins
-	isRepayment    bool             // that attempt pays again for an unpaid order
-	failureCounted bool             // that attempt was counted as failed
+	isRepayment    bool             // see Attempt.Again
+	failureCounted bool             // the latest attempt has been counted as failed
 }
 
 const (
@@ -37,25 +38,25 @@ const (
 	holdSweepInterval  = 5 * time.Second
 )
 
-// NewHoldLimiter returns an empty Holds. Failed payments are rate-limited per network to failuresPerSecond, with a burst of
+// NewHoldLimiter returns a limiter that allows each network failuresPerSecond failed payments, with a burst of
 // failuresMax.
 func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
 	return &HoldLimiter{failures: NewNetworkBuckets(failuresPerSecond, failuresMax), open: map[holdfast.HoldID]*openHold{}, seatsByEvent: map[holdfast.EventID]*NetworkUsage{}}
 }
 
-// Take counts the requested seats against the limit for addr's IP network, or returns false if they would exceed it.
-// Call it before asking the cluster for the hold. Then pass the returned count to Confirm on success, or to Release on
-// failure.
+// Take counts the requested seats against the limit of addr's IP network, or returns false if they would exceed it.
+// Call it before asking the cluster for the hold. Then pass taken to Confirm on success, or to Release on failure.
 //
-// When an existing hold is changed, only the additional seats count. See Usage.Take for the free and atLeast arguments.
-func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, atLeast int, now time.Time) (taken int, ok bool) {
+// If an existing hold is changed, only the additional seats count. The network may hold a share of the event's free
+// seats, but at least shareMin (see NetworkUsage.Take).
+func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, shareMin int, now time.Time) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
 	if taken = seats; h.open[hold] != nil && h.open[hold].addr == addr {
 		taken = max(seats-int(h.open[hold].seats), 0)
 	}
-	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(atLeast))
+	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(shareMin))
 }
 
 // Release undoes Take if the seats could not be held.
@@ -67,23 +68,24 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 	}
 }
 
-// Confirm completes a Take after the cluster has granted the hold. seats is how many seats the hold has now, which
-// can be more than a repeated request asked for. taken is the count that Take returned.
-func (h *HoldLimiter) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, until time.Time) {
+// Confirm completes a Take after the cluster has granted the hold. taken is the result of Take. seats is the hold's
+// current size. It can differ from the requested size if the request was a late retry, and the buyer has changed the
+// hold in the meantime.
+func (h *HoldLimiter) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, deadline time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	one := h.open[hold]
-	if one == nil || one.addr != addr {
+	tracked := h.open[hold]
+	if tracked == nil || tracked.addr != addr {
 		h.abandon(hold)
-		one = &openHold{event: event, addr: addr}
-		h.open[hold] = one
+		tracked = &openHold{event: event, addr: addr}
+		h.open[hold] = tracked
 	}
-	if surplus := one.seats + int64(taken-seats); surplus > 0 {
+	if surplus := tracked.seats + int64(taken-seats); surplus > 0 {
 		h.usage(event).Release(addr, surplus)
 	} else if surplus < 0 {
 		h.usage(event).Take(addr, -surplus, math.MaxInt64, 0) // the seats are held already, so no limit applies
 	}
-	one.seats, one.deadline = int64(seats), until
+	tracked.seats, tracked.deadline = int64(seats), deadline
 }
 
 func (h *HoldLimiter) usage(event holdfast.EventID) *NetworkUsage {
@@ -93,8 +95,8 @@ func (h *HoldLimiter) usage(event holdfast.EventID) *NetworkUsage {
 	return h.seatsByEvent[event]
 }
 
-// End removes a hold that was released. If its payment had begun, that payment counts as failed: cards are tried at
-// the provider, so the frontend may never have seen a decline.
+// End stops tracking a hold that ended without a sale. If a payment had begun, it counts as failed even if the frontend
+// saw no decline, because browsers send card details directly to the provider.
 func (h *HoldLimiter) End(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -110,9 +112,9 @@ func (h *HoldLimiter) MayPay(addr netip.Addr) (wait time.Duration, ok bool) {
 type Attempt struct {
 	Event  holdfast.EventID
 	Hold   holdfast.HoldID
-	Number holdfast.Attempt
-	Again  bool      // it pays again for an unpaid order
-	Until  time.Time // when it can no longer succeed
+	Number holdfast.Attempt // counts the hold's attempts, from 1
+	Again  bool             // the hold is already an order, whose first payment could not be captured
+	Until  time.Time        // after this time, the attempt can no longer succeed
 }
 
 // PaymentBegun records that an attempt has begun. If it replaces an earlier attempt, that one counts as failed.
@@ -124,25 +126,26 @@ func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 	if h.open[a.Hold] == nil {
 		h.open[a.Hold] = &openHold{event: a.Event, addr: addr}
 	}
-	one := h.open[a.Hold]
-	if a.Number > one.attempt {
-		if one.attempt != 0 {
-			h.countFailure(one)
+	tracked := h.open[a.Hold]
+	if a.Number > tracked.attempt {
+		if tracked.attempt != 0 {
+			h.countFailure(tracked)
 		}
-		one.attempt, one.failureCounted = a.Number, false
+		tracked.attempt, tracked.failureCounted = a.Number, false
 	}
-	one.isRepayment, one.deadline = a.Again, a.Until
+	tracked.isRepayment, tracked.deadline = a.Again, a.Until
 }
 
-// Overdue returns the holds whose time to pay is over without a known result, each with its event. The buyer may have
-// finished paying through another frontend. The caller finds out, and calls Paid or End for each.
+// Overdue returns the holds whose payment deadline has passed without a known result, each with its event. The buyer
+// may have finished paying through another frontend. The caller must look up each hold's order in the cluster, and then
+// call Paid or End.
 func (h *HoldLimiter) Overdue(now time.Time) map[holdfast.HoldID]holdfast.EventID {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	overdue := map[holdfast.HoldID]holdfast.EventID{}
-	for id, one := range h.open {
-		if one.attempt != 0 && now.After(one.deadline) {
-			overdue[id] = one.event
+	for id, tracked := range h.open {
+		if tracked.attempt != 0 && now.After(tracked.deadline) {
+			overdue[id] = tracked.event
 		}
 	}
 	return overdue
@@ -152,28 +155,31 @@ func (h *HoldLimiter) Overdue(now time.Time) map[holdfast.HoldID]holdfast.EventI
 func (h *HoldLimiter) Declined(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if one := h.open[hold]; one != nil {
-		h.countFailure(one)
+	if tracked := h.open[hold]; tracked != nil {
+		h.countFailure(tracked)
 	}
 }
 
-// Sold stops tracking a hold that was sold. If it was paid for, the buyer's IP network earns successTokens, and Sold
-// returns the buyer's address and true. That happens at most once for each hold. Sold ignores an attempt to pay again,
-// because the hold of an unpaid order is sold too: see Paid.
+// Sold stops tracking a hold that was sold. If the buyer paid for it, their IP network is allowed failuresPerSuccess
+// more failures, and Sold returns their address and true. That happens at most once for each hold.
+//
+// If the buyer is paying again for an unpaid order, Sold does nothing. That hold was sold earlier, so its state says
+// nothing about the new payment. Use Paid for this case.
 func (h *HoldLimiter) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if one := h.open[hold]; one != nil {
-		if one.isRepayment {
+	if tracked := h.open[hold]; tracked != nil {
+		if tracked.isRepayment {
 			return buyer, false
 		}
-		buyer, paid = one.addr, one.attempt != 0
+		buyer, paid = tracked.addr, tracked.attempt != 0
 	}
 	h.succeed(hold)
 	return buyer, paid
 }
 
-// Paid stops tracking a hold whose order is known to be paid. The buyer's IP network earns successTokens.
+// Paid stops tracking a hold whose order is known to be paid. The buyer's IP network is allowed failuresPerSuccess more
+// failures.
 func (h *HoldLimiter) Paid(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -182,55 +188,55 @@ func (h *HoldLimiter) Paid(hold holdfast.HoldID) {
 
 // abandon stops tracking a hold that was not sold.
 func (h *HoldLimiter) abandon(hold holdfast.HoldID) {
-	if one := h.open[hold]; one != nil && one.attempt != 0 {
-		h.countFailure(one)
+	if tracked := h.open[hold]; tracked != nil && tracked.attempt != 0 {
+		h.countFailure(tracked)
 	}
 	h.untrack(hold)
 }
 
-func (h *HoldLimiter) countFailure(one *openHold) {
-	if !one.failureCounted {
-		one.failureCounted = true
-		h.failures.Take(one.addr)
+func (h *HoldLimiter) countFailure(tracked *openHold) {
+	if !tracked.failureCounted {
+		tracked.failureCounted = true
+		h.failures.Take(tracked.addr)
 	}
 }
 
 func (h *HoldLimiter) succeed(hold holdfast.HoldID) {
 	// Only real payments earn credit. A free order begins no payment.
-	if one := h.open[hold]; one != nil && one.attempt != 0 {
-		h.failures.Credit(one.addr, failuresPerSuccess)
+	if tracked := h.open[hold]; tracked != nil && tracked.attempt != 0 {
+		h.failures.Credit(tracked.addr, failuresPerSuccess)
 	}
 	h.untrack(hold)
 }
 
 func (h *HoldLimiter) untrack(hold holdfast.HoldID) {
-	if one := h.open[hold]; one != nil {
+	if tracked := h.open[hold]; tracked != nil {
 		delete(h.open, hold)
-		if one.seats > 0 {
-			h.seatsByEvent[one.event].Release(one.addr, one.seats)
+		if tracked.seats > 0 {
+			h.seatsByEvent[tracked.event].Release(tracked.addr, tracked.seats)
 		}
 	}
 }
 
-// sweepAt removes expired holds, and events without holds, once every sweepInterval. An expired hold with a payment
-// only gives up its seats, and stays for Overdue.
+// sweepAt removes expired holds, and events without holds, at most once every holdSweepInterval. If an expired hold has
+// a payment, its seats stop counting, but the hold stays tracked so that Overdue can return it.
 func (h *HoldLimiter) sweepAt(now time.Time) {
 	if now.Sub(h.sweptAt) < holdSweepInterval {
 		return
 	}
 	h.sweptAt = now
-	for id, one := range h.open {
+	for id, tracked := range h.open {
 		switch {
-		case !now.After(one.deadline):
-		case one.attempt == 0:
+		case !now.After(tracked.deadline):
+		case tracked.attempt == 0:
 			h.untrack(id)
-		case one.seats > 0:
-			h.seatsByEvent[one.event].Release(one.addr, one.seats)
-			one.seats = 0
+		case tracked.seats > 0:
+			h.seatsByEvent[tracked.event].Release(tracked.addr, tracked.seats)
+			tracked.seats = 0
 		}
 	}
-	for id, shares := range h.seatsByEvent {
-		if len(shares.used) == 0 {
+	for id, usage := range h.seatsByEvent {
+		if len(usage.used) == 0 {
 			delete(h.seatsByEvent, id)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Listener limits the number of open connections to Max, and each IP network to a quarter of the remaining capacity. A
-// connection over the limit is accepted, answered with status 503 and closed, because leaving it unaccepted would make
-// the browser wait until it times out.
+// Listener limits the number of open connections to ConnsMax. One IP network may use at most a quarter of the free
+// capacity. A connection over a limit is accepted, answered with status 503 and closed. If it were left unaccepted, the
+// browser would wait until it times out.
 type Listener struct {
 	net.Listener
 	ConnsMax  int64
@@ -22,7 +22,7 @@ type Listener struct {
 
 	open           atomic.Int64
 	refused        atomic.Uint64
-	refusing       atomic.Int64
+	refusing       atomic.Int64 // number of goroutines that are writing a refusal
 	refusalWriters sync.WaitGroup
 	networks       NetworkUsage
 }
@@ -32,7 +32,7 @@ const (
 	refusingMax = 64
 	// refusalTimeout is how long a refused client may take to read the response.
 	refusalTimeout = 2 * time.Second
-	// connsPerNetworkMin is how many connections one IP network may always have open, as long as Listener.Max is not
+	// connsPerNetworkMin is how many connections one IP network may always have open, as long as ConnsMax is not
 	// reached.
 	connsPerNetworkMin = 16
 )
@@ -71,7 +71,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 			defer l.refusing.Add(-1)
 			defer conn.Close()
 			_ = conn.SetDeadline(time.Now().Add(refusalTimeout))
-			// Read the request first: closing with unread bytes would reset the connection before the client reads the response.
+			// Read the request first. Closing with unread bytes would reset the connection, and the client would lose
+			// the response.
 			buf := make([]byte, 4<<10)
 			if _, err := conn.Read(buf); err == nil {
 				_, _ = conn.Write(refusalResponse)

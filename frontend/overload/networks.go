@@ -35,39 +35,39 @@ type NetworkUsage struct {
 	used map[netip.Prefix]int64
 }
 
-// shareDivisor limits one network to a quarter of the free capacity. Even if ten networks use as much as they can, about
-// a tenth of the total is left for others.
+// shareDivisor limits one network to a quarter of the free capacity. Even if ten networks take as much as they can,
+// about a tenth of the total is left for others.
 const shareDivisor = 4
 
-// Take adds n to the usage of each network that contains addr. It returns false instead if a network would exceed its
-// share of the free capacity: a quarter for an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64. A
-// share is never smaller than atLeast.
-func (s *NetworkUsage) Take(addr netip.Addr, n, free, atLeast int64) bool {
+// Take adds n to the usage of each network that contains addr. free is how much of the resource is unused. Take returns
+// false instead if a network would exceed its share of free: a quarter for an IPv4 address or a /48, an eighth for a
+// /56, and a sixteenth for a /64. A share is never smaller than shareMin.
+func (u *NetworkUsage) Take(addr netip.Addr, n, free, shareMin int64) bool {
 	list, count := networks(addr)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	for i, network := range list[:count] {
-		if s.used[network]+n > max(free/shareDivisor>>i, atLeast) {
+		if u.used[network]+n > max(free/shareDivisor>>i, shareMin) {
 			return false
 		}
 	}
-	if s.used == nil {
-		s.used = map[netip.Prefix]int64{}
+	if u.used == nil {
+		u.used = map[netip.Prefix]int64{}
 	}
 	for _, network := range list[:count] {
-		s.used[network] += n
+		u.used[network] += n
 	}
 	return true
 }
 
 // Release releases n units that were acquired with Take.
-func (s *NetworkUsage) Release(addr netip.Addr, n int64) {
+func (u *NetworkUsage) Release(addr netip.Addr, n int64) {
 	list, count := networks(addr)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	u.mu.Lock()
+	defer u.mu.Unlock()
 	for _, network := range list[:count] {
-		if s.used[network] -= n; s.used[network] <= 0 {
-			delete(s.used, network)
+		if u.used[network] -= n; u.used[network] <= 0 {
+			delete(u.used, network)
 		}
 	}
 }
@@ -80,8 +80,8 @@ type NetworkBuckets [prefixLevels]*Buckets[netip.Prefix]
 func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 	var n NetworkBuckets
 	for i := range n {
-		times := 1 << (prefixLevels - 1 - i)
-		n[i] = NewBuckets[netip.Prefix](perSecond*float64(times), burst*times)
+		factor := 1 << (prefixLevels - 1 - i)
+		n[i] = NewBuckets[netip.Prefix](perSecond*float64(factor), burst*factor)
 	}
 	return &n
 }
@@ -103,7 +103,8 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	buckets := n[prefixLevels-count:]
-	// Begin with the smallest network, so that refused requests of one /64 never touch the tokens of its neighbours.
+	// Begin with the smallest network. A /64 that is over its limit then takes no tokens from the /56 and /48, which it
+	// shares with other visitors.
 	for i := count - 1; i >= 0; i-- {
 		if wait, ok = buckets[i].Take(list[i]); !ok {
 			for i++; i < count; i++ {

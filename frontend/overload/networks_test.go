@@ -64,7 +64,7 @@ func TestRefusedRequestsTakeNoTokens(t *testing.T) {
 		}
 		return count
 	}
-	// The first three share a /56, which has 4 tokens. All share a /48, which has 8.
+	// The first three addresses share a /56, which has 4 tokens. All six share a /48, which has 8.
 	for i, want := range []int{2, 2, 0, 2, 2, 0} {
 		if got := taken(fmt.Sprintf("2001:db8:1:%x::1", []int{1, 2, 3, 0x100, 0x200, 0x300}[i])); got != want {
 			t.Errorf("network %d got %d tokens, want %d", i, got, want)
@@ -99,7 +99,8 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 	take(false)
 }
 
-// A payment whose result is not reported by its deadline is overdue, until the frontend has looked it up.
+// A payment without a result at its deadline is overdue. It counts as failed only if the frontend then finds that the
+// hold was not sold.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 	h, addr, now := NewHoldLimiter(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
 	for i, sold := range []bool{true, false} {

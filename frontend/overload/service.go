@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// ServiceLimiter limits concurrent calls to an external service, such as the payment provider. If that service hangs, it
-// blocks at most Max requests, each for at most Timeout. A Service is safe for concurrent use.
+// ServiceLimiter limits concurrent calls to an outside service, such as the payment provider. If that service hangs, it
+// blocks at most CallsMax requests, each for at most Timeout. It is safe for concurrent use.
 type ServiceLimiter struct {
 	Name     string // for metrics
 	CallsMax int64
 	Timeout  time.Duration
-	ErrBusy  error // returned when Max is exceeded; the service is not called
+	ErrBusy  error // what Do returns if it refuses a call
 
 	waiting atomic.Int64
 	refused atomic.Uint64
 }
 
-// Do runs a call to the service with s.Timeout. It returns s.Busy instead if s.Max calls are already in progress.
+// Do runs a call to the service with s.Timeout. If s.CallsMax calls are already in progress, it returns s.ErrBusy.
 func (s *ServiceLimiter) Do(ctx context.Context, call func(context.Context) error) error {
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) > s.CallsMax {
@@ -33,5 +33,5 @@ func (s *ServiceLimiter) Do(ctx context.Context, call func(context.Context) erro
 // Waiting is the number of requests that wait for the service.
 func (s *ServiceLimiter) Waiting() int64 { return s.waiting.Load() }
 
-// Refused returns the number of requests rejected because Max was reached.
+// Refused returns the number of requests rejected because CallsMax was reached.
 func (s *ServiceLimiter) Refused() uint64 { return s.refused.Load() }

@@ -9,25 +9,24 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// The Gate's count of running requests cannot detect a shortage of CPU, because requests that are still waiting for the
-// CPU have not been counted yet. The throttle covers this case: it rate-limits the request classes that are less
-// important than Buyer.
-
 const (
 	slowHoldLatency = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
-	// The CPU counts as saturated if 10% of runnable goroutines wait longer than cpuWait to be scheduled.
+	// The CPU counts as saturated if more than 10% of runnable goroutines wait for it longer than schedulerDelayMax.
 	schedulerDelayMax = 2 * time.Millisecond
 	// rateFloor is the lowest rate to which a class is throttled, in requests per second. Going lower would save little
 	// CPU.
 	rateFloor        = 200
-	rateDown, rateUp = 0.7, 1.2 // multipliers applied to the limit each second
+	rateDown, rateUp = 0.7, 1.2 // each second, a limit is multiplied by one of these
 )
 
+// throttle rate-limits the classes below Buyer while the CPU is saturated. The Gate's count of requests in flight
+// cannot detect this situation, because requests that are still waiting for the CPU have not reached the Gate. The
+// arrays are indexed by Class.
 type throttle struct {
 	limits   [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
-	requests [Buyer]atomic.Int64                 // requests since the last adjustment
+	requests [Buyer]atomic.Int64                 // since the last adjustment, including refused ones
 
-	scheduled, delayed uint64 // Go scheduler totals as of the last cpuSaturated call
+	scheduled, delayed uint64 // how often a goroutine was scheduled, and how often late, as of the last check
 }
 
 func (t *throttle) allow(c Class, now time.Time) bool {
@@ -42,14 +41,14 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 // Observe adjusts the throttle, given the p90 latency of hold requests in the last second. Call it once a second, from
 // one goroutine. While holds are slow and the CPU is saturated, it lowers the admitted rate of the Arrival class first,
 // then Waiter, then Viewer. The limits are lifted in the opposite order.
-func (g *Gate) Observe(hold time.Duration) {
-	g.throttle.adjust(g.throttle.cpuSaturated() && hold > slowHoldLatency)
+func (g *Gate) Observe(holdLatency time.Duration) {
+	g.throttle.adjust(g.throttle.cpuSaturated() && holdLatency > slowHoldLatency)
 }
 
 func (t *throttle) adjust(overloaded bool) {
-	var offered, limit [Buyer]float64
+	var requests, limit [Buyer]float64
 	for c := range Buyer {
-		offered[c], limit[c] = float64(t.requests[c].Swap(0)), math.Inf(1)
+		requests[c], limit[c] = float64(t.requests[c].Swap(0)), math.Inf(1)
 		if l := t.limits[c].Load(); l != nil {
 			limit[c] = float64(l.Limit())
 		}
@@ -59,7 +58,7 @@ func (t *throttle) adjust(overloaded bool) {
 	}
 	if overloaded {
 		for c := range Buyer {
-			if served := min(offered[c], limit[c]); served > rateFloor {
+			if served := min(requests[c], limit[c]); served > rateFloor {
 				set(c, max(served*rateDown, rateFloor))
 				return
 			}
@@ -67,7 +66,7 @@ func (t *throttle) adjust(overloaded bool) {
 		return
 	}
 	for _, c := range []Class{Viewer, Waiter, Arrival} {
-		if limit[c] < offered[c] {
+		if limit[c] < requests[c] {
 			set(c, limit[c]*rateUp)
 			return
 		}
@@ -86,7 +85,7 @@ func (t *throttle) cpuSaturated() bool {
 			delayed += n
 		}
 	}
-	short := (delayed-t.delayed)*10 > scheduled-t.scheduled
+	saturated := (delayed-t.delayed)*10 > scheduled-t.scheduled
 	t.scheduled, t.delayed = scheduled, delayed
-	return short
+	return saturated
 }

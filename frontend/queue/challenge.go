@@ -21,38 +21,39 @@ import (
 )
 
 // Challenger issues and checks the challenges that visitors must pass to join one event's queue. Challenges make it
-// expensive to join many times.
+// expensive to join many times. The organizer chooses a captcha, a proof of work, or no challenge.
 //
-// A proof of work is tied to one event and one visitor's QueueKey, and expires after a few minutes. It therefore cannot
-// be shared or prepared long in advance. A browser without JavaScript cannot compute the proof, so it gets a wait token
-// instead, which lets it join after a delay.
+// A proof of work is a hash puzzle that the browser solves. It is valid only for one event and one queue key, and
+// expires after a few minutes, so a bot cannot share solutions or prepare them long in advance. A browser without
+// JavaScript cannot solve the puzzle. It uses a wait token instead: a signed note that lets it join after a delay.
 type Challenger struct {
 	Event   holdfast.EventID
-	MACKeys func() mac.Keys // returns this event's MAC keys
-	Captcha *Captcha        // nil means not configured
+	MACKeys func() mac.Keys // returns the keys that authenticate this event's puzzles and wait tokens
+	Captcha *Captcha        // nil if this frontend has no captcha provider
 }
 
 // Challenge is what a visitor has to do before joining.
 type Challenge struct {
-	Kind string `json:"kind"` // none, work, captcha
-	// Value and Bits define the proof of work. The visitor must find a number n, written in decimal, such that
-	// SHA-256(Value + ":" + n) begins with Bits zero bits.
+	Kind string `json:"kind"` // "none", "work" (proof of work) or "captcha"
+	// Value and ZeroBits define the proof of work. The visitor must find a nonce, a decimal number, such that
+	// SHA-256(Value + ":" + nonce) begins with ZeroBits zero bits.
 	Value     string `json:"value,omitempty"`
 	ZeroBits  int    `json:"bits,omitempty"`
-	ExpiresMs int64  `json:"expires_ms,omitempty"`
-	// WaitToken is a wait token that can replace the proof of work once DelayMs has passed.
+	ExpiresMs int64  `json:"expires_ms,omitempty"` // when Value expires, in Unix milliseconds
+	// WaitToken is accepted instead of the proof of work once DelayMs has passed.
 	WaitToken string `json:"delay,omitempty"`
 	DelayMs   int64  `json:"delay_ms,omitempty"`
+	// SiteKey and ScriptURL let the browser show the captcha.
 	SiteKey   string `json:"site_key,omitempty"`
 	ScriptURL string `json:"script,omitempty"`
 }
 
-// ChallengeAnswer is what the visitor sends to join: Work for a proof of work, Captcha for a captcha, Delay for a
-// wait token.
+// ChallengeAnswer is what the visitor sends to join: either Challenge and Nonce (a proof of work), or Captcha, or
+// WaitToken.
 type ChallengeAnswer struct {
-	Challenge string `json:"challenge"` // echoes Challenge.Value
+	Challenge string `json:"challenge"` // a copy of Challenge.Value
 	Nonce     string `json:"work"`
-	Captcha   string `json:"captcha"`
+	Captcha   string `json:"captcha"` // the response token from the captcha's widget
 	WaitToken string `json:"delay"`
 }
 
@@ -69,15 +70,15 @@ var (
 )
 
 const (
-	// Time is divided into epochs of length challengeEpoch. A challenge is valid in the epoch in which it was issued,
-	// and in the next one.
+	// Time is divided into epochs of this length. A proof of work is valid in the epoch in which its challenge was
+	// issued and in the next one, so for two to four minutes.
 	challengeEpoch = 2 * time.Minute
-	// A visitor may wait instead of doing the proof of work: delayPerBit for each bit of difficulty above
-	// delayFreeBits. That is several times longer than the work takes on a phone, so waiting is never a shortcut.
+	// The delay of a wait token is delayPerBit for each zero bit above delayBaseBits, but at least delayMin. For
+	// example, 20 bits give 24 seconds. A phone solves the puzzle several times faster, so waiting is never a shortcut.
 	delayPerBit   = 3 * time.Second
 	delayBaseBits = 12
 	delayMin      = 10 * time.Second
-	// waitTokenLifetime is how long a wait token is valid after its delay.
+	// waitTokenLifetime is how long a wait token stays valid after its delay has passed.
 	waitTokenLifetime = 10 * time.Minute
 )
 
@@ -86,52 +87,52 @@ var ChallengeNames = map[command.Challenge]string{command.ChallengeNone: "none",
 
 // Issue returns the challenge that the visitor with the given queue key must pass to join.
 func (c *Challenger) Issue(rules *command.QueueRules, key holdfast.QueueKey, now time.Time) Challenge {
-	out := Challenge{Kind: ChallengeNames[rules.Challenge]}
+	challenge := Challenge{Kind: ChallengeNames[rules.Challenge]}
 	if rules.Challenge == command.ChallengeNone {
-		return out
+		return challenge
 	}
-	out.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
+	challenge.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
 	switch {
 	case rules.Challenge == command.ChallengeWork:
-		out.Value, out.ZeroBits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
+		challenge.Value, challenge.ZeroBits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
 		delay := delayFor(int(rules.WorkBits))
-		out.WaitToken, out.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
+		challenge.WaitToken, challenge.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
 		// Unlike a proof of work, a captcha comes without a wait token: bots would use it to bypass the captcha.
-		out.SiteKey, out.ScriptURL = c.Captcha.SiteKey, c.Captcha.ScriptURL
+		challenge.SiteKey, challenge.ScriptURL = c.Captcha.SiteKey, c.Captcha.ScriptURL
 	}
-	return out
+	return challenge
 }
 
-// Check returns nil if the visitor with this key may join. address is the visitor's network address, for the captcha
-// provider.
-func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key holdfast.QueueKey, a *ChallengeAnswer, address string, now time.Time) error {
+// Check returns nil if the answer passes the challenge of the visitor with this key. address is the visitor's IP
+// address, which is sent to the captcha provider.
+func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string, now time.Time) error {
 	switch {
 	case rules.Challenge == command.ChallengeNone:
 		return nil
-	case a.WaitToken != "" && rules.Challenge == command.ChallengeWork:
-		left, ok := c.CheckWaitToken(key, a.WaitToken, now)
+	case answer.WaitToken != "" && rules.Challenge == command.ChallengeWork:
+		remaining, ok := c.CheckWaitToken(key, answer.WaitToken, now)
 		if !ok {
 			return errChallengeFailed
 		}
-		if left > 0 {
-			return &apierror.Error{Status: http.StatusTooManyRequests, Code: "challenge_wait", Message: "the delay is not over; you are not in the queue yet", Field: "delay", RetryAfter: left}
+		if remaining > 0 {
+			return &apierror.Error{Status: http.StatusTooManyRequests, Code: "challenge_wait", Message: "the delay is not over; you are not in the queue yet", Field: "delay", RetryAfter: remaining}
 		}
 		return nil
 	case rules.Challenge == command.ChallengeWork:
-		if a.Challenge == "" {
+		if answer.Challenge == "" {
 			return errChallengeRequired
 		}
-		if !c.checkWork(key, a.Challenge, a.Nonce, int(rules.WorkBits), now) {
+		if !c.checkWork(key, answer.Challenge, answer.Nonce, int(rules.WorkBits), now) {
 			return errChallengeFailed
 		}
 		return nil
 	case c.Captcha == nil:
 		return ErrChallengeUnavailable
-	case a.Captcha == "":
+	case answer.Captcha == "":
 		return errChallengeRequired
 	}
-	ok, err := c.Captcha.verify(ctx, a.Captcha, address)
+	ok, err := c.Captcha.verify(ctx, answer.Captcha, address)
 	if err == nil && !ok {
 		return errChallengeFailed
 	}
@@ -140,8 +141,8 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 
 func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/time.Second) }
 
-// workValue returns the challenge text for a proof of work. It is a MAC of the queue key and the epoch, so it cannot be
-// predicted or reused by another visitor.
+// workValue returns Challenge.Value for a proof of work. It is a MAC of the event, the epoch and the queue key, so
+// visitors cannot predict it, and the frontend does not have to store it.
 func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
 	return hex.EncodeToString(c.MACKeys().Append(nil, c.workMACInput(key, epoch)))
 }
@@ -151,64 +152,63 @@ func (c *Challenger) workMACInput(key holdfast.QueueKey, epoch int64) []byte {
 	return append(msg, key[:]...)
 }
 
-// ValidProofOfWork reports whether SHA-256(value ":" answer) begins with the given number of zero bits.
-func ValidProofOfWork(value, answer string, zeros int) bool {
-	if answer == "" || len(answer) > 20 || strings.Trim(answer, "0123456789") != "" {
+// ValidProofOfWork reports whether SHA-256(value + ":" + nonce) begins with zeroBits zero bits.
+func ValidProofOfWork(value, nonce string, zeroBits int) bool {
+	if nonce == "" || len(nonce) > 20 || strings.Trim(nonce, "0123456789") != "" {
 		return false
 	}
-	sum := sha256.Sum256([]byte(value + ":" + answer))
-	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeros
+	sum := sha256.Sum256([]byte(value + ":" + nonce))
+	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeroBits
 }
 
-// checkWork reports whether answer solves a proof-of-work challenge that was issued to this key in the current or
-// previous epoch.
-func (c *Challenger) checkWork(key holdfast.QueueKey, value, answer string, zeros int, now time.Time) bool {
+// checkWork reports whether value was issued to this key in the current or previous epoch, and nonce solves it.
+func (c *Challenger) checkWork(key holdfast.QueueKey, value, nonce string, zeroBits int, now time.Time) bool {
 	tag, err := hex.DecodeString(value)
 	if err != nil || hex.EncodeToString(tag) != value {
 		return false // only lower case is valid, since the hash covers the exact text
 	}
 	for _, epoch := range []int64{epochAt(now), epochAt(now) - 1} {
 		if c.MACKeys().Valid(tag, c.workMACInput(key, epoch)) {
-			return ValidProofOfWork(value, answer, zeros)
+			return ValidProofOfWork(value, nonce, zeroBits)
 		}
 	}
 	return false
 }
 
 // delayFor returns how long a visitor must wait instead of solving a proof of work with the given number of zero bits.
-func delayFor(zeros int) time.Duration {
-	return max(delayMin, time.Duration(zeros-delayBaseBits)*delayPerBit)
+func delayFor(zeroBits int) time.Duration {
+	return max(delayMin, time.Duration(zeroBits-delayBaseBits)*delayPerBit)
 }
 
-// waitToken returns a token that lets the visitor join from the given time on. The token contains this time and a MAC.
-func (c *Challenger) waitToken(key holdfast.QueueKey, from time.Time) string {
-	at := binary.LittleEndian.AppendUint64(nil, uint64(from.UnixMilli()))
-	return b64.EncodeToString(c.MACKeys().Append(at, c.waitTokenMACPrefix(), at, key[:]))
+// waitToken returns a token that lets the visitor join at validFrom or later. It consists of that time and a MAC.
+func (c *Challenger) waitToken(key holdfast.QueueKey, validFrom time.Time) string {
+	timestamp := binary.LittleEndian.AppendUint64(nil, uint64(validFrom.UnixMilli()))
+	return b64.EncodeToString(c.MACKeys().Append(timestamp, c.waitTokenMACPrefix(), timestamp, key[:]))
 }
 
 func (c *Challenger) waitTokenMACPrefix() []byte {
 	return binary.LittleEndian.AppendUint32([]byte("delay"), uint32(c.Event))
 }
 
-// CheckWaitToken checks a wait token, and returns how long the visitor must still wait. ok is false if
-// the token has expired or belongs to another key.
-func (c *Challenger) CheckWaitToken(key holdfast.QueueKey, token string, now time.Time) (left time.Duration, ok bool) {
+// CheckWaitToken returns how long the holder of a wait token must still wait. ok is false if the token is forged, has
+// expired, or belongs to another key.
+func (c *Challenger) CheckWaitToken(key holdfast.QueueKey, token string, now time.Time) (remaining time.Duration, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 8+mac.Size {
 		return 0, false
 	}
-	from := time.UnixMilli(int64(binary.LittleEndian.Uint64(raw)))
-	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) || now.After(from.Add(waitTokenLifetime)) {
+	validFrom := time.UnixMilli(int64(binary.LittleEndian.Uint64(raw)))
+	if !c.MACKeys().Valid(raw[8:], c.waitTokenMACPrefix(), raw[:8], key[:]) || now.After(validFrom.Add(waitTokenLifetime)) {
 		return 0, false
 	}
-	return max(0, from.Sub(now)), true
+	return max(0, validFrom.Sub(now)), true
 }
 
 // Captcha configures a captcha provider. hCaptcha, Turnstile and reCAPTCHA all work, because they share one protocol: a
 // POST to VerifyURL with the fields secret, response and remoteip returns {"success": true}.
 type Captcha struct {
 	VerifyURL string
-	Secret    string // from a file; never printed
+	Secret    string // authenticates the frontend to the provider; never log it
 	SiteKey   string
 	ScriptURL string // URL of the widget's script, which the Content-Security-Policy must allow
 	CSSClass  string // CSS class of the widget's container, such as "h-captcha"
@@ -230,24 +230,24 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 	ctx, cancel := context.WithTimeout(ctx, CaptchaTimeout)
 	defer cancel()
 	form := url.Values{"secret": {c.Secret}, "response": {response}, "remoteip": {address}}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, c.VerifyURL, strings.NewReader(form.Encode()))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.VerifyURL, strings.NewReader(form.Encode()))
 	if err != nil {
 		return false, unavailable(err)
 	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	answer, err := http.DefaultClient.Do(r)
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	reply, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return false, unavailable(err)
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return false, unavailable(fmt.Errorf("status %d", answer.StatusCode))
+	defer reply.Body.Close()
+	if reply.StatusCode != http.StatusOK {
+		return false, unavailable(fmt.Errorf("status %d", reply.StatusCode))
 	}
 	var result struct {
 		Success bool     `json:"success"`
 		Errors  []string `json:"error-codes"`
 	}
-	if err := json.NewDecoder(io.LimitReader(answer.Body, captchaBytesMax)).Decode(&result); err != nil {
+	if err := json.NewDecoder(io.LimitReader(reply.Body, captchaBytesMax)).Decode(&result); err != nil {
 		return false, unavailable(err)
 	}
 	for _, code := range result.Errors {
@@ -258,8 +258,8 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 	return result.Success, nil
 }
 
-// visitorErrorCodes are the providers' codes for a wrong, expired or reused captcha response. All others, such as
-// invalid-input-secret, are about the shop's settings or the provider.
+// visitorErrorCodes are the providers' error codes for a wrong, expired or reused captcha response. Any other code,
+// such as invalid-input-secret, means that our configuration or the provider is at fault.
 var visitorErrorCodes = map[string]bool{
 	"missing-input-response": true, "invalid-input-response": true, "timeout-or-duplicate": true, "expired-input-response": true,
 	"already-seen-response": true, "invalid-or-already-seen-response": true,

@@ -1,24 +1,31 @@
-// Package queue implements the frontend's side of an event's waiting room, except for the HTTP handlers:
+// Package queue implements the frontend's side of an event's waiting room, except for the HTTP handlers.
 //
-//	joins.go        combines visitors who join together into one command, and numbers them by arrival
-//	token.go        the signed token with which a visitor proves their place in the queue
-//	signingkeys.go  the keys that sign tokens, shared through the cluster's directory (shard 0)
-//	position.go     a visitor's position, computed from the token and the queue's current state
-//	document.go     the public state of the queue, from which browsers compute their position and next poll
-//	wait.go         the expected wait, measured from how fast visitors are admitted
-//	challenge.go    proofs of work, delays and captchas before joining
-//	beacon.go       fetches a public random value from drand for the draw, the lottery that orders early visitors
+// A visitor goes through these steps:
 //
-// Each visitor has a queue key (holdfast.QueueKey): the hash of a secret in the browser or, if the event requires
-// signing in, of the visitor's identity. It also identifies the visitor as a buyer. Joining again at another frontend
-// can add a second queue entry for a key. This gives no advantage: all entries of a key get the same position in the
-// draw, and an entry after the draw goes to the back. An entry's number is its order of arrival; its position is its
-// order of admission.
+//  1. They join, perhaps after a challenge such as a captcha, and get a queue entry. The entry's number is its order of
+//     arrival. The visitor keeps the entry in a signed token, and sends the token with later requests.
+//  2. At a fixed time a lottery, the draw, puts all entries in random order. An entry's rank in this order is its
+//     position. Visitors who join after the draw go to the back.
+//  3. They poll until their turn comes: a limited time in which they may enter the shop. The cluster gives out turns in
+//     the order of positions. A visitor who has been given a turn is "called".
+//  4. They enter the shop, which starts a session: a limited time to choose seats.
 //
-// The shard does not store the keys of waiting visitors. For each batch of joins, it stores only the root of a Merkle
-// tree of their keys. Each visitor keeps the path from their key to that root, the proof, and later shows with it that
-// the entry is theirs. Joins with an idempotency key are the exception: the shard stores a hash of each, so that a
-// repetition at another frontend gets the same entry.
+// A visitor is identified by a queue key (holdfast.QueueKey). It is the hash of a secret in their browser or, if the
+// event requires signing in, of their account. A visitor who joins twice can get two entries, but gains nothing,
+// because the draw gives the same position to all entries with the same key.
 //
-// Nothing here is kept when a frontend stops. Any other frontend can take over.
+// Waiting visitors cost the event's shard almost no memory. A frontend collects joins into a batch, builds a Merkle
+// tree of their keys, and sends only the root of the tree to the shard. Each token contains a Merkle proof, with which
+// the shard can later check that the visitor's key was in the batch. (JoinBatcher.Join describes one exception.)
+//
+// A frontend stores nothing durably, so a visitor can continue at any other frontend. The files, in reading order:
+//
+//	token.go        the signed token that contains a queue entry
+//	joins.go        collects joins into batches, and sends them to the shard
+//	position.go     computes a visitor's position from their token
+//	document.go     the public JSON document that waiting browsers poll, and how often they poll it
+//	wait.go         estimates a visitor's wait, and their chance of getting seats
+//	challenge.go    proofs of work and captchas, which make it expensive to join many times
+//	signingkeys.go  creates, publishes and rotates the keys that sign tokens
+//	beacon.go       fetches a public random value for the draw
 package queue

@@ -9,24 +9,28 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// StatusDocument is the public state of a queue. It is the same for all visitors, so a CDN can serve it. A visitor computes
-// their position, waiting time and next poll from it, and asks a frontend only when their turn has come.
-// page/static/outlook.js has the same formulas for browsers.
+// StatusDocument is the public state of a queue, as the JSON document that waiting browsers poll. It is the same for
+// all visitors, so a CDN can serve it. Each browser computes its own position, wait and next poll time from it (see
+// Outlook), and contacts a frontend only when its turn has come. frontend/page/static/outlook.js has the same formulas
+// in JavaScript.
 type StatusDocument struct {
-	Screen     string `json:"page"` // screen to show while waiting: before_draw, waiting, sold_out or sale_over
-	SaleState  string `json:"sale"`
-	Paused     bool   `json:"paused"`
-	Leaderless bool   `json:"leaderless"`
+	Screen     string `json:"page"`              // what waiting visitors see: before_draw, waiting, sold_out or sale_over
+	SaleState  string `json:"sale"`              // the name of a holdfast.SaleState
+	Paused     bool   `json:"paused"`            // the organizer has paused the queue
+	Leaderless bool   `json:"leaderless"`        // the event's shard has no leader, so the sale is interrupted
 	Message    string `json:"message,omitempty"` // the organizer's announcement to waiting visitors
 
-	Commitment   string `json:"commitment,omitempty"` // hash of the draw's secret; new for each sale phase
-	JoinLogHash  string `json:"join_log_hash,omitempty"`
-	Seed         string `json:"seed,omitempty"` // the draw's seed in hex; empty before the draw
-	DrawnEntries uint32 `json:"drawn_entries"`
-	Joined       uint32 `json:"joined"`
-	CalledUpTo   uint32 `json:"called_up_to"`
+	// The next four fields describe the draw. docs/draw.md explains how anyone can verify it.
+	Commitment   string `json:"commitment,omitempty"`    // hash of the draw's secret, published before the draw
+	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins that take part in the draw
+	Seed         string `json:"seed,omitempty"`          // determines all positions; in hex; empty before the draw
+	DrawnEntries uint32 `json:"drawn_entries"`           // number of entries in the draw
 
-	TurnsPerSecondMin float64    `json:"calls_min_per_s"` // range of admissions per second; both 0 if unknown
+	Joined     uint32 `json:"joined"`       // number of entries, including those that joined after the draw
+	CalledUpTo uint32 `json:"called_up_to"` // all positions below this one have been given their turn
+
+	// The speed of the queue, as a range. Both ends are 0 if it is unknown.
+	TurnsPerSecondMin float64    `json:"calls_min_per_s"`
 	TurnsPerSecondMax float64    `json:"calls_max_per_s"`
 	WaitReason        WaitReason `json:"wait_reason,omitempty"`
 
@@ -34,52 +38,57 @@ type StatusDocument struct {
 	HeldSeats int         `json:"reserved"` // seats that are held or being paid for
 	Tiers     []TierStock `json:"tiers"`
 
-	// A visitor's poll interval is (people ahead / PollStep) seconds, clamped to [PollMinMs, PollMaxMs]. Before the
-	// draw, nobody has a position yet, so the interval is PollMaxMs.
+	// A visitor polls every (people ahead / PollStep) seconds, but within the limits PollMinMs and PollMaxMs. For
+	// example, with a PollStep of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone
+	// polls every PollMaxMs.
 	PollMinMs int64 `json:"poll_min_ms"`
 	PollMaxMs int64 `json:"poll_max_ms"`
 	PollStep  int64 `json:"poll_step"`
 }
 
-// TierStock is the full price of a price category and the number of its free seats.
+// TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.
 type TierStock struct {
-	PriceMinor int64 `json:"price_minor"`
+	PriceMinor int64 `json:"price_minor"` // in the currency's minor unit, such as cents
 	Free       int   `json:"free"`
 }
 
 const (
-	// PollBudgetDefault is the default limit on polls per second, summed over the visitors of all queues.
+	// PollBudgetDefault is the default poll budget: how many polls per second all waiting visitors may send in total.
+	// The queues of all events share it.
 	PollBudgetDefault = 5000
 	// PollIntervalMax caps the poll interval regardless of the budget, so that visitors notice the end of a sale in time.
 	PollIntervalMax = 5 * time.Minute
-	// pollIntervalMin is the minimum poll interval, low enough for visitors to see an outage within two seconds.
+	// pollIntervalMin is the poll interval at the front of the queue. Visitors there see an outage within two seconds.
 	pollIntervalMin = 500 * time.Millisecond
-	// pollStepMin is the lower bound for Document.PollStep. It makes visitors near the front poll often even before the
-	// admission rate has been measured.
+	// pollStepMin is the lowest PollStep. It makes visitors near the front poll often, even if the budget is small and
+	// the speed of the queue is not known yet.
 	pollStepMin = 200
-	// ExtraPollsPerSecondMax is how many polls per second pollStepMin can add to the budget of one queue.
+	// ExtraPollsPerSecondMax is the most by which pollStepMin can make a queue exceed its budget. Capacity planning
+	// uses it.
 	ExtraPollsPerSecondMax = 1500
 )
 
-// SetPollIntervals sets the poll intervals so that all waiting visitors together send at most budget polls per second. It
-// exceeds the budget only to keep intervals within PollLongest, or to keep visitors from missing their turn.
+// SetPollIntervals sets PollMinMs, PollMaxMs and PollStep, so that the visitors of this queue send at most budget polls
+// per second in total. It exceeds the budget only if an interval would otherwise be longer than PollIntervalMax, or so
+// long that a visitor could miss their turn.
 //
-// The turn argument is how long a visitor has to enter the shop once their turn has come. untilDraw is 0 if the time of
-// the draw is unknown or past.
-func (d *StatusDocument) SetPollIntervals(budget int, turn, untilDraw time.Duration) {
-	// Half of the budget goes to visitors far from the front, who all poll at the longest interval.
-	half := float64(budget) / 2
-	longest := min(float64(d.Joined-min(d.Joined, d.CalledUpTo))/half, PollIntervalMax.Seconds())
+// turnLength is how long a visitor has to enter the shop once their turn has come. untilDraw is the time left until the
+// draw, or 0 if that is unknown or the draw is over.
+func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time.Duration) {
+	// Half of the budget goes to the visitors far from the front. They all poll at the longest interval, in seconds.
+	halfBudget := float64(budget) / 2
+	waiting := d.Joined - min(d.Joined, d.CalledUpTo)
+	longest := min(float64(waiting)/halfBudget, PollIntervalMax.Seconds())
 	// Before the draw, any visitor could end up first, so everyone must poll again soon after it.
 	if d.Seed == "" {
-		longest = min(longest, (untilDraw + turn/4).Seconds())
+		longest = min(longest, (untilDraw + turnLength/4).Seconds())
 	}
 	longest = max(longest, pollIntervalMin.Seconds())
-	// The other half of the budget goes to visitors near the front, who poll every (people ahead / step) seconds.
-	// Together they send step·(1 + ln(longest/shortest)) polls per second. Solving that for step gives the first
-	// argument of max. The second argument makes a visitor poll again before half of the people ahead have been
-	// admitted.
-	step := max(half/(1+math.Log(longest/pollIntervalMin.Seconds())), 2*d.TurnsPerSecondMax, pollStepMin)
+	// The other half goes to the visitors near the front, who poll every (people ahead / step) seconds. Summed over
+	// these visitors, that is step * (1 + ln(longest/pollIntervalMin)) polls per second. Solve this for step.
+	step := halfBudget / (1 + math.Log(longest/pollIntervalMin.Seconds()))
+	// Whatever the budget, a visitor must poll again before half of the people ahead have had their turn.
+	step = max(step, 2*d.TurnsPerSecondMax, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollIntervalMin.Milliseconds(), int64(longest*1000), int64(step)
 }
 
@@ -92,17 +101,16 @@ func (d *StatusDocument) Position(number holdfast.QueueNumber, key holdfast.Queu
 	return draw.Position(draw.Hash(seed), d.DrawnEntries, number, key), true
 }
 
-// Outlook is one visitor's view of the queue, computed from a Document.
+// Outlook is what one visitor can expect: how long they will wait, and whether seats will be left for them.
 type Outlook struct {
 	TurnHasCome      bool
 	Ahead            int64         // number of people ahead; -1 before the draw
-	WaitMin, WaitMax time.Duration // both 0 means unknown
+	WaitMin, WaitMax time.Duration // the estimated wait, as a range; both 0 if unknown
 	Availability     Availability
-	NextPoll         time.Duration // callers add jitter with Jitter
+	NextPoll         time.Duration // time until the next poll; callers vary it with Jitter
 }
 
-// Outlook estimates the wait, the chance of tickets and the next poll time for a visitor at the given position. Before
-// the draw, the position is ignored.
+// Outlook computes the Outlook of the visitor at the given position. Before the draw, the position is ignored.
 func (d *StatusDocument) Outlook(position holdfast.QueuePosition) Outlook {
 	// Positions are unknown before the draw, so assume that half of the visitors will be ahead.
 	if d.Seed == "" {

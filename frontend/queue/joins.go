@@ -16,67 +16,70 @@ import (
 )
 
 // JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
-// Visitors who arrive while one batch is being committed form the next batch. During a traffic spike, it collects joins for
-// longer. It does so too when the shard stores many batches already, because their number is limited (batchIntervals).
+// Visitors who arrive while one batch is being committed form the next batch. In two cases the batcher also pauses
+// between batches, to make them larger: during a traffic spike (see spikeInterval), and when the queue approaches its
+// limit on the number of batches (see batchIntervals).
 //
-// After the commit, each visitor gets a queue number and a Merkle proof of being in the batch. If the commit fails,
-// each gets an error that says when to retry.
+// After the commit, each visitor gets a queue number and a Merkle proof that they were in the batch. If the commit
+// fails, each visitor gets the error.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// sendRoot commits one batch to the shard. Pass a zero id for a new command, or an earlier id to retry that
-	// command.
+	// sendRoot sends the Merkle root of a batch of count joins to the shard, and returns the queue number of the first
+	// join. id is zero for a new command. A retry passes the id of the earlier try.
 	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
-	sendKeys func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error) // see Client.JoinOnce
-	ctx      context.Context                                                       // cancelled when the server closes
-	wg       *sync.WaitGroup                                                       // the server's WaitGroup
+	// sendKeys sends a batch of idempotent joins (see Join) to the shard, and returns the entry of each key.
+	sendKeys func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error)
 
-	mu           sync.Mutex // guards the fields below
-	backlog      []*pendingJoin
-	pendingByKey map[holdfast.QueueKey]*pendingJoin // pending joins, so that a second tab shares the first one's result
-	running      bool                               // the run goroutine is active
+	ctx context.Context // cancelled when the server closes
+	wg  *sync.WaitGroup // tracks the run goroutine, so that the server can wait for it
+
+	mu           sync.Mutex                         // guards the fields below
+	backlog      []*pendingJoin                     // joins that are not in a batch yet, oldest first
+	pendingByKey map[holdfast.QueueKey]*pendingJoin // lets a join from a second tab share the result of the first
+	running      bool                               // true while the run goroutine exists
 	recent       recentEntries                      // answers a repeated join with the same queue entry
 	stats        JoinStats
 
 	lastBatchAt time.Time     // when the last batch was sent; accessed only by the run goroutine
-	batchCount  atomic.Uint32 // how many batches the queue has so far, from all frontends
+	batchCount  atomic.Uint32 // how many batches the queue has received from all frontends
 }
 
 // JoinStats counts the joins that this frontend has handled for one queue.
 type JoinStats struct {
-	Backlog int    // joins that wait for their batch
+	Backlog int    // joins that are not in a batch yet
 	Batches uint64 // batches committed
 	Entries uint64 // queue entries in these batches
 }
 
-// Entry is a queue entry as the shard committed it.
+// Entry is a committed queue entry: its number, its index in its batch, and its Merkle proof.
 type Entry = command.JoinedEntry
 
-// pendingJoin is a join that is not committed yet. All requests for the same key wait for one pendingJoin.
+// pendingJoin is a join that is not committed yet. Several requests with the same key can wait for one pendingJoin.
 type pendingJoin struct {
 	key        holdfast.QueueKey
-	idempotent bool // the shard must remember the key: see Join
-	done       chan struct{}
+	idempotent bool          // see Join
+	done       chan struct{} // closed once entry or err is set
 	entry      Entry
 	err        error
 }
 
 const (
-	// A batch normally has at most batchEntries joins, which keeps the Merkle proofs in tokens short. Under a large
-	// backlog, as at the opening, it grows to batchEntriesMax, because the number of batches per queue is limited.
+	// A batch normally has at most batchSizeNormal joins, which keeps the Merkle proofs in tokens short. If the backlog
+	// is very large, as when a queue opens, a batch has batchSizeMax joins, so that fewer batches are needed.
 	batchSizeNormal = 1000
 	batchSizeMax    = holdfast.JoinBatchEntriesMax
-	// backlogMax bounds the joins that wait for their batch. Further joins are told to retry after JoinRetry.
+	// backlogMax limits the backlog. Further joins are refused.
 	backlogMax = 8 * batchSizeMax
-	// JoinRetryAfter is the retry delay for a refused join: about the duration of two batches.
+	// JoinRetryAfter is how long a visitor is told to wait after their join was refused.
 	JoinRetryAfter = time.Second
-	// commitTimeout is how long to keep retrying a batch whose outcome is unknown. The shard remembers the command id for
-	// a little longer, so a retry cannot add the batch twice.
+	// commitTimeout is how long a batch is retried while the shard's answer is missing. It is shorter than the 30
+	// seconds for which the shard remembers a command id, so the shard recognizes every retry.
 	commitTimeout    = 25 * time.Second
-	commitTryTimeout = 5 * time.Second
-	// spikeInterval is the time between batches during a traffic spike. Fewer, larger batches save CPU time: committing
-	// a batch costs about as much as handling ten join requests.
-	spikeInterval    = 100 * time.Millisecond
-	commitRetryPause = 100 * time.Millisecond
+	commitTryTimeout = 5 * time.Second        // for each try
+	commitRetryPause = 100 * time.Millisecond // between tries
+	// spikeInterval is the time between batches during a traffic spike, which means that the last batch had more than
+	// one join. Larger batches save CPU time: a commit costs about as much as ten join requests.
+	spikeInterval = 100 * time.Millisecond
 )
 
 // NewJoinBatcher returns the join batcher of an event. Its goroutines are tracked by wg and stop when ctx ends.
@@ -91,25 +94,27 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		}}
 }
 
-// Join adds a visitor's key to the queue and returns its entry. If the key has joined here recently or is joining right
-// now, it returns that entry instead of adding another.
+// Join adds a visitor to the queue, and returns their entry once it is committed.
 //
-// If once is set, the shard remembers the key instead of this frontend. All such joins of a key then get the same
-// entry, at any frontend.
-func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, once bool) (Entry, error) {
+// Normally, the shard does not store the key. Only this frontend remembers it for a while, so that a repeated join gets
+// the same entry. At another frontend, the visitor would get a second entry.
+//
+// Set idempotent if the request has an idempotency key. The shard then remembers the visitor, which costs it about 100
+// bytes. All idempotent joins with the same key get the same entry, at any frontend.
+func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempotent bool) (Entry, error) {
 	j.mu.Lock()
-	if entry, ok := j.recent.find(key); ok && !once {
+	if entry, ok := j.recent.find(key); ok && !idempotent {
 		j.mu.Unlock()
 		return entry, nil
 	}
 	pending := j.pendingByKey[key]
-	if pending == nil || once {
+	if pending == nil || idempotent {
 		if len(j.backlog) >= backlogMax {
 			j.mu.Unlock()
 			return Entry{}, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: JoinRetryAfter, Message: TooManyJoinsMessage}
 		}
-		pending = &pendingJoin{key: key, idempotent: once, done: make(chan struct{})}
-		if !once {
+		pending = &pendingJoin{key: key, idempotent: idempotent, done: make(chan struct{})}
+		if !idempotent {
 			j.pendingByKey[key] = pending
 		}
 		j.backlog = append(j.backlog, pending)
@@ -131,7 +136,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, once bool
 // TooManyJoinsMessage is the message of a join that is refused because of load.
 const TooManyJoinsMessage = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
-// SetBatchCount records how many batches the queue has so far, from all frontends.
+// SetBatchCount tells the batcher how many batches the queue has received from all frontends. See batchIntervals.
 func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }
 
 func (j *JoinBatcher) Stats() JoinStats {
@@ -142,32 +147,39 @@ func (j *JoinBatcher) Stats() JoinStats {
 	return stats
 }
 
-// batchIntervals gives the minimum time between one frontend's batches, depending on how many batches the queue already
-// has. A queue can have only holdfast.JoinBatchesMax of them, so the interval grows near that limit. Otherwise,
-// visitors who trickle in one by one would exhaust it.
+// batchIntervals gives the minimum time between two batches of one frontend. A queue accepts at most
+// holdfast.JoinBatchesMax batches in total. Visitors who arrive one at a time would use them up with batches of one, so
+// the interval grows as the queue approaches the limit.
 var batchIntervals = []struct {
-	below    uint32
+	below    uint32 // the row applies while the queue has fewer batches than this
 	interval time.Duration
-}{{holdfast.JoinBatchesMax / 8, 0}, {holdfast.JoinBatchesMax / 2, 100 * time.Millisecond}, {holdfast.JoinBatchesMax / 4 * 3, time.Second},
-	{holdfast.JoinBatchesMax / 10 * 9, 3 * time.Second}, {holdfast.JoinBatchesMax, 8 * time.Second}}
+}{
+	{holdfast.JoinBatchesMax / 8, 0},
+	{holdfast.JoinBatchesMax / 2, 100 * time.Millisecond},
+	{holdfast.JoinBatchesMax / 4 * 3, time.Second},
+	{holdfast.JoinBatchesMax / 10 * 9, 3 * time.Second},
+	{holdfast.JoinBatchesMax, 8 * time.Second},
+}
 
-func batchInterval(batches uint32) time.Duration {
-	for _, b := range batchIntervals {
-		if batches < b.below {
-			return b.interval
+func batchInterval(batchCount uint32) time.Duration {
+	for _, row := range batchIntervals {
+		if batchCount < row.below {
+			return row.interval
 		}
 	}
 	return batchIntervals[len(batchIntervals)-1].interval
 }
 
-// PredictBatchInterval predicts how long a join waits for its batch, after each frontend has received perSecond joins per
-// second for the duration d. ok is false if the queue has run out of batches by then.
-func PredictBatchInterval(d time.Duration, frontends int, perSecond float64) (interval time.Duration, ok bool) {
-	seconds, used := d.Seconds(), uint32(0)
-	for _, b := range batchIntervals {
-		interval = max(b.interval, spikeInterval)
-		seconds -= float64(b.below-used) / float64(frontends) * max(interval.Seconds(), 1/perSecond)
-		if used = b.below; seconds <= 0 {
+// PredictBatchInterval is for capacity planning. It assumes that each frontend receives joinsPerSecond joins for the
+// duration d, and returns the batch interval at the end of that time. ok is false if the queue runs out of batches
+// before then.
+func PredictBatchInterval(d time.Duration, frontends int, joinsPerSecond float64) (interval time.Duration, ok bool) {
+	secondsLeft, batchesUsed := d.Seconds(), uint32(0)
+	for _, row := range batchIntervals {
+		interval = max(row.interval, spikeInterval)
+		// Subtract the time that the frontends take to use up the batches of this row.
+		secondsLeft -= float64(row.below-batchesUsed) / float64(frontends) * max(interval.Seconds(), 1/joinsPerSecond)
+		if batchesUsed = row.below; secondsLeft <= 0 {
 			return interval, true
 		}
 	}
@@ -176,55 +188,55 @@ func PredictBatchInterval(d time.Duration, frontends int, perSecond float64) (in
 
 // run commits batches until there are no more pending joins.
 func (j *JoinBatcher) run() {
-	for pause := time.Duration(0); ; {
-		if wait := max(batchInterval(j.batchCount.Load()), pause) - time.Since(j.lastBatchAt); wait > 0 {
-			timing.Sleep(j.ctx, wait) // on shutdown, go on: the commit below fails and tells the visitors
+	for spikePause := time.Duration(0); ; {
+		if wait := max(batchInterval(j.batchCount.Load()), spikePause) - time.Since(j.lastBatchAt); wait > 0 {
+			timing.Sleep(j.ctx, wait) // ends early on shutdown; the commit below then fails, which answers the visitors
 		}
 		j.lastBatchAt = time.Now()
 		j.mu.Lock()
-		n := len(j.backlog)
-		if n == 0 {
+		size := len(j.backlog)
+		if size == 0 {
 			j.running = false
 			j.mu.Unlock()
 			return
 		}
-		limit := batchSizeNormal
-		if n > batchSizeMax {
-			limit = batchSizeMax
+		sizeLimit := batchSizeNormal
+		if size > batchSizeMax {
+			sizeLimit = batchSizeMax
 		}
-		n = min(n, limit)
-		batch := slices.Clone(j.backlog[:n])
-		j.backlog = append(j.backlog[:0], j.backlog[n:]...)
+		size = min(size, sizeLimit)
+		batch := slices.Clone(j.backlog[:size])
+		j.backlog = append(j.backlog[:0], j.backlog[size:]...)
 		j.mu.Unlock()
-		if pause = 0; n > 1 && n < limit {
-			pause = spikeInterval
+		if spikePause = 0; size > 1 && size < sizeLimit {
+			spikePause = spikeInterval
 		}
 		j.commit(batch)
-		answerInGroups(batch, pause-time.Since(j.lastBatchAt))
+		answerInGroups(batch, spikePause-time.Since(j.lastBatchAt))
 	}
 }
 
 // commit sends joins to the shard, and stores the resulting queue entry or error in each pendingJoin.
 func (j *JoinBatcher) commit(joins []*pendingJoin) {
-	var listed, others []*pendingJoin
+	var idempotent, normal []*pendingJoin
 	for _, pending := range joins {
 		if pending.idempotent {
-			listed = append(listed, pending)
+			idempotent = append(idempotent, pending)
 		} else {
-			others = append(others, pending)
+			normal = append(normal, pending)
 		}
 	}
 	var commands sync.WaitGroup
-	for batch := range slices.Chunk(listed, holdfast.JoinLeavesMax) {
+	for batch := range slices.Chunk(idempotent, holdfast.JoinLeavesMax) {
 		commands.Go(func() { j.commitKeys(batch) })
 	}
-	if len(others) > 0 {
-		j.commitRoot(others)
+	if len(normal) > 0 {
+		j.commitRoot(normal)
 	}
 	commands.Wait()
 }
 
-// commitKeys commits a batch whose visitors the shard remembers.
+// commitKeys commits a batch of idempotent joins, whose keys the shard remembers.
 func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	keys := make([]holdfast.QueueKey, len(batch))
 	for i, pending := range batch {
@@ -233,7 +245,9 @@ func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
 	entries, err := j.sendKeys(ctx, keys...)
-	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 { // those who have joined before must still get their entries
+	// A full queue refuses the whole batch if any visitor in it is new. Split the batch, so that the visitors who have
+	// joined before still get their entries.
+	if errors.Is(err, holdfast.QueueFull) && len(batch) > 1 {
 		j.commitKeys(batch[:len(batch)/2])
 		j.commitKeys(batch[len(batch)/2:])
 		return
@@ -251,7 +265,7 @@ func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	}
 }
 
-// commitRoot commits a batch of which the shard stores only the Merkle root.
+// commitRoot commits a batch of normal joins. The shard stores only the root of the Merkle tree of their keys.
 func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
 	for i, pending := range batch {
@@ -277,8 +291,8 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 // answerGroupSize is how many joins are answered together. Signing and sending their tokens takes about a millisecond.
 const answerGroupSize = 8
 
-// answerInGroups wakes the requests of a batch in small groups, spread over the given time. If they all became runnable
-// at once, the requests of admitted buyers would wait behind them for the CPU.
+// answerInGroups wakes the HTTP handlers that wait for a batch, in small groups spread over the given time. If a
+// thousand handlers woke at once, they would occupy the CPU and delay the requests of buyers in the shop.
 func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	began := time.Now()
 	for i, pending := range batch {
@@ -289,15 +303,15 @@ func answerInGroups(batch []*pendingJoin, within time.Duration) {
 	}
 }
 
-// sendRootWithRetries sends a batch to the shard and retries while the outcome is unknown. Every attempt uses the same
-// command id, so the batch is committed at most once.
+// sendRootWithRetries calls sendRoot, and retries while it is unknown whether the batch was committed. Every try uses
+// the same command id, so the batch is committed at most once.
 func (j *JoinBatcher) sendRootWithRetries(count int, root [32]byte) (holdfast.QueueNumber, error) {
 	ctx, cancel := context.WithTimeout(j.ctx, commitTimeout)
 	defer cancel()
 	var id holdfast.CommandID
 	for {
-		attemptCtx, stop := context.WithTimeout(ctx, commitTryTimeout)
-		firstNumber, err := j.sendRoot(attemptCtx, id, count, root)
+		tryCtx, stop := context.WithTimeout(ctx, commitTryTimeout)
+		firstNumber, err := j.sendRoot(tryCtx, id, count, root)
 		stop()
 		failure, ok := errors.AsType[*holdfast.Error](err)
 		if !ok || failure.Kind != holdfast.Unknown || ctx.Err() != nil {
@@ -310,7 +324,7 @@ func (j *JoinBatcher) sendRootWithRetries(count int, root [32]byte) (holdfast.Qu
 	}
 }
 
-// EvictEntry forgets the cached entry of a visitor who left the queue, so that the same key can join again.
+// EvictEntry removes the cached entry of a visitor who left the queue, so that the same key can join again.
 func (j *JoinBatcher) EvictEntry(key holdfast.QueueKey) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -326,24 +340,21 @@ func (j *JoinBatcher) Reset() {
 }
 
 // recentEntries caches the queue entries that this frontend has created, so that a visitor who joins again (in a second
-// tab, or by a reload or retry) gets the same entry.
-//
-// A cache miss creates a second entry, but this gives the visitor no advantage. The draw gives the same position to all
-// entries with the same key, an entry created after the draw goes to the back, and a key can have only one shopping
-// session.
+// tab, or by a reload or retry) gets the same entry. A cache miss creates a second entry, which is harmless: see the
+// package comment.
 type recentEntries struct {
 	batches [][]holdfast.QueueKey // the keys of each batch, oldest batch first
 	byKey   map[holdfast.QueueKey]recentEntry
 }
 
 type recentEntry struct {
-	firstNumber holdfast.QueueNumber
-	index       uint16
-	tree        *draw.Tree
+	firstNumber holdfast.QueueNumber // queue number of the batch's first entry
+	index       uint16               // index in the batch
+	tree        *draw.Tree           // the batch's Merkle tree
 }
 
-// recentEntriesMax limits the size of an event's recentEntries cache; each entry takes about 200 bytes. A small cache is
-// enough, because a visitor who has received a queue token presents that instead.
+// recentEntriesMax limits the size of recentEntries. Each entry takes about 200 bytes. A small cache is enough, because
+// it is needed only until the visitor has their token.
 const recentEntriesMax = 1 << 12
 
 func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {

@@ -21,8 +21,8 @@ type fakeShard struct {
 	sizes         []int
 	roots         [][32]byte
 	failures      []error       // the errors that the next commands return
-	commitsAnyway []bool        // for each error in fail: whether the batch is committed nevertheless
-	gate          chan struct{} // if not nil, enter blocks until it can receive from gate
+	commitsAnyway []bool        // for each of these errors: whether the batch is committed despite it
+	gate          chan struct{} // if not nil, sendRoot blocks until the test closes it
 }
 
 func (b *fakeShard) sendRoot(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
@@ -64,8 +64,8 @@ func newTestJoins(t *testing.T, b *fakeShard) *JoinBatcher {
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
 
-// The first join is committed alone, and all that arrive meanwhile share the next command. Each has its own number and
-// a proof that the shard accepts.
+// The first join is committed alone. All joins that arrive during that commit share the next command. Each visitor gets
+// a unique number and a valid Merkle proof.
 func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
@@ -196,8 +196,8 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	})
 }
 
-// A full queue refuses a whole list of joins if it contains one new visitor. The visitors in that list who have joined
-// before must still get their own entries.
+// A full queue refuses a whole batch of idempotent joins if one visitor in it is new. The visitors in that batch who
+// have joined before must still get their entries.
 func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
@@ -223,7 +223,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v", i, known, entry.Number, err)
 				}
 			})
-			synctest.Wait() // the first join waits at the gate, so the other seven form one list
+			synctest.Wait() // the first join waits at the gate, so the other seven form one batch
 		}
 		close(gate)
 		all.Wait()

@@ -8,31 +8,32 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Status is what a frontend knows of a queue entry.
+// Status is a visitor's current state and position in the queue.
 type Status struct {
 	State      holdfast.QueueEntryState
 	Drawn      bool // true once the draw has taken place and Position is valid
 	Position   holdfast.QueuePosition
-	Remaining  time.Duration // time until the turn or session expires; 0 if unlimited or unknown
-	Hold       holdfast.HoldID
-	RetryAfter time.Duration // poll delay requested by the cluster; 0 if none
+	Remaining  time.Duration   // time until the turn or session expires; 0 if unlimited or unknown
+	Hold       holdfast.HoldID // the seats that are held for the visitor; zero if none
+	RetryAfter time.Duration   // how long the shard wants the visitor to wait before the next poll; usually 0
 }
 
-// Status computes where an entry stands from its token and the queue's summary, without asking the cluster. This makes
-// polls cheap. q may be nil.
-func (t *Token) Status(q *client.QueueSummary) Status {
+// Status computes the visitor's status from their token and the frontend's cached summary of the queue. It sends no
+// request to the cluster, which makes polls cheap. It sets only State, Drawn and Position. summary is nil if the
+// frontend has not received one yet.
+func (t *Token) Status(summary *client.QueueSummary) Status {
 	s := Status{State: holdfast.EntryWaiting}
-	if q == nil || q.DrawnMs == 0 {
+	if summary == nil || summary.DrawnMs == 0 {
 		return s
 	}
 	s.Drawn, s.Position = true, t.Position
 	if t.Position == NotRequeued {
-		s.Position = draw.Position(q.Seed, q.DrawnEntries, t.Number, t.Key)
+		s.Position = draw.Position(summary.Seed, summary.DrawnEntries, t.Number, t.Key)
 	}
 	switch {
 	case t.State == TokenAdmitted:
 		s.State = holdfast.EntryAdmitted
-	case s.Position < q.CalledUpTo:
+	case s.Position < summary.CalledUpTo:
 		s.State = holdfast.EntryCalled
 	case t.State == TokenRequeued, t.State == TokenWaitlisted && t.Position != NotRequeued:
 		s.State = holdfast.EntryRequeued

@@ -17,12 +17,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// SigningKeys holds the key with which this frontend signs queue tokens, and the public keys with which it verifies
-// tokens from other frontends. Frontends exchange public keys through the cluster's directory (shard 0). A public key
+// SigningKeys holds the private key with which this frontend signs queue tokens, and the public keys of all frontends,
+// with which it verifies tokens. Each frontend publishes its public key in the cluster's directory (shard 0). The key
 // stays there until the last token signed with it has expired.
 type SigningKeys struct {
 	client       *client.Client
-	frontendName string // this frontend's name
+	frontendName string
 	log          *slog.Logger
 	now          func() time.Time
 
@@ -30,9 +30,9 @@ type SigningKeys struct {
 	signer     *Signer
 	publicKeys map[holdfast.KeyID]holdfast.FrontendKey
 	loadedAt   time.Time // when the public keys were last loaded
-	published  bool      // this frontend's key is in the directory
+	published  bool      // true once this frontend's public key is in the directory
 
-	reloadLock chan struct{} // used as a lock, so that only one request at a time reloads the public keys
+	reloadLock chan struct{} // held while a request reloads publicKeys; a channel, so that waiting can time out
 }
 
 // Signer is a frontend's Ed25519 key for signing queue tokens. The private key exists only in memory.
@@ -40,7 +40,7 @@ type Signer struct {
 	ID         holdfast.KeyID
 	Public     ed25519.PublicKey
 	private    ed25519.PrivateKey
-	signsUntil time.Time // the key must not sign after this time
+	signsUntil time.Time // when the key is due to be replaced
 }
 
 const (
@@ -50,10 +50,11 @@ const (
 	clockSkew = 5 * time.Minute
 	// keyCheckInterval is how often Run checks whether this frontend's key must be published or replaced.
 	keyCheckInterval = 5 * time.Second
-	// directoryTimeout bounds one call to the directory. A frontend that starts while the directory does not answer waits this
-	// long.
+	// directoryTimeout limits each call to the directory. If the directory is down, it delays the frontend's start by
+	// this much.
 	directoryTimeout = 3 * time.Second
-	// KeyReloadIntervalMin rate-limits the directory reads triggered by tokens with an unknown signing key.
+	// A token with an unknown signing key makes the frontend reload the public keys, but at most once every
+	// KeyReloadIntervalMin.
 	KeyReloadIntervalMin = 2 * time.Second
 )
 
@@ -70,8 +71,8 @@ func NewSigner(now time.Time) (*Signer, error) {
 	return &Signer{ID: key.ID(), Public: public, private: private, signsUntil: now.Add(signerLifetime)}, nil
 }
 
-// NewSigningKeys generates a frontend's first signing key and tries to publish its public half in the directory. An
-// unreachable directory is not an error: polls and holds work without a published key, and Run tries again later.
+// NewSigningKeys generates a frontend's first signing key, and tries to publish the public key. It succeeds even if the
+// directory is unreachable, because polls need only a token's MAC. Run then publishes the key later.
 func NewSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {
@@ -128,9 +129,9 @@ func (k *SigningKeys) reload(ctx context.Context) error {
 	return nil
 }
 
-// reloadUnlessLoadedAfter reloads the public keys, unless another request has done so since the given time. It gives up if ctx ends
-// while another reload is in progress.
-func (k *SigningKeys) reloadUnlessLoadedAfter(ctx context.Context, since time.Time) error {
+// reloadUnlessLoadedAfter reloads the public keys, unless another request has loaded them after the given time. So
+// requests that miss a key at the same moment share one reload.
+func (k *SigningKeys) reloadUnlessLoadedAfter(ctx context.Context, after time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, directoryTimeout)
 	defer cancel()
 	select {
@@ -140,26 +141,27 @@ func (k *SigningKeys) reloadUnlessLoadedAfter(ctx context.Context, since time.Ti
 		return ctx.Err()
 	}
 	k.mu.RLock()
-	done := k.loadedAt.After(since)
+	reloaded := k.loadedAt.After(after)
 	k.mu.RUnlock()
-	if done {
+	if reloaded {
 		return nil
 	}
 	return k.reload(ctx)
 }
 
-// Run publishes this frontend's key, and replaces it before it expires, until ctx ends.
+// Run publishes this frontend's key if that has not succeeded yet, and replaces the key an hour before it expires. It
+// returns when ctx ends.
 func (k *SigningKeys) Run(ctx context.Context) {
 	for range timing.Ticks(ctx, keyCheckInterval) {
 		k.mu.RLock()
-		own, published := k.signer, k.published
+		signer, published := k.signer, k.published
 		k.mu.RUnlock()
 		switch {
 		case !published:
-			if err := k.publish(ctx, own); err != nil {
+			if err := k.publish(ctx, signer); err != nil {
 				k.log.Debug("this frontend's signing key is not published yet", "err", err)
 			}
-		case k.now().Add(time.Hour).After(own.signsUntil):
+		case k.now().Add(time.Hour).After(signer.signsUntil):
 			k.Rotate(ctx)
 		}
 	}
@@ -181,35 +183,36 @@ func (k *SigningKeys) Rotate(ctx context.Context) {
 	k.log.Info("a new key signs queue tokens", "key", next.ID.String())
 }
 
-// Verify checks the signature of a token whose MAC was already verified. The key must have been valid when the token was
-// signed. If the key is not in the directory, the error is ErrSignerUnknown.
+// Verify checks the signature of a token. t is the result of ParseToken for text. The signing key must have been valid
+// when the token was issued. If the key is not in the directory, the error is ErrSignerUnknown.
 func (k *SigningKeys) Verify(ctx context.Context, t *Token, text string) error {
 	k.mu.RLock()
-	own, readAt := k.signer, k.loadedAt
-	key, known := k.publicKeys[t.SignerID]
+	signer, loadedAt := k.signer, k.loadedAt
+	key, found := k.publicKeys[t.SignerID]
 	k.mu.RUnlock()
-	if own.ID == t.SignerID {
-		return verify(text, own.Public)
+	if signer.ID == t.SignerID {
+		return signatureError(text, signer.Public)
 	}
-	if !known && k.now().Sub(readAt) > KeyReloadIntervalMin {
-		if err := k.reloadUnlessLoadedAfter(ctx, readAt); err != nil {
+	if !found && k.now().Sub(loadedAt) > KeyReloadIntervalMin {
+		if err := k.reloadUnlessLoadedAfter(ctx, loadedAt); err != nil {
 			return err
 		}
 		k.mu.RLock()
-		key, known = k.publicKeys[t.SignerID]
+		key, found = k.publicKeys[t.SignerID]
 		k.mu.RUnlock()
 	}
-	issued := t.IssuedAt.UnixMilli()
+	issuedMs := t.IssuedAt.UnixMilli()
 	switch {
-	case !known:
+	case !found:
 		return ErrSignerUnknown
-	case issued < key.NotBeforeMs || issued > key.NotAfterMs:
+	case issuedMs < key.NotBeforeMs || issuedMs > key.NotAfterMs:
 		return ErrTokenInvalid
 	}
-	return verify(text, key.Public[:])
+	return signatureError(text, key.Public[:])
 }
 
-func verify(text string, public ed25519.PublicKey) error {
+// signatureError returns ErrTokenInvalid if the signature is wrong, and otherwise nil.
+func signatureError(text string, public ed25519.PublicKey) error {
 	if !verifySignature(text, public) {
 		return ErrTokenInvalid
 	}

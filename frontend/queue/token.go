@@ -14,30 +14,33 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/mac"
 )
 
-// Token is a visitor's queue credential. It holds the queue entry with its proof, a MAC that every frontend can check
-// in a microsecond, and an Ed25519 signature that anyone with the frontends' public keys can check. As text it is
+// Token proves that a visitor has a queue entry. A frontend issues it when the visitor joins, and the visitor sends it
+// with later requests. Its text form has three parts in unpadded base64url:
 //
-//	hf1.<payload>.<MAC>.<signature>          each part in unpadded base64url
+//	hf1.<payload>.<MAC>.<signature>
 //
-// The algorithms are fixed: HMAC-SHA256 truncated to 16 bytes, and Ed25519. MAC and signature both cover the payload.
-// For polls and holds, only the MAC is checked. The signature is also checked when a visitor starts a session, leaves
-// the queue or joins the waitlist.
+// The payload consists of the fields below, and is authenticated twice:
+//
+//	MAC        HMAC-SHA256, truncated to 16 bytes, with a key that all frontends share. It takes only a
+//	           microsecond to check, so a frontend checks it on every request, including polls.
+//	signature  Ed25519, with the issuing frontend's own key. It is slower, but anyone can check it. A frontend
+//	           checks it only before it acts for the visitor, for example to start a session.
 type Token struct {
-	Event         holdfast.EventID // the token is refused for any other event
-	Number        holdfast.QueueNumber
-	Position      holdfast.QueuePosition // new position after a missed turn; otherwise AsDrawn
-	IndexInBatch  uint16                 // index among the visitors who joined in the same command
+	Event         holdfast.EventID       // the token is refused for any other event
+	Number        holdfast.QueueNumber   // order of arrival
+	Position      holdfast.QueuePosition // the new position after a missed turn; otherwise NotRequeued
+	IndexInBatch  uint16                 // the entry's index in its batch of joins
 	State         TokenState
 	Key           holdfast.QueueKey
-	unusedSession holdfast.Clock // always 0; unused, but existing tokens contain the field
+	unusedSession holdfast.Clock // always 0; kept because the format of tokens cannot change
 	IssuedAt      time.Time      // truncated to seconds
 	ExpiresAt     time.Time
-	SignerID      holdfast.KeyID
-	Proof         [][32]byte // the Merkle path from the entry to its batch's root
+	SignerID      holdfast.KeyID // identifies the key that made the signature
+	Proof         [][32]byte     // Merkle proof that Key is in the entry's batch
 }
 
-// TokenState is the state that the queue entry had when the token was issued, so it may be out of date. When the
-// visitor polls, the frontend uses it to decide which request, if any, to send to the shard.
+// TokenState is the state that the queue entry had when the token was issued, so it may be out of date. It tells the
+// frontend whether a poll needs a request to the shard. For example, a waiting visitor's poll needs none.
 type TokenState uint8
 
 // The token states. Do not change the numbers, since they are stored in tokens that visitors already have.
@@ -45,20 +48,22 @@ const (
 	TokenWaiting    TokenState = 1
 	TokenAdmitted   TokenState = 2 // has a shopping session
 	TokenRequeued   TokenState = 3 // missed a turn, came back, and waits at a new position
-	TokenWaitlisted TokenState = 4 // waits in the queue and on the waitlist
+	TokenWaitlisted TokenState = 4 // waits in the queue, and also on the waitlist for returned seats
 )
 
-// NotRequeued is the Token.Position of an entry that was never requeued, and so still has the position given by the draw.
+// NotRequeued is the value of Token.Position until the visitor misses a turn and is moved back (requeued). Such a token
+// stores no position: Token.Status computes it from the result of the draw.
 const NotRequeued = ^holdfast.QueuePosition(0)
 
 const (
 	tokenPrefix = "hf1."
-	// TokenLifetime is how long a token is accepted. Polls renew it once half of this time has passed, so it expires only
-	// for visitors who do not poll.
+	// TokenLifetime is how long a token is valid. A poll in the second half of this time returns a new token, so tokens
+	// expire only for visitors who stop polling.
 	TokenLifetime = 10 * time.Minute
 	// proofHashesMax is the maximum length of a token's Merkle proof: a batch has at most 2¹² = 4,096 entries.
 	proofHashesMax = 12
 
+	// payloadBytesMin is the size of a payload with an empty proof: the sum of the fields in appendPayload.
 	payloadBytesMin = 4 + 4 + 4 + 2 + 1 + 32 + 8 + 8 + 8 + len(holdfast.KeyID{}) + 1
 	payloadBytesMax = payloadBytesMin + proofHashesMax*32
 	tokenCharsMax   = len(tokenPrefix) + (payloadBytesMax+mac.Size+ed25519.SignatureSize)*4/3 + 8
@@ -120,7 +125,7 @@ func signedMessage(payload []byte) []byte {
 	return append([]byte("holdfast place token v1\x00"), payload...)
 }
 
-// Issue sets a new expiry, signs the token and returns it as text.
+// Issue sets IssuedAt, ExpiresAt and SignerID, and returns the token as text, with its MAC and signature.
 func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 	t.IssuedAt, t.ExpiresAt, t.SignerID = now.Truncate(time.Second), now.Add(TokenLifetime).Truncate(time.Second), signer.ID
 	payload := t.appendPayload(make([]byte, 0, payloadBytesMax))
@@ -138,24 +143,24 @@ func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
 // expiry time; use Expired for that.
 func ParseToken(text string, keys mac.Keys, event holdfast.EventID) (Token, error) {
 	var t Token
-	payload, code, _, ok := splitToken(text)
+	payloadText, macText, _, ok := splitToken(text)
 	if !ok {
 		return t, ErrTokenInvalid
 	}
 	var payloadBuf [payloadBytesMax]byte
-	var codeBuf [mac.Size + 2]byte
-	raw, err := b64.AppendDecode(payloadBuf[:0], []byte(payload))
+	var macBuf [mac.Size + 2]byte
+	payload, err := b64.AppendDecode(payloadBuf[:0], []byte(payloadText))
 	if err != nil {
 		return t, ErrTokenInvalid
 	}
-	given, err := b64.AppendDecode(codeBuf[:0], []byte(code))
-	if err != nil || !keys.Valid(given, raw) || !t.decodePayload(raw) || t.Event != event {
+	macBytes, err := b64.AppendDecode(macBuf[:0], []byte(macText))
+	if err != nil || !keys.Valid(macBytes, payload) || !t.decodePayload(payload) || t.Event != event {
 		return Token{}, ErrTokenInvalid
 	}
 	return t, nil
 }
 
-func splitToken(text string) (payload, code, signature string, ok bool) {
+func splitToken(text string) (payload, macText, signature string, ok bool) {
 	if len(text) > tokenCharsMax {
 		return "", "", "", false
 	}
@@ -167,8 +172,8 @@ func splitToken(text string) (payload, code, signature string, ok bool) {
 	if !ok {
 		return "", "", "", false
 	}
-	code, signature, _ = strings.Cut(rest, ".")
-	return payload, code, signature, !strings.Contains(signature, ".")
+	macText, signature, _ = strings.Cut(rest, ".")
+	return payload, macText, signature, !strings.Contains(signature, ".")
 }
 
 // Expired reports whether the token has expired.
@@ -177,7 +182,7 @@ func (t *Token) Expired(now time.Time) bool { return !now.Before(t.ExpiresAt) }
 // NeedsRenewal reports whether more than half of the token's lifetime has passed, so that it should be reissued.
 func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.Add(TokenLifetime / 2)) }
 
-// EntryRef returns what the shard needs to find and verify the entry.
+// EntryRef returns the fields that the shard needs to find and verify the queue entry.
 func (t *Token) EntryRef(event client.EventRef) client.QueueEntryRef {
 	return client.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
 }

@@ -33,7 +33,7 @@ func TestTokenRoundTrip(t *testing.T) {
 		t.Errorf("read %+v", got)
 	}
 	if got.Expired(noon.Add(TokenLifetime-time.Second)) || !got.Expired(noon.Add(TokenLifetime)) {
-		t.Error("the token is not valid for exactly TokenLife")
+		t.Error("the token is not valid for exactly TokenLifetime")
 	}
 	if got.NeedsRenewal(noon.Add(TokenLifetime/2-time.Second)) || !got.NeedsRenewal(noon.Add(TokenLifetime/2+time.Second)) {
 		t.Error("the renewal is not due in the second half of the token's life")

@@ -8,20 +8,20 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// WaitEstimator measures how fast the queue moves and estimates waits as a range. The zero value is ready to use. It
-// gives no estimate until it has enough measurements. The more the measured rates vary, the wider the range. When the
-// estimated wait gets longer, it also reports a WaitReason to show to visitors.
+// WaitEstimator measures how fast a queue moves, in turns per second. It reports a range of rates, from which
+// StatusDocument.Outlook computes each visitor's wait. When the queue slows down or stops, it also reports a WaitReason
+// to show to visitors. The zero value is ready to use and safe for concurrent use.
 type WaitEstimator struct {
 	mu           sync.Mutex
-	samples      []waitSample // sorted by time, at most one a second, none older than the longest window
-	baselineRate float64      // lower rate bound of the last estimate, in entries per second; 0 if none
+	samples      []waitSample // oldest first; at most one per second; covers the longest of rateWindows
+	baselineRate float64      // the slow end of the range at an earlier time, to detect slowdowns; 0 if none
 	reason       WaitReason
-	reasonAt     time.Time // when the reason was noticed
+	reasonAt     time.Time // when reason was last set
 }
 
 type waitSample struct {
 	at    time.Time
-	turns uint64
+	turns uint64 // how many turns had been given in total
 }
 
 // WaitReason says why visitors must wait longer than was estimated before.
@@ -29,11 +29,11 @@ type WaitReason string
 
 // Values of WaitReason.
 const (
-	WaitNormal       WaitReason = ""
-	WaitPaused       WaitReason = "paused"         // the organizer stopped admission
+	WaitNormal       WaitReason = ""               // no delay to explain
+	WaitPaused       WaitReason = "paused"         // the organizer has paused the queue or the sale
 	WaitNoLeader     WaitReason = "no_leader"      // the event's shard has no leader
-	WaitSlower       WaitReason = "slower"         // the admission rate has dropped
-	WaitForFreeSeats WaitReason = "few_free_seats" // people are admitted as seats become free
+	WaitSlower       WaitReason = "slower"         // the queue moves more slowly than before
+	WaitForFreeSeats WaitReason = "few_free_seats" // no seat is free, so the queue moves only when holds end
 )
 
 // Text returns the reason in words, for display to visitors.
@@ -46,45 +46,44 @@ func (r WaitReason) Text() string {
 	}[r]
 }
 
-// rateWindows are the periods over which the admission rate is measured. The slowest of the rates gives the longest
-// estimated wait, and the fastest gives the shortest.
+// The rate is measured over the last 20 seconds, the last minute and the last 5 minutes. The slowest and the fastest of
+// the three results form the range.
 var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute}
 
 const (
 	sampleInterval = time.Second
-	// There is no estimate until this much time has passed and this many entries have had their turn.
+	// There is no estimate until the samples cover this much time and this many turns.
 	observedTimeMin  = 10 * time.Second
 	observedTurnsMin = 5
-	// reasonLifetime is how long visitors are shown a WaitReason after their estimated wait has increased.
+	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or resumed.
 	reasonLifetime = time.Minute
-	// WaitSlower is reported only if the admission rate falls below rateTolerance times the previous rate. Smaller
-	// drops are treated as noise.
+	// WaitSlower is reported if the rate falls below slowdownFactor times baselineRate. Smaller drops are noise.
 	slowdownFactor = 0.85
 	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
 )
 
-// Observe records how many entries have had their turn so far. The last argument says why the queue has stopped, or is
-// WaitNormal if it is moving.
-func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason) {
+// Observe records the total number of turns that the queue has given so far. stopReason says why the queue has stopped,
+// or is WaitNormal if it is moving.
+func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if n := len(e.samples); n > 0 && (now.Sub(e.samples[n-1].at) < sampleInterval || called < e.samples[n-1].turns) {
-		if called >= e.samples[n-1].turns {
+	if n := len(e.samples); n > 0 && (now.Sub(e.samples[n-1].at) < sampleInterval || turns < e.samples[n-1].turns) {
+		if turns >= e.samples[n-1].turns {
 			return
 		}
 		e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
 	}
-	if stopped != WaitNormal {
+	if stopReason != WaitNormal {
 		// The queue has stopped. Discard the samples, so that the idle time does not lower the rate measured after it
 		// resumes.
 		e.samples = e.samples[:0]
-		e.reason, e.reasonAt = stopped, now
+		e.reason, e.reasonAt = stopReason, now
 		return
 	}
 	longest := rateWindows[len(rateWindows)-1]
 	e.samples = slices.DeleteFunc(e.samples, func(s waitSample) bool { return now.Sub(s.at) > longest })
-	e.samples = append(e.samples, waitSample{now, called})
+	e.samples = append(e.samples, waitSample{now, turns})
 	slow, _, ok := e.measureRates(now)
 	switch {
 	case !ok:
@@ -95,7 +94,8 @@ func (e *WaitEstimator) Observe(now time.Time, called uint64, stopped WaitReason
 	}
 }
 
-// measureRates returns the slowest and the fastest rate over the windows, in entries a second.
+// measureRates returns the slowest and the fastest rate among rateWindows, in turns per second. ok is false if there
+// are too few samples.
 func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool) {
 	if len(e.samples) < 2 {
 		return 0, 0, false
@@ -125,7 +125,8 @@ func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool
 	return slow, fast, ok
 }
 
-// Rates returns a range for the number of turns given per second. Both ends are 0 if it is unknown.
+// Rates returns the speed of the queue as a range, in turns per second. Both ends are 0 if the speed is unknown. reason
+// is WaitNormal unless the queue has recently slowed down or stopped.
 func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -141,9 +142,10 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	return max(min(slow, e.baselineRate), fast/20), fast, reason
 }
 
-// Jitter varies an interval by up to ±20%. The low 16 bits of spread select the amount.
-func Jitter(d time.Duration, spread uint32) time.Duration {
-	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(spread&0xFFFF)>>16)
+// Jitter varies a poll interval by up to ±20%, so that visitors do not all poll at once. The low 16 bits of random
+// select the amount.
+func Jitter(d time.Duration, random uint32) time.Duration {
+	return d*4/5 + time.Duration(uint64(d)*2/5*uint64(random&0xFFFF)>>16)
 }
 
 // Availability says how likely it is that a visitor finds a free seat.
@@ -158,20 +160,21 @@ const (
 	AvailabilityNone     Availability = "none"
 )
 
-// seatsPerBuyer is the expected number of seats per buyer, times 100. Most orders are for two seats.
-const seatsPerBuyer = 200
+// seatsPerBuyer is how many seats a buyer is expected to take. Most orders are for two.
+const seatsPerBuyer = 2
 
-// EstimateAvailability compares the seats that are left with those that the people ahead will take. It counts all free
-// seats and a tenth of the held seats, since about one hold in ten is abandoned.
+// EstimateAvailability compares the supply of seats with the demand of a visitor and the people ahead of them. The
+// supply is all free seats plus a tenth of the held seats, because about one hold in ten is abandoned.
 func EstimateAvailability(free, held int, ahead uint64) Availability {
-	left := uint64(free)*100 + uint64(held)*10
-	need := (ahead + 1) * seatsPerBuyer
+	// Both are counted in tenths of a seat.
+	supply := uint64(free)*10 + uint64(held)
+	demand := (ahead + 1) * seatsPerBuyer * 10
 	switch {
 	case free+held == 0:
 		return AvailabilityNone
-	case left >= need+need/2:
+	case supply >= demand+demand/2:
 		return AvailabilityLikely
-	case left*2 >= need:
+	case supply*2 >= demand:
 		return AvailabilityPossible
 	default:
 		return AvailabilityUnlikely

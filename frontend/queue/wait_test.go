@@ -32,7 +32,7 @@ func TestWaitIsUnknownAtFirst(t *testing.T) {
 	}
 }
 
-// If the estimated end of the wait becomes noticeably later, the estimate also names a cause, such as WaitSlower.
+// Whenever a visitor's estimated turn moves noticeably later, the estimator must give a reason, such as WaitSlower.
 func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 	var o WaitEstimator
 	at, served := noon, 0.0
