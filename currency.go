@@ -12,15 +12,15 @@ import (
 // and whole krónur for ISK. Stripe uses smaller units for a few currencies. Money.ProviderAmount and MoneyFromProvider
 // convert between the two.
 type CurrencyRule struct {
-	Decimals   int   // digits after the decimal point: 0, 2 or 3
-	PerMinor   int64 // how many of Stripe's units make one minor unit: 1 or 100
-	ChargeStep int64 // a charge must be a multiple of this many minor units
-	ChargeMin  int64 // the smallest total that can be charged, in minor units
-	ChargeMax  int64 // the largest total that can be charged, in minor units
+	Decimals              int   // digits after the decimal point: 0, 2 or 3
+	ProviderUnitsPerMinor int64 // how many of Stripe's units make one minor unit: 1 or 100
+	ChargeStep            int64 // a charge must be a multiple of this many minor units
+	ChargeMin             int64 // the smallest total that can be charged, in minor units
+	ChargeMax             int64 // the largest total that can be charged, in minor units
 
-	// Uncharged is true if the payment provider does not support this currency. Only events that take no online
+	// Unsupported is true if the payment provider does not support this currency. Only events that take no online
 	// payments can use it.
-	Uncharged bool
+	Unsupported bool
 	// Successor is the currency that replaced this one. It is empty if this currency is still in use.
 	Successor Currency
 }
@@ -28,7 +28,7 @@ type CurrencyRule struct {
 // providerAmountMax is Stripe's general limit for an amount, in Stripe's units: eight digits.
 const providerAmountMax = 99_999_999
 
-// currencyRules lists the currencies that need special rules; twoDecimals lists the rest. Currency.Rule fills in
+// currencyRules lists the currencies that need special rules; twoDecimalCurrencies lists the rest. Currency.Rule fills in
 // defaults for zero fields. The sources are ISO 4217 and docs.stripe.com/currencies (2026).
 //
 // MGA has two decimals in ISO 4217, but none here, because shops and Stripe use whole amounts. HUF and TWD keep their
@@ -38,7 +38,7 @@ var currencyRules = map[Currency]CurrencyRule{
 	"vuv": {}, "xaf": {}, "xof": {}, "xpf": {}, "jpy": {ChargeMin: 50, ChargeMax: 9_999_999_999},
 
 	// These no longer have decimals. Stripe still counts them in hundredths, and accepts multiples of 100 only.
-	"isk": {PerMinor: 100}, "ugx": {PerMinor: 100},
+	"isk": {ProviderUnitsPerMinor: 100}, "ugx": {ProviderUnitsPerMinor: 100},
 
 	// Card networks accept only amounts whose third decimal is 0.
 	"bhd": {Decimals: 3, ChargeStep: 10}, "iqd": {Decimals: 3, ChargeStep: 10}, "jod": {Decimals: 3, ChargeStep: 10},
@@ -60,18 +60,18 @@ var currencyRules = map[Currency]CurrencyRule{
 	"hrk": {Decimals: 2, Successor: "eur"},                 // Croatia adopted the euro in 2023
 }
 
-// twoDecimals lists the known currencies that are not in currencyRules. They have two decimals, and Stripe states no
+// twoDecimalCurrencies lists the known currencies that are not in currencyRules. They have two decimals, and Stripe states no
 // minimum charge for them.
-const twoDecimals = " " +
+const twoDecimalCurrencies = " " +
 	"afn all amd ang aoa ars awg azn bam bbd bdt bmd bnd bob bsd btn bwp byn bzd cdf cny crc cup cve dop dzd " +
 	"egp ern etb fjd fkp gel ghs gip gmd gtq gyd hnl htg ils irr jmd kes kgs khr kpw kyd kzt lak lkr lrd lsl " +
 	"mad mdl mkd mmk mnt mop mru mur mvr mwk mzn nad ngn nio npr pab pen pgk php pkr qar rsd rub sar sbd scr " +
 	"sdg shp sle sos srd ssp std stn svc syp szl tjs tmt top try ttd twd tzs uah uyu uzs ves wst xcd xcg yer " +
 	"zar zmw zwg "
 
-// uncharged lists the known currencies that Stripe does not support. They were missing from the list of valid
+// unsupportedCurrencies lists the known currencies that Stripe does not support. They were missing from the list of valid
 // currencies in Stripe's "Invalid currency" error in 2026.
-const uncharged = " cup ern iqd irr kpw lyd mru sdg ssp stn syp tmt ves zwg "
+const unsupportedCurrencies = " cup ern iqd irr kpw lyd mru sdg ssp stn syp tmt ves zwg "
 
 // Rule returns the rules of a currency. known is false for a code that is not in the table, which is then treated as a
 // currency with two decimals.
@@ -79,13 +79,13 @@ func (c Currency) Rule() (rule CurrencyRule, known bool) {
 	rule, known = currencyRules[c]
 	if !known {
 		rule.Decimals = 2
-		known = len(c) == 3 && strings.Contains(twoDecimals, " "+string(c)+" ")
+		known = len(c) == 3 && strings.Contains(twoDecimalCurrencies, " "+string(c)+" ")
 	}
-	rule.Uncharged = known && strings.Contains(uncharged, " "+string(c)+" ")
-	rule.PerMinor = max(rule.PerMinor, 1)
+	rule.Unsupported = known && strings.Contains(unsupportedCurrencies, " "+string(c)+" ")
+	rule.ProviderUnitsPerMinor = max(rule.ProviderUnitsPerMinor, 1)
 	rule.ChargeStep = max(rule.ChargeStep, 1)
 	rule.ChargeMin = max(rule.ChargeMin, rule.ChargeStep)
-	rule.ChargeMax = cmp.Or(rule.ChargeMax, providerAmountMax/rule.PerMinor)
+	rule.ChargeMax = cmp.Or(rule.ChargeMax, providerAmountMax/rule.ProviderUnitsPerMinor)
 	return rule, known
 }
 
@@ -98,14 +98,14 @@ func CurrencyDecimals(c Currency) int {
 // ProviderAmount returns the amount in the payment provider's units.
 func (m Money) ProviderAmount() int64 {
 	rule, _ := m.Currency.Rule()
-	return m.AmountMinor * rule.PerMinor
+	return m.AmountMinor * rule.ProviderUnitsPerMinor
 }
 
 // MoneyFromProvider is the inverse of ProviderAmount. It drops fractions of a minor unit, which the provider does not
 // charge.
 func MoneyFromProvider(amount int64, c Currency) Money {
 	rule, _ := c.Rule()
-	return Money{AmountMinor: amount / rule.PerMinor, Currency: c}
+	return Money{AmountMinor: amount / rule.ProviderUnitsPerMinor, Currency: c}
 }
 
 // Decimal formats the amount without its currency: 49.00 for eur, 4900 for isk, 4.900 for kwd.

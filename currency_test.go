@@ -8,7 +8,7 @@ import (
 // This test checks the currency table against docs.stripe.com/currencies. For a price of 7 in each currency, it checks
 // the displayed text and the amount that is sent to Stripe.
 func TestCurrenciesMatchStripe(t *testing.T) {
-	codes := strings.Fields(twoDecimals)
+	codes := strings.Fields(twoDecimalCurrencies)
 	for c := range currencyRules {
 		codes = append(codes, string(c))
 	}
@@ -62,11 +62,11 @@ func TestDecimal(t *testing.T) {
 	}
 }
 
-// Currencies that Stripe rejects with "Invalid currency" must be marked as Uncharged.
+// Currencies that Stripe rejects with "Invalid currency" must be marked as Unsupported.
 func TestCurrenciesThatStripeDoesNotCharge(t *testing.T) {
 	for c, want := range map[Currency]bool{"iqd": true, "lyd": true, "mru": true, "syp": true, "eur": false, "kwd": false, "ghs": false, "xcg": false} {
-		if rule, known := c.Rule(); !known || rule.Uncharged != want {
-			t.Errorf("%s is known: %t, not charged: %t", c, known, rule.Uncharged)
+		if rule, known := c.Rule(); !known || rule.Unsupported != want {
+			t.Errorf("%s is known: %t, not charged: %t", c, known, rule.Unsupported)
 		}
 	}
 }

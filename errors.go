@@ -47,7 +47,7 @@ var kindNames = []string{
 	Overloaded: "overloaded", Unknown: "outcome_unknown", Halted: "halted", Compacted: "compacted", Internal: "internal",
 }
 
-func (k Kind) String() string { return name(kindNames, "kind_", uint8(k)) }
+func (k Kind) String() string { return enumName(kindNames, "kind_", uint8(k)) }
 
 // Error makes a Kind usable as a target of errors.Is: errors.Is(err, holdfast.Unknown).
 func (k Kind) Error() string { return k.String() }

@@ -161,19 +161,19 @@ func ParseEventID(s string) (EventID, error) {
 }
 
 // ParseHoldID is the inverse of HoldID.String.
-func ParseHoldID(s string) (HoldID, error) { return parse16[HoldID]("hold_", "hold", s) }
+func ParseHoldID(s string) (HoldID, error) { return parseHexID[HoldID]("hold_", "hold", s) }
 
 // ParseOrderID is the inverse of OrderID.String.
-func ParseOrderID(s string) (OrderID, error) { return parse16[OrderID]("ord_", "order", s) }
+func ParseOrderID(s string) (OrderID, error) { return parseHexID[OrderID]("ord_", "order", s) }
 
 // ParseBuyerID is the inverse of BuyerID.String.
-func ParseBuyerID(s string) (BuyerID, error) { return parse16[BuyerID]("buyer_", "buyer", s) }
+func ParseBuyerID(s string) (BuyerID, error) { return parseHexID[BuyerID]("buyer_", "buyer", s) }
 
 // ParseCommandID is the inverse of CommandID.String.
-func ParseCommandID(s string) (CommandID, error) { return parse16[CommandID]("cmd_", "command", s) }
+func ParseCommandID(s string) (CommandID, error) { return parseHexID[CommandID]("cmd_", "command", s) }
 
-// parse16 parses a 16-byte id. It accepts only the exact output of T's String method, so each id has one spelling.
-func parse16[T interface {
+// parseHexID parses a 16-byte id. It accepts only the exact output of T's String method, so each id has one spelling.
+func parseHexID[T interface {
 	~[16]byte
 	fmt.Stringer
 }](prefix, noun, s string) (T, error) {
@@ -202,12 +202,12 @@ const (
 	Blocked SeatState = 4 // the organizer took it off sale
 )
 
-// SeatStates is the number of states.
-const SeatStates = 5
+// SeatStateCount is the number of states.
+const SeatStateCount = 5
 
-var seatStateNames = [SeatStates]string{"free", "held", "paying", "sold", "blocked"}
+var seatStateNames = [SeatStateCount]string{"free", "held", "paying", "sold", "blocked"}
 
-func (s SeatState) String() string { return name(seatStateNames[:], "seat_state_", uint8(s)) }
+func (s SeatState) String() string { return enumName(seatStateNames[:], "seat_state_", uint8(s)) }
 
 // HoldState is the state of a hold. docs/invariants.md has the diagram.
 type HoldState uint8
@@ -225,7 +225,7 @@ const (
 
 var holdStateNames = []string{"", "held", "paying", "closing", "sold", "cancelling"}
 
-func (s HoldState) String() string { return name(holdStateNames, "hold_state_", uint8(s)) }
+func (s HoldState) String() string { return enumName(holdStateNames, "hold_state_", uint8(s)) }
 
 // SaleState says whether an event is on sale.
 type SaleState uint8
@@ -240,7 +240,7 @@ const (
 
 var saleStateNames = []string{"draft", "open", "paused", "closed"}
 
-func (s SaleState) String() string { return name(saleStateNames, "sale_state_", uint8(s)) }
+func (s SaleState) String() string { return enumName(saleStateNames, "sale_state_", uint8(s)) }
 
 // LogPosition is the point in a shard's log at which a command was executed or a read was answered. Slot is the
 // command's position within its log entry, so (Index, Slot) orders all commands of a shard.
@@ -255,8 +255,8 @@ type LogPosition struct {
 	Stale time.Duration
 }
 
-// name returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.
-func name(names []string, prefix string, n uint8) string {
+// enumName returns names[n]. For an unknown n, such as one added by a newer version, it returns prefix followed by n.
+func enumName(names []string, prefix string, n uint8) string {
 	if int(n) < len(names) && names[n] != "" {
 		return names[n]
 	}

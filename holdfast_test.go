@@ -118,7 +118,7 @@ func TestClockArithmetic(t *testing.T) {
 func TestStatesKeepTheirNumbersAndNames(t *testing.T) {
 	var got []string
 	add := func(n uint8, s fmt.Stringer) { got = append(got, fmt.Sprintf("%d %s", n, s)) }
-	for _, s := range []holdfast.SeatState{holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked, holdfast.SeatStates} {
+	for _, s := range []holdfast.SeatState{holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked, holdfast.SeatStateCount} {
 		add(uint8(s), s)
 	}
 	for _, s := range []holdfast.HoldState{0, holdfast.HoldHeld, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldSold, holdfast.HoldCancelling, 6} {

@@ -29,9 +29,9 @@ func (k *FrontendKey) ID() KeyID {
 
 // Limits of frontend keys.
 const (
-	// KeysMax is the maximum number of unexpired keys in a cluster.
-	KeysMax = 64
-	// KeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used if it is
+	// FrontendKeysMax is the maximum number of unexpired keys in a cluster.
+	FrontendKeysMax = 64
+	// FrontendKeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used if it is
 	// never revoked.
-	KeyLifeMax = 90 * 24 * time.Hour
+	FrontendKeyLifeMax = 90 * 24 * time.Hour
 )

@@ -4,10 +4,10 @@ import "time"
 
 // System-wide limits. A limit that concerns only one package is declared in that package.
 const (
-	// ValidityMax is the longest time for which a command id may be valid, measured on the hold clock. A shard
+	// CommandValidityMax is the longest time for which a command id may be valid, measured on the hold clock. A shard
 	// remembers each command's outcome until its id expires, so this also limits the memory used to detect retries. An
 	// id that expires later is refused with CommandIDInFuture.
-	ValidityMax = 60 * time.Second
+	CommandValidityMax = 60 * time.Second
 
 	// IdempotencyKeyLife is how long a shard remembers the outcome of a request with an idempotency key. After that,
 	// the same key starts a new request. It is measured on the hold clock, so outages and failovers can only lengthen
@@ -18,9 +18,9 @@ const (
 	// this, holds pause instead of expiring.
 	ClockDeltaMax = 500 * time.Millisecond
 
-	// GraceMax is how long a hold keeps its seats after its payment deadline. It lets a payment that was authorised
+	// PaymentGracePeriod is how long a hold keeps its seats after its payment deadline. It lets a payment that was authorised
 	// just before the deadline still complete the purchase.
-	GraceMax = 15 * time.Second
+	PaymentGracePeriod = 15 * time.Second
 
 	// UnitsPerEventMax is the maximum number of units (seats and general admission) of one event.
 	UnitsPerEventMax = 1 << 21

@@ -18,7 +18,7 @@ const (
 	// CommandExpired: the command's id has expired, so this attempt was not executed, and no retry will be. An earlier
 	// attempt may have succeeded. To find out, look up the hold or order that it would have created.
 	CommandExpired Outcome = 2
-	// CommandIDInFuture: the expiry time in the command's id is more than ValidityMax ahead of the hold clock. The
+	// CommandIDInFuture: the expiry time in the command's id is more than CommandValidityMax ahead of the hold clock. The
 	// command was not executed. Retry with a new id based on the hold clock in the answer.
 	CommandIDInFuture Outcome = 3
 	// CommandReused: an earlier command with the same id and different contents was executed; this one was not.

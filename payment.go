@@ -40,16 +40,18 @@ func (c ContactID) String() string  { return "contact_" + hex.EncodeToString(c[:
 
 // ParsePromoCode is the inverse of PromoCode.String.
 func ParsePromoCode(s string) (PromoCode, error) {
-	return parse16[PromoCode]("promo_", "promotion code", s)
+	return parseHexID[PromoCode]("promo_", "promotion code", s)
 }
 
 // ParseAccessCode is the inverse of AccessCode.String.
 func ParseAccessCode(s string) (AccessCode, error) {
-	return parse16[AccessCode]("code_", "access code", s)
+	return parseHexID[AccessCode]("code_", "access code", s)
 }
 
 // ParseContactID is the inverse of ContactID.String.
-func ParseContactID(s string) (ContactID, error) { return parse16[ContactID]("contact_", "contact", s) }
+func ParseContactID(s string) (ContactID, error) {
+	return parseHexID[ContactID]("contact_", "contact", s)
+}
 
 // EffectKind says which background task an effect stands for. A worker in a frontend runs each task at least once.
 type EffectKind uint8
@@ -66,7 +68,7 @@ const (
 
 var effectKindNames = []string{"", "check_status", "capture", "void", "refund", "receipt", "notify"}
 
-func (k EffectKind) String() string { return name(effectKindNames, "effect_kind_", uint8(k)) }
+func (k EffectKind) String() string { return enumName(effectKindNames, "effect_kind_", uint8(k)) }
 
 // EffectState says whether an effect (a background task; see EffectID) is still being retried.
 type EffectState uint8
@@ -79,7 +81,7 @@ const (
 
 var effectStateNames = []string{"", "pending", "dead_lettered"}
 
-func (s EffectState) String() string { return name(effectStateNames, "effect_state_", uint8(s)) }
+func (s EffectState) String() string { return enumName(effectStateNames, "effect_state_", uint8(s)) }
 
 // EffectResult is what a worker reports after trying to run an effect (a background task; see EffectID).
 type EffectResult uint8
@@ -96,7 +98,7 @@ const (
 
 var effectResultNames = []string{"", "done", "failed", "retry", "in_progress"}
 
-func (r EffectResult) String() string { return name(effectResultNames, "effect_result_", uint8(r)) }
+func (r EffectResult) String() string { return enumName(effectResultNames, "effect_result_", uint8(r)) }
 
 // OrderState is the payment state of an order. Disputes are recorded separately, as DisputeState.
 type OrderState uint8
@@ -112,7 +114,7 @@ const (
 
 var orderStateNames = []string{"", "capturing", "paid", "unpaid", "refunded", "cancelled"}
 
-func (s OrderState) String() string { return name(orderStateNames, "order_state_", uint8(s)) }
+func (s OrderState) String() string { return enumName(orderStateNames, "order_state_", uint8(s)) }
 
 // PaymentState is the state of one payment attempt. docs/payments.md has the table of transitions.
 type PaymentState uint8
@@ -132,7 +134,7 @@ const (
 
 var paymentStateNames = []string{"", "begun", "void_pending", "voided", "failed", "capturing", "captured", "returned"}
 
-func (s PaymentState) String() string { return name(paymentStateNames, "payment_state_", uint8(s)) }
+func (s PaymentState) String() string { return enumName(paymentStateNames, "payment_state_", uint8(s)) }
 
 // PaymentAccount is an account at the payment provider.
 type PaymentAccount struct {
@@ -151,7 +153,7 @@ const (
 
 var paymentModeNames = []string{"", "test", "live"}
 
-func (m PaymentMode) String() string { return name(paymentModeNames, "payment_mode_", uint8(m)) }
+func (m PaymentMode) String() string { return enumName(paymentModeNames, "payment_mode_", uint8(m)) }
 
 // CaptureMethod says when the provider takes the money of a payment.
 type CaptureMethod uint8
@@ -164,7 +166,9 @@ const (
 
 var captureMethodNames = []string{"", "manual", "at_once"}
 
-func (c CaptureMethod) String() string { return name(captureMethodNames, "capture_method_", uint8(c)) }
+func (c CaptureMethod) String() string {
+	return enumName(captureMethodNames, "capture_method_", uint8(c))
+}
 
 // DisputeState is the state of a chargeback that the buyer's bank opened.
 type DisputeState uint8
@@ -178,7 +182,7 @@ const (
 
 var disputeStateNames = []string{"", "opened", "won", "lost"}
 
-func (s DisputeState) String() string { return name(disputeStateNames, "dispute_state_", uint8(s)) }
+func (s DisputeState) String() string { return enumName(disputeStateNames, "dispute_state_", uint8(s)) }
 
 // RefundReason says who caused a refund. It decides whether fees are refunded.
 type RefundReason uint8
@@ -190,7 +194,7 @@ const (
 
 var refundReasonNames = []string{"", "buyer", "organizer"}
 
-func (r RefundReason) String() string { return name(refundReasonNames, "refund_reason_", uint8(r)) }
+func (r RefundReason) String() string { return enumName(refundReasonNames, "refund_reason_", uint8(r)) }
 
 // LineItemKind is what one line item of an order is for.
 type LineItemKind uint8
@@ -206,7 +210,9 @@ const (
 
 var lineItemKindNames = []string{"", "seats", "discount", "fee", "tax", "tax_included"}
 
-func (k LineItemKind) String() string { return name(lineItemKindNames, "line_item_kind_", uint8(k)) }
+func (k LineItemKind) String() string {
+	return enumName(lineItemKindNames, "line_item_kind_", uint8(k))
+}
 
 // NotificationReason is the reason for a receipt or a webhook notification.
 type NotificationReason uint8
@@ -228,15 +234,15 @@ var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancel
 	"moved", "event_cancelled", "postponed", "offered"}
 
 func (t NotificationReason) String() string {
-	return name(notificationReasonNames, "notification_reason_", uint8(t))
+	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
-// Progress counts an event's completed and outstanding refunds and emails, for example after a cancellation.
-type Progress struct {
+// RefundProgress counts an event's completed and outstanding refunds and emails, for example after a cancellation.
+type RefundProgress struct {
 	// Orders: all orders of the event.
 	Orders int64 `json:"orders"`
-	// Waiting: orders to which the event's cancellation or postponement has not been applied yet.
-	Waiting int64 `json:"waiting"`
+	// Unprocessed: orders to which the event's cancellation or postponement has not been applied yet.
+	Unprocessed int64 `json:"waiting"`
 	// Refunded: orders whose payment was returned.
 	Refunded int64 `json:"refunded"`
 	// RefundsPending: orders with a refund that is still to be sent to the provider.
@@ -247,8 +253,8 @@ type Progress struct {
 	RefundsFailed int64 `json:"refunds_failed"`
 	// Disputed: orders with a refund that waits for the end of a dispute.
 	Disputed int64 `json:"disputed"`
-	// Outside: orders that were not paid through the provider, and whose money the organizer has not returned yet.
-	Outside int64 `json:"outside"`
+	// PaidElsewhere: orders that were not paid through the provider, and whose money the organizer has not returned yet.
+	PaidElsewhere int64 `json:"outside"`
 	// MailsPending: mails that are still to be sent.
 	MailsPending int64 `json:"mails_pending"`
 	// MailsFailed: mails that the mail server has refused.
@@ -259,4 +265,4 @@ type Progress struct {
 
 // Done reports whether holdfast has no more refunds or emails to send. Some refunds may still be waiting for a bank or
 // the organizer.
-func (p Progress) Done() bool { return p.Waiting+p.RefundsPending+p.MailsPending == 0 }
+func (p RefundProgress) Done() bool { return p.Unprocessed+p.RefundsPending+p.MailsPending == 0 }

@@ -42,16 +42,16 @@ type QueueState uint8
 
 // The states of a queue. The numbers are stored in snapshots and sent on the wire.
 const (
-	QueueClosed QueueState = 0 // the event has no queue, or it has not opened yet
-	QueueOpen   QueueState = 1 // visitors join and will take part in the draw
-	QueueFrozen QueueState = 2 // the cut-off has passed; new visitors queue behind those in the draw
-	QueueDrawn  QueueState = 3 // the draw has fixed the order, and visitors are admitted in turn
-	QueueOver   QueueState = 4 // closed for good: visitors can neither join nor be admitted
+	QueueUnopened QueueState = 0 // the event has no queue, or it has not opened yet
+	QueueOpen     QueueState = 1 // visitors join and will take part in the draw
+	QueueFrozen   QueueState = 2 // the cut-off has passed; new visitors queue behind those in the draw
+	QueueDrawn    QueueState = 3 // the draw has fixed the order, and visitors are admitted in turn
+	QueueOver     QueueState = 4 // closed for good: visitors can neither join nor be admitted
 )
 
 var queueStateNames = []string{"closed", "open", "frozen", "drawn", "over"}
 
-func (s QueueState) String() string { return name(queueStateNames, "queue_state_", uint8(s)) }
+func (s QueueState) String() string { return enumName(queueStateNames, "queue_state_", uint8(s)) }
 
 // QueueEntryState is the state of one visitor in the queue. It is kept until one day after the sale has closed.
 type QueueEntryState uint8
@@ -70,13 +70,13 @@ const (
 	EntryPurged         QueueEntryState = 9 // deleted one day after the sale closed; only used in counts
 )
 
-// QueueEntryStates is the number of states.
-const QueueEntryStates = 10
+// QueueEntryStateCount is the number of states.
+const QueueEntryStateCount = 10
 
-var queueEntryStateNames = [QueueEntryStates]string{"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged"}
+var queueEntryStateNames = [QueueEntryStateCount]string{"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged"}
 
 func (s QueueEntryState) String() string {
-	return name(queueEntryStateNames[:], "queue_entry_state_", uint8(s))
+	return enumName(queueEntryStateNames[:], "queue_entry_state_", uint8(s))
 }
 
 // LimitedBy names the limit that currently restricts how fast visitors are admitted from the queue. It helps explain
@@ -85,16 +85,16 @@ type LimitedBy uint8
 
 // The limits on admitting visitors. The numbers are stored in logs and snapshots and sent on the wire.
 const (
-	LimitedByNone      LimitedBy = 0 // admission has not started yet
-	LimitedByTarget    LimitedBy = 1 // the admission controller's target number of shoppers is reached
-	LimitedBySlew      LimitedBy = 2 // admission is still ramping up after a start or a pause
-	LimitedByCeiling   LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
-	LimitedByRate      LimitedBy = 4 // the organizer's limit on visitors admitted per second
-	LimitedByProvider  LimitedBy = 5 // the payment provider's rate limit
-	LimitedByStock     LimitedBy = 6 // there are too few free seats for more visitors
-	LimitedByQueue     LimitedBy = 7 // the queue is empty
-	LimitedByPause     LimitedBy = 8 // paused, or not on sale
-	LimitedBySaturated LimitedBy = 9 // the shard is overloaded
+	LimitedByNone       LimitedBy = 0 // admission has not started yet
+	LimitedByTarget     LimitedBy = 1 // the admission controller's target number of shoppers is reached
+	LimitedByRampUp     LimitedBy = 2 // admission is still ramping up after a start or a pause
+	LimitedByCeiling    LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
+	LimitedByRate       LimitedBy = 4 // the organizer's limit on visitors admitted per second
+	LimitedByProvider   LimitedBy = 5 // the payment provider's rate limit
+	LimitedByStock      LimitedBy = 6 // there are too few free seats for more visitors
+	LimitedByEmptyQueue LimitedBy = 7 // the queue is empty
+	LimitedByPause      LimitedBy = 8 // paused, or not on sale
+	LimitedByOverload   LimitedBy = 9 // the shard is overloaded
 )
 
 // LimitedByCount is the number of limits.
@@ -102,7 +102,7 @@ const LimitedByCount = 10
 
 var limitedByNames = [LimitedByCount]string{"none", "target", "slew", "ceiling", "rate", "provider", "stock", "queue", "paused", "saturated"}
 
-func (b LimitedBy) String() string { return name(limitedByNames[:], "limited_by_", uint8(b)) }
+func (b LimitedBy) String() string { return enumName(limitedByNames[:], "limited_by_", uint8(b)) }
 
 // BeaconKind selects the beacon for a queue's draw. A beacon is a public service that publishes random values. The draw
 // uses a value published after the cut-off, so that not even the operator can predict the order.
@@ -171,17 +171,17 @@ const (
 	ListedJoinsMax = 4_000_000
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
-	// PathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a JoinBatch. It
+	// MerklePathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a JoinBatch. It
 	// is the height of a tree with JoinBatchEntriesMax leaves.
-	PathMax = 12
+	MerklePathMax = 12
 	// WaitlistMax is the maximum number of entries on an event's waitlist.
 	WaitlistMax = 1 << 16
 )
 
-// Compile-time checks: every queue number must fit in a uint32, and a full JoinBatch in a tree of height PathMax.
+// Compile-time checks: every queue number must fit in a uint32, and a full JoinBatch in a tree of height MerklePathMax.
 const (
 	_ = uint32(JoinBatchesMax * JoinBatchEntriesMax)
-	_ = uint(1<<PathMax - JoinBatchEntriesMax)
+	_ = uint(1<<MerklePathMax - JoinBatchEntriesMax)
 )
 
 // NewOfferID creates a hold id for a buyer who joins the waitlist. If seats become free later, they are offered to the
@@ -201,5 +201,7 @@ var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
 // IsMailedOffer reports whether NewOfferID made the id.
 func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
 
-// Waitlisted returns the creation time of an id from NewOfferID, which is when the buyer joined the waitlist.
-func (id HoldID) Waitlisted() time.Time { return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0) }
+// WaitlistJoinTime returns the creation time of an id from NewOfferID, which is when the buyer joined the waitlist.
+func (id HoldID) WaitlistJoinTime() time.Time {
+	return time.Unix(int64(binary.BigEndian.Uint32(id[6:])), 0)
+}

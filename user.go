@@ -29,7 +29,7 @@ const (
 
 var userRoleNames = []string{"", "owner", "box-office", "check-in", "viewer", "support", "auditor"}
 
-func (r UserRole) String() string { return name(userRoleNames, "user_role_", uint8(r)) }
+func (r UserRole) String() string { return enumName(userRoleNames, "user_role_", uint8(r)) }
 
 // ParseUserRole reads the name of a role.
 func ParseUserRole(text string) (UserRole, error) {

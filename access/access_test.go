@@ -56,7 +56,7 @@ func TestEveryCommandHasARow(t *testing.T) {
 // bare returns an encoded command that consists of a header only. For most kinds, the access check reads nothing else.
 func bare(kind command.Kind) []byte {
 	b := binary.LittleEndian.AppendUint16(nil, 21)
-	if kind.Long() {
+	if kind.MayBeLong() {
 		b = binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, 21)
 	}
 	return append(append(b, byte(kind)), make([]byte, 20)...)

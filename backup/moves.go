@@ -56,7 +56,7 @@ func checkMoves(states []archive.State) error {
 // isOnOneShard reports whether exactly one of the restored shards owns the event. It starts at the shard that the
 // directory lists, and follows the recorded moves from shard to shard until it finds the event's data.
 func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
-	for shard, expectedMove := assignment.Shard, assignment.Moves; ; {
+	for shard, expectedMove := assignment.Shard, assignment.MoveCount; ; {
 		move := shards[shard].Moves().Of(assignment.Event)
 		to, moved := shards[shard].MovedTo(assignment.Event)
 		switch {

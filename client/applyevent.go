@@ -113,7 +113,7 @@ func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
 			}
 		}
 	}
-	if !numbers.MayLoseTerms() {
+	if !numbers.MayBreakAccessCodes() {
 		return nil
 	}
 	for code, err := range c.Codes(ctx, e.EventRef) {
@@ -164,7 +164,7 @@ func (c *Client) Allocate(ctx context.Context, event EventRef, to holdfast.Alloc
 		of[u] = to
 	}
 	next := e.Layout.WithAllocations(of)
-	change := &command.CorrectEvent{Expect: e.Version, Spec: next, KeepTaken: true}
+	change := &command.CorrectEvent{ExpectedVersion: e.Version, Spec: next, RefuseIfTaken: true}
 	_, err = c.submit(ctx, op, e.EventRef, change)
 	if refused, ok := errors.AsType[*Refusal](err); ok && refused.Outcome == holdfast.SeatTaken {
 		// Look up which seats are held or sold, so that the error can list them. If the lookup fails, it lists none.
@@ -217,7 +217,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 		if result.Outcome == holdfast.EventConflict && current.isUntouched() {
 			// The event looked unused, so the new spec was allowed to renumber its seats. But the shard may still store
 			// failed payments that refer to the old seat indexes. Retry with a spec that keeps those indexes.
-			result, err = c.correctEvent(ctx, op, &current, next.KeepingUnits(&current.Spec))
+			result, err = c.correctEvent(ctx, op, &current, next.MergedInto(&current.Spec))
 		}
 	}
 	if err != nil {
@@ -228,7 +228,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec command.EventSpec) (Applie
 
 // correctEvent replaces the event's spec with `next`. It fails if the event is no longer at current.Version.
 func (c *Client) correctEvent(ctx context.Context, op string, current *Event, next command.EventSpec) (eventResult, error) {
-	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{Expect: current.Version, Spec: next})
+	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
 		// The shard does not say why it refused. This is the default reason, used if examine finds no other.
@@ -376,7 +376,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
-		spec = spec.KeepingUnits(&e.Spec)
+		spec = spec.MergedInto(&e.Spec)
 	}
 	// If the specs differ only in the release of the time zone database, keep the old release, so that the event counts
 	// as unchanged.
@@ -409,7 +409,7 @@ func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason 
 	_, nextQueue := next.RulesIn(phase)
 	sold := refused || e.Orders > 0 || e.Total.Paying > 0
 	switch {
-	case e.Queue != nil && e.Queue.Commitment != (draw.Hash{}) && !nextQueue.SameDraw(&queue):
+	case e.Queue != nil && e.Queue.Commitment != (draw.Hash{}) && !nextQueue.SameDrawSettings(&queue):
 		return "queue", "the draw depends on it, and the queue has published its commitment: keep its times and rules"
 	case sold && next.PaymentRules.Mode != before.PaymentRules.Mode:
 		return "checkout.mode", "buyers have paid or are paying"

@@ -97,10 +97,10 @@ func (call *call) pack(cmds ...command.Command) error {
 		before := len(call.packed)
 		call.packed = cmd.Append(call.packed)
 		kind := cmd.Head().Kind
-		if size := len(call.packed) - before; !kind.Long() && size > holdfast.CommandBytesMax {
+		if size := len(call.packed) - before; !kind.MayBeLong() && size > holdfast.CommandBytesMax {
 			return invalid("commands", "a %s command of %d bytes; the limit is %d", kind, size, holdfast.CommandBytesMax)
 		}
-		call.priority = call.priority && kind.Priority()
+		call.priority = call.priority && kind.HasPriority()
 	}
 	if _, err := call.decoder.CheckBatch(call.packed); err != nil {
 		return toError(err)

@@ -218,7 +218,7 @@ func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, req
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.Prepares. Until an
+// prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until an
 // upgrade is finalized, the cluster cannot check and execute in one step, so prepare then takes two.
 func (c *Client) prepare(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
 	*cmd.Head() = header(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)

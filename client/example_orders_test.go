@@ -41,7 +41,7 @@ func ExampleClient_CancelEvent() {
 	order, err = c.GetOrder(ctx, event, order.ID)
 	fmt.Println(order.Seats, order.State, err)
 	progress, err := c.Progress(ctx, event)
-	fmt.Println("done:", progress.Done(), "invoices to pay back:", progress.Outside, err)
+	fmt.Println("done:", progress.Done(), "invoices to pay back:", progress.PaidElsewhere, err)
 	// Output:
 	// [3] refunded <nil>
 	// done: true invoices to pay back: 1 <nil>

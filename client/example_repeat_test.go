@@ -32,7 +32,7 @@ func ExampleClient_JoinOnce() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println("bob:", uint32(entries[0].Number), "ada:", uint32(entries[1].Number))
+	fmt.Println("bob:", uint32(entries[0].QueueNumber), "ada:", uint32(entries[1].QueueNumber))
 	// Output:
 	// bob: 1 ada: 0
 }

@@ -55,7 +55,7 @@ func (c *Client) continueMove(ctx context.Context, event *EventRef, to holdfast.
 	if err := c.checkMoveTarget(ctx, source, to); err != nil {
 		return false, err
 	}
-	export := &command.MoveEvent{Step: command.MoveExport, Number: uint16(source.GetNumber() + 1), To: to}
+	export := &command.MoveEvent{Step: command.MoveExport, MoveNumber: uint16(source.GetNumber() + 1), To: to}
 	export.Event = event.ID
 	_, err = c.submitToShard(ctx, opMove, event.Shard, export)
 	return false, err
@@ -86,7 +86,7 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
-		step.Header, step.Number, step.To = head, number, to
+		step.Header, step.MoveNumber, step.To = head, number, to
 		_, err := c.submitToShard(ctx, opMove, shard, &step)
 		return err
 	}
@@ -105,7 +105,7 @@ func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.Mo
 	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
 		return err
 	}
-	_, err = c.submitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, Number: number, To: to})
+	_, err = c.submitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
 	return err
 }
 

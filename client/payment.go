@@ -67,14 +67,14 @@ type EffectReport struct {
 // ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
 	_, err := c.submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
-		Payment: req.Payment, Amount: req.Amount, Code: shortCode(req.Code)})
+		Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
 	return err
 }
 
-// shortCode truncates a provider's error code to command.CodeBytesMax bytes. The cut may split a multi-byte character,
+// shortCode truncates a provider's error code to command.ErrorCodeBytesMax bytes. The cut may split a multi-byte character,
 // so it also removes invalid UTF-8, which would make the shard refuse the whole command.
 func shortCode(code string) string {
-	return strings.ToValidUTF8(code[:min(len(code), command.CodeBytesMax)], "")
+	return strings.ToValidUTF8(code[:min(len(code), command.ErrorCodeBytesMax)], "")
 }
 
 // RetryEffect makes settlement workers try again a capture, refund or other Effect that they had given up on. The event
@@ -99,7 +99,7 @@ type RefundReport struct {
 // and call MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 	_, err := c.submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
-		RecordedMinor: req.RecordedMinor, Code: shortCode(req.Code)})
+		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
 	return err
 }
 
@@ -144,7 +144,7 @@ type Refunded struct {
 // Refund records a refund. A settlement worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
 	result, err := c.submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
-		ByHand: req.ByHand})
+		ManualReference: req.ByHand})
 	if err != nil {
 		return Refunded{}, err
 	}
@@ -207,14 +207,14 @@ func (c *Client) SetRestoreEpoch(ctx context.Context, shard holdfast.ShardID, re
 // PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
 // that the caller has stored with PutPersonKey.
 func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.HoldID, blob []byte) error {
-	_, err := c.submit(ctx, "put person", event, &command.PutPerson{Hold: hold, Blob: blob})
+	_, err := c.submit(ctx, "put person", event, &command.PutPerson{Hold: hold, Ciphertext: blob})
 	return err
 }
 
 // PutPersonBefore is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
 // overwrite newer data. See CancelPaymentBefore for next, req and the refusal.
 func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
-	_, err := c.prepare(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Blob: blob})
+	_, err := c.prepare(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
 	return err
 }
 

@@ -29,7 +29,7 @@ type QueueEntryRef struct {
 }
 
 func (p *QueueEntryRef) proof() command.Proof {
-	return command.Proof{Number: p.Number, Key: p.Key, Path: p.Path}
+	return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
 }
 
 // JoinBatchRequest adds Count visitors to a queue. Root is the Merkle root over their keys.
@@ -77,8 +77,8 @@ type EntryStatus struct {
 }
 
 func (r *Result) entryStatus() EntryStatus {
-	return EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.Session,
-		Remaining: r.LogPosition.Clock.Until(r.Session), LogPosition: r.LogPosition}
+	return EntryStatus{Number: r.QueueNumber, Position: r.Position, CalledUpTo: r.CalledUpTo, Until: r.SessionDeadline,
+		Remaining: r.LogPosition.Clock.Until(r.SessionDeadline), LogPosition: r.LogPosition}
 }
 
 // QueueSummary is the public state of a queue.
@@ -110,8 +110,8 @@ type QueueSummary struct {
 type Queue struct {
 	Event EventRef
 	QueueSummary
-	Counts      [holdfast.QueueEntryStates]uint32 // number of entries in each holdfast.QueueEntryState; the sum is Joined
-	JoinBatches uint32                            // number of JoinBatch commands, at most holdfast.JoinBatchesMax
+	Counts      [holdfast.QueueEntryStateCount]uint32 // number of entries in each holdfast.QueueEntryState; the sum is Joined
+	JoinBatches uint32                                // number of JoinBatch commands, at most holdfast.JoinBatchesMax
 	OpenedMs    int64
 	// FallbackAtMs is when the lottery stops waiting for the public randomness beacon, in Unix milliseconds. After that
 	// time, its seed is derived without the beacon's value.

@@ -43,7 +43,7 @@ func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Clie
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *clienttest.Cluster) command.EventSpec {
 	spec, at := hall("evening", 10, 10), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
-	spec.Queue = command.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), CeilingMax: 10}
+	spec.Queue = command.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
 }
 
@@ -53,7 +53,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	applied, err := c.ApplyEvent(ctx, queuedSpec(cluster))
 	must(t, err)
 	event := applied.EventRef
-	if l, err := c.Queue(ctx, event); err != nil || l.State != holdfast.QueueClosed || l.Commitment != (draw.Hash{}) {
+	if l, err := c.Queue(ctx, event); err != nil || l.State != holdfast.QueueUnopened || l.Commitment != (draw.Hash{}) {
 		t.Errorf("before the queue opens: %+v, %v", l, err)
 	}
 	must(t, c.OpenQueue(ctx, event))
@@ -72,7 +72,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	late := joined(t, c, event, "dan")[0]
 	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 	record, err := c.DrawRecord(ctx, event)
-	if err != nil || draw.Verify(record) != nil || record.Cohort != 3 {
+	if err != nil || draw.Verify(record) != nil || record.Participants != 3 {
 		t.Fatalf("the record of the draw: %+v, %v, %v", record, err, draw.Verify(record))
 	}
 	l, err := c.Queue(ctx, event, client.AllowStale())

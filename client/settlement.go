@@ -332,16 +332,16 @@ func (c *Client) Shards(ctx context.Context) ([]holdfast.ShardID, error) {
 }
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
-func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.Progress, error) {
+func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOption) (holdfast.RefundProgress, error) {
 	p, err := readEvent(ctx, c, "get progress", &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.EventProgress, error) {
 		q := &api.PaymentsRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency}
 		return api.NewSettlementClient(conn).Progress(ctx, q)
 	})
 	if err != nil {
-		return holdfast.Progress{}, err
+		return holdfast.RefundProgress{}, err
 	}
-	return holdfast.Progress{Orders: p.GetOrders(), Waiting: p.GetWaiting(), Refunded: p.GetRefunded(),
+	return holdfast.RefundProgress{Orders: p.GetOrders(), Unprocessed: p.GetWaiting(), Refunded: p.GetRefunded(),
 		RefundsPending: p.GetRefundsPending(), RefundsAtBank: p.GetRefundsAtBank(), RefundsFailed: p.GetRefundsFailed(),
-		Disputed: p.GetDisputed(), Outside: p.GetOutside(), MailsPending: p.GetMailsPending(),
+		Disputed: p.GetDisputed(), PaidElsewhere: p.GetOutside(), MailsPending: p.GetMailsPending(),
 		MailsFailed: p.GetMailsFailed(), RefundedMinor: p.GetRefundedMinor()}, nil
 }

@@ -86,7 +86,7 @@ type accessTest struct {
 func newAccessTest(t *testing.T, identity command.Identity) *accessTest {
 	spec := pricedSpec()
 	spec.Prices.Types = []command.PriceType{{Name: "adult"}}
-	spec.Queue, spec.Allocations = command.QueueRules{Enabled: true, Who: identity}, nil
+	spec.Queue, spec.Allocations = command.QueueRules{Enabled: true, Identity: identity}, nil
 	spec.Sections = []command.Section{{Name: "Stalls"}}
 	methods := []struct{ what, card string }{{"open hold", ""}, {"payment", noCard}, {"paid order", "pm_card_visa"}, {"unpaid order", "pm_sandbox_captureFail"}}
 	for i := range methods {

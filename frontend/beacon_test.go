@@ -69,7 +69,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	r.signature.Store(&right)
 	s.sees("the queue is drawn", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 })
 	record, err := g.client.DrawRecord(t.Context(), g.event)
-	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback || record.Cohort != 2 {
+	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback || record.Participants != 2 {
 		t.Fatalf("%+v, %v", record, err)
 	}
 	if err := draw.Verify(record); err != nil {

@@ -132,7 +132,7 @@ func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	out := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
 		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
 		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
-		Identity: identityNames[spec.Queue.Who], IdentityStrength: identityStrength[spec.Queue.Who], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
+		Identity: identityNames[spec.Queue.Identity], IdentityStrength: identityStrength[spec.Queue.Identity], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
 	out.Tiers = eventcache.Tiers(v.Event)
 	for i := range out.Tiers {
 		out.Tiers[i].Free = &v.Tiers[i].Free

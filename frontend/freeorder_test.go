@@ -14,7 +14,7 @@ import (
 // is refused before a payment begins, so the buyer can continue at once. The minimum itself is paid as usual.
 func TestEveryWayToPayLittle(t *testing.T) {
 	spec := pricedSpec() // a seat costs 50.00 plus 1.50 in fees
-	spec.PaymentRules.LeastMinor = 0
+	spec.PaymentRules.MinimumTotalMinor = 0
 	code := func(name string, bps uint16, off int64) command.Promo {
 		return command.Promo{Code: command.PromoOf(name), Bps: bps, AmountMinor: off}
 	}

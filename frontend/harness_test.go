@@ -87,7 +87,7 @@ func queuedSpec(name string) command.EventSpec {
 // signInSpec returns queuedSpec for visitors who need the given kind of identity.
 func signInSpec(who command.Identity) command.EventSpec {
 	spec := queuedSpec("evening")
-	spec.Queue.Who = who
+	spec.Queue.Identity = who
 	return spec
 }
 

@@ -109,7 +109,7 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 // request may be for seats, so it first sets the visitor cookie if that is missing.
 func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
 	return func(r *request) error {
-		if r.visitor.token == "" && r.event.Spec().Queue.Who == command.Anonymous {
+		if r.visitor.token == "" && r.event.Spec().Queue.Identity == command.Anonymous {
 			s.ensureSecret(r)
 		}
 		ref, err := s.holdRef(r, holdfast.HoldID{})

@@ -143,7 +143,7 @@ func (s *Server) parseQueueToken(text string, event *eventcache.Event) (queue.To
 // visitor of an event that requires sign-in. The second case lets mailed links work on any device; the visitor must
 // still sign in to buy.
 func (s *Server) ownsToken(r *request, t *queue.Token) bool {
-	if r.visitor.token != "" || r.event.Spec().Queue.Who != command.Anonymous && r.visitor.account.kind == command.Anonymous {
+	if r.visitor.token != "" || r.event.Spec().Queue.Identity != command.Anonymous && r.visitor.account.kind == command.Anonymous {
 		return true
 	}
 	key, err := s.queueKey(r)
@@ -158,7 +158,7 @@ func errIdentityRequired(kind command.Identity) error {
 // queueKey returns the key that identifies the visitor in the event's queue.
 func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
 	v, event := &r.visitor, r.event
-	kind := event.Spec().Queue.Who
+	kind := event.Spec().Queue.Identity
 	if kind != command.Anonymous {
 		if v.account.kind != kind {
 			return holdfast.QueueKey{}, errIdentityRequired(kind)

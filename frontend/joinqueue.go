@@ -53,7 +53,7 @@ func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry,
 		}
 		known = err == nil
 	}
-	if r.event.Spec().Queue.Who == command.Anonymous {
+	if r.event.Spec().Queue.Identity == command.Anonymous {
 		s.ensureSecret(r)
 	}
 	key, err := s.queueKey(r)
@@ -93,7 +93,7 @@ func (s *Server) join(r *request, q *queueEntry, known bool, in *joinQueueReques
 	if err != nil {
 		return err
 	}
-	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.Number, IndexInBatch: entry.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
+	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.QueueNumber, IndexInBatch: entry.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
 		// Keep that position. The entry just added serves only to make the new token verifiable.
@@ -117,7 +117,7 @@ func (s *Server) addEntry(r *request, q *queueEntry) (queue.Entry, error) {
 // records a visitor only once their turn has come. For anyone else, the result is the zero Visitor, whose state is
 // holdfast.EntryWaiting.
 func (s *Server) findEarlierEntry(r *request, q *queueEntry) (client.Visitor, error) {
-	if r.event.Spec().Queue.Who == command.Anonymous {
+	if r.event.Spec().Queue.Identity == command.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.

@@ -166,7 +166,7 @@ func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 		return
 	}
 	s.holds.PaymentBegun(r.address, overload.Attempt{Event: r.event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
-		Again: again, Until: p.Expires.Add(holdfast.GraceMax)}, s.now())
+		Again: again, Until: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.now())
 }
 
 // paymentEnded counts a hold's payment as succeeded or failed. o is the hold's order, or zero if it has none. The state

@@ -22,7 +22,7 @@ import (
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
 func (s *Server) mailRecoveryLink(r *request, q *queueEntry, token string) {
-	if kind := r.event.Spec().Queue.Who; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
+	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
 		return
 	}
 	address, ok := s.decryptAddress(r.visitor.account, r.cookie(cookieMail))

@@ -208,14 +208,14 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	rules, now := p.s.challengeRules(p.request), p.s.now()
 	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.eventHead().Zone, NeedsCode: p.needsCode()}
 	if q := p.view.Queue; q != nil {
-		j.Open = q.State != holdfast.QueueClosed && q.State != holdfast.QueueOver
+		j.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
 	}
 	if !j.Open && rules.OpensMs > 0 {
 		j.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
 	}
 	path := "/e/" + url.PathEscape(p.event.Ref.Name)
-	signedIn := p.visitor.account.kind == rules.Who
-	switch rules.Who {
+	signedIn := p.visitor.account.kind == rules.Identity
+	switch rules.Identity {
 	case command.ByLink:
 		j.NeedsMail = !signedIn
 	case command.ByAccount:

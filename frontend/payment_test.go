@@ -98,7 +98,7 @@ const clientSecretField = `name="client_secret" value="([^"]+)"`
 
 func pricedSpec() command.EventSpec {
 	spec := hallSpec("evening")
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, LeastMinor: 50,
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, MinimumTotalMinor: 50,
 		Promos: []command.Promo{{Code: command.PromoOf("FRIENDS"), Bps: 1000}}}
 	return spec
 }

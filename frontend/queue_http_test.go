@@ -194,7 +194,7 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 // device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Who, spec.Rules.SeatsPerBuyer = command.ByLink, 4
+	spec.Queue.Identity, spec.Rules.SeatsPerBuyer = command.ByLink, 4
 	g := newTestCluster(t, spec)
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)

@@ -34,7 +34,7 @@ type queueResponse struct {
 
 func newQueueResponse(v *eventcache.View) queueResponse {
 	rules := &v.Event.Spec.Queue
-	out := queueResponse{State: holdfast.QueueClosed.String(), Leaderless: v.Leaderless, OpensMs: rules.OpensMs, DrawMs: rules.DrawMs}
+	out := queueResponse{State: holdfast.QueueUnopened.String(), Leaderless: v.Leaderless, OpensMs: rules.OpensMs, DrawMs: rules.DrawMs}
 	if q := v.Queue; q != nil {
 		out.State, out.Paused, out.Joined, out.CalledUpTo, out.Sessions, out.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(q.CalledUpTo), q.Sessions, q.DrawnEntries
 		out.Commitment, out.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)

@@ -232,7 +232,7 @@ func (s *Server) joinForm(r *request) error {
 		}
 		s.gate.Leave(overload.Arrival, r.address)
 	}
-	if p.event.Spec().Queue.Who == command.ByLink && p.visitor.account.kind != command.ByLink {
+	if p.event.Spec().Queue.Identity == command.ByLink && p.visitor.account.kind != command.ByLink {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
 		return s.mailSignInLink(r)
 	}

@@ -100,7 +100,7 @@ func (s *Server) eventPage(r *request) error {
 // code.
 func isNewcomer(r *request) bool {
 	rules, query := &r.event.Spec().Queue, r.URL.Query()
-	return rules.Enabled && rules.Who != command.ByLink && audience(r.event) != command.ForCodes &&
+	return rules.Enabled && rules.Identity != command.ByLink && audience(r.event) != command.ForCodes &&
 		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(languageField) && !query.Has("back")
 }
 

@@ -53,9 +53,9 @@ var storedFile = filepath.Join("testdata", "stored.json")
 // whole fixture again, without the values of earlier builds: go test ./frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	who := command.QueueRules{Enabled: true, Who: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}
+	who := command.QueueRules{Enabled: true, Identity: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}
 	club, crowd := hallSpec("club"), queuedSpec("crowd")
-	club.Queue, crowd.Queue.Who = who, command.ByLink
+	club.Queue, crowd.Queue.Identity = who, command.ByLink
 	g.load(club)
 	g.load(crowd)
 	if *rewrite {

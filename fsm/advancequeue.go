@@ -44,7 +44,7 @@ func newAdmissionState(clock holdfast.Clock) admissionState {
 // activeLimits returns the maximum number of concurrent sessions, and the maximum number of visitors called per second
 // (0 for no limit). Values set by an operator override the event's rules.
 func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
-	return cmp.Or(l.ceilingOverride, rules.CeilingMax), cmp.Or(l.rateOverride, rules.RateMax)
+	return cmp.Or(l.ceilingOverride, rules.Ceiling), cmp.Or(l.rateOverride, rules.RatePerSecond)
 }
 
 // turnClock returns the time to use when checking whether a visitor's turn has expired. While the queue or the sale is
@@ -167,7 +167,7 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.saleState != holdfast.SaleOpen:
 		return e.saleRefusal()
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded

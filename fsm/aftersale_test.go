@@ -64,12 +64,12 @@ func (s *shard) respecify(want holdfast.Outcome, change func(*command.EventSpec)
 	e := s.m.event(theEvent)
 	spec := *e.spec
 	change(&spec)
-	s.must(want, &command.CorrectEvent{Expect: e.version, Spec: spec})
+	s.must(want, &command.CorrectEvent{ExpectedVersion: e.version, Spec: spec})
 }
 
 func cancelSpec(spec *command.EventSpec) { spec.Stage = command.StageCancelled }
 
-func (s *shard) progress() holdfast.Progress {
+func (s *shard) progress() holdfast.RefundProgress {
 	view := s.m.StateView()
 	defer view.Release()
 	return view.Progress(theEvent)
@@ -113,7 +113,7 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 	s.compareWithRestored()
 	order := s.capturingOrder("pi_1", 0, 10)
 	cash := func() command.Command {
-		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true, ByHand: "till 2"}
+		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{0}, ReturnSeats: true, ManualReference: "till 2"}
 	}
 	s.must(holdfast.OrderNotPaid, cash())
 	s.finishEffects()
@@ -125,23 +125,23 @@ func TestRefundByHandDoesNotReachTheProvider(t *testing.T) {
 }
 
 func TestRefundByHandWithoutAPayment(t *testing.T) {
-	s := newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.Invoices = true })
+	s := newCheckout(t, func(spec *command.EventSpec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
 	order := s.must(holdfast.OK, &command.Sell{Hold: r.Hold, SaleKind: command.SoldByInvoice, Amount: r.Amount}).Hold.Order()
 	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
-		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ByHand: reference}
+		return &command.Refund{Order: order, Reason: holdfast.RefundBuyer, Seats: seats, ReturnSeats: true, ManualReference: reference}
 	}
 	s.must(holdfast.OK, byHand("till 2", 0))
 	s.respecify(holdfast.OK, cancelSpec)
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to
-	equal(t, "after the cancellation", s.progress(), holdfast.Progress{Orders: 1, Outside: 1, RefundedMinor: 5000})
+	equal(t, "after the cancellation", s.progress(), holdfast.RefundProgress{Orders: 1, PaidElsewhere: 1, RefundedMinor: 5000})
 	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
 	s.must(holdfast.OK, byHand("SEPA 7"))
 	s.must(holdfast.OK, byHand("twice"))
-	equal(t, "after the transfer", s.progress(), holdfast.Progress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
+	equal(t, "after the transfer", s.progress(), holdfast.RefundProgress{Orders: 1, Refunded: 1, RefundedMinor: 8000})
 	o, _ := s.m.Order(order)
 	equal(t, "ledger of the order", o.Ledger, Ledger{Refunded: 8000, ManuallyRefunded: 8000})
 	equal(t, "records", len(o.ManualRefunds), 2)
@@ -178,7 +178,7 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	refunds, mails := s.finishEffects()
 	equal(t, "refunds", fmt.Sprint(refunds), "map[capturing:5000 half:3000 late:5000 paid:5000 won:5000]")
 	equal(t, "mails", mails[holdfast.NotificationEventCancelled], 6)
-	equal(t, "progress", s.progress(), holdfast.Progress{Orders: 7, Refunded: 6, RefundedMinor: 28000})
+	equal(t, "progress", s.progress(), holdfast.RefundProgress{Orders: 7, Refunded: 6, RefundedMinor: 28000})
 }
 
 func TestCancellationWaitsForTheWorkers(t *testing.T) {
@@ -195,9 +195,9 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 	s.finishEffects()
 	s.compareWithRestored()
 	s.respecify(holdfast.OK, cancelSpec)
-	equal(t, "after one entry", s.progress().Waiting, orders-announceOrdersMax)
+	equal(t, "after one entry", s.progress().Unprocessed, orders-announceOrdersMax)
 	s.wait(3000)
-	equal(t, "without workers", s.progress().Waiting, 100)
+	equal(t, "without workers", s.progress().Unprocessed, 100)
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to

@@ -51,8 +51,8 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	s.authored([]string{"operator/anna", "", "operator/ben", "operator/ben", "operator/anna", "operator/anna"},
 		&command.SetSale{State: holdfast.SalePaused},
 		&command.Release{Buyer: buyerNo(1)}, // buyers' commands are not audited
-		&command.PutEvent{Expect: 1, Spec: renamed},
-		&command.PutEvent{Expect: 9, Spec: other}, // refused, because the event's version is not 9
+		&command.PutEvent{ExpectedVersion: 1, Spec: renamed},
+		&command.PutEvent{ExpectedVersion: 9, Spec: other}, // refused, because the event's version is not 9
 		&command.OpenQueue{Secret: secret},
 		&command.SetQueue{Change: command.QueueCeiling, Value: 7})
 
@@ -66,8 +66,8 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	}{
 		{"operator/anna", holdfast.OK, &command.SetSale{Header: head(command.KindSetSale), State: holdfast.SalePaused},
 			&command.SetSale{Header: head(command.KindSetSale), State: holdfast.SaleOpen}},
-		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindPutEvent), Expect: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindPutEvent), Spec: old}},
-		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindPutEvent), Expect: 9, Spec: other},
+		{"operator/ben", holdfast.OK, &command.PutEvent{Header: head(command.KindPutEvent), ExpectedVersion: 1, Spec: renamed}, &command.PutEvent{Header: head(command.KindPutEvent), Spec: old}},
+		{"operator/ben", holdfast.EventChanged, &command.PutEvent{Header: head(command.KindPutEvent), ExpectedVersion: 9, Spec: other},
 			&command.PutEvent{Header: head(command.KindPutEvent), Spec: renamed}},
 		{"operator/anna", holdfast.OK, &command.OpenQueue{Header: head(command.KindOpenQueue), Secret: redactedSecret}, nil},
 		{"operator/anna", holdfast.OK, &command.SetQueue{Header: head(command.KindSetQueue), Change: command.QueueCeiling, Value: 7},

@@ -101,7 +101,7 @@ func open(b *testing.B) *Machine {
 	put, sale := &command.PutEvent{Spec: arena()}, &command.SetSale{State: holdfast.SaleOpen}
 	put.Event, sale.Event = theEvent, theEvent
 	sale.ID = holdfast.CommandID{15: 1}
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	m.Apply(1, command.FinishEntry(sale.Append(put.Append(command.BeginEntry(nil))), 0, 0, 2), &out)
 	for m.Clock() < newCrowd().clock {
 		m.Apply(m.Index()+1, command.FinishEntry(command.BeginEntry(nil), 500_000, 0, 0), &out)
@@ -112,7 +112,7 @@ func open(b *testing.B) *Machine {
 // run applies all entries to a new machine in each benchmark iteration. c.entries[:from] are setup and are not timed.
 func (c *crowd) run(b *testing.B, from int, answer bool) {
 	c.finish()
-	out := command.Output{Answer: answer}
+	out := command.Output{WantResults: answer}
 	var m *Machine
 	commands, at := 0, len(c.entries)
 	var before, after runtime.MemStats
@@ -260,9 +260,9 @@ func BenchmarkHeap(b *testing.B) {
 	for range b.N {
 		held := make([]command.Release, 0, holds)
 		empty := heap()
-		m, c, out := open(b), newCrowd(), command.Output{Answer: true}
+		m, c, out := open(b), newCrowd(), command.Output{WantResults: true}
 		c.step = 1_000_000 / (second / benchEntry)
-		c.validMs = uint32((holdfast.ValidityMax - holdfast.ClockDeltaMax).Milliseconds())
+		c.validMs = uint32((holdfast.CommandValidityMax - holdfast.ClockDeltaMax).Milliseconds())
 		apply := func() {
 			for _, entry := range c.entries {
 				m.Apply(m.Index()+1, entry, &out)
@@ -305,12 +305,12 @@ func BenchmarkHeap(b *testing.B) {
 // commands of the shard have to wait meanwhile.
 func BenchmarkPutEvent(b *testing.B) {
 	put := func(b *testing.B, m *Machine, expect uint32, title string) {
-		c := &command.PutEvent{Header: command.Header{Event: theEvent}, Expect: expect, Spec: arena()}
+		c := &command.PutEvent{Header: command.Header{Event: theEvent}, ExpectedVersion: expect, Spec: arena()}
 		c.Spec.Title = title
 		c.ID = holdfast.NewCommandID(m.Clock()+1_000_000, [10]byte{1})
 		entry := command.FinishEntry(c.Append(command.BeginEntry(nil)), 0, 0, 1)
 		b.StartTimer()
-		m.Apply(m.Index()+1, entry, &command.Output{Answer: true})
+		m.Apply(m.Index()+1, entry, &command.Output{WantResults: true})
 		b.StopTimer()
 		if o := m.output.result.Outcome; o != holdfast.OK {
 			b.Fatal(o.String())

@@ -113,7 +113,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 		return o
 	}
 
-	m.setPerson(c.Hold, c.Blob)
+	m.setPerson(c.Hold, c.Ciphertext)
 	return holdfast.OK
 }
 

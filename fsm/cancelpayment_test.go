@@ -66,7 +66,7 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs = 2000, 2000, 2000
+			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 2000, 2000, 2000
 		})
 		r := s.hold(1, 1)
 		c := begin(r, 1)
@@ -112,7 +112,7 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 		want holdfast.Outcome
 	}{{4950, holdfast.OK}, {4951, holdfast.AmountTooSmall}, {4999, holdfast.AmountTooSmall}} {
 		s := newCheckout(t, func(spec *command.EventSpec) {
-			spec.PaymentRules.LeastMinor = 0
+			spec.PaymentRules.MinimumTotalMinor = 0
 			spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: c.off}}
 		})
 		r := s.hold(1, 1)
@@ -174,7 +174,7 @@ func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 				}
 				first := refund(1)
 				ack := func(id holdfast.EffectID, result holdfast.EffectResult, amount int64) {
-					s.must(holdfast.OK, &command.AckEffect{Effect: id, Result: result, Amount: eur(amount), Code: "bank"})
+					s.must(holdfast.OK, &command.AckEffect{Effect: id, Result: result, Amount: eur(amount), ErrorCode: "bank"})
 				}
 				if late {
 					ack(first, answer, 0)

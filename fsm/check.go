@@ -297,7 +297,7 @@ func (c *checker) checkQueues() {
 
 // queueRecount holds an event's queue entry counts, recomputed from scratch.
 type queueRecount struct {
-	counts       [holdfast.QueueEntryStates]uint32
+	counts       [holdfast.QueueEntryStateCount]uint32
 	idleSessions uint32
 	numbers      map[holdfast.QueueNumber]bool
 }
@@ -332,7 +332,7 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) 
 // checkDraw recomputes the draw of a queue and compares the results.
 func (c *checker) checkDraw(e *event) {
 	l := e.queue
-	issued, chain := uint32(0), draw.Start(e.id)
+	issued, chain := uint32(0), draw.EmptyChain(e.id)
 	for i := range uint32(l.batches.Len()) {
 		h := l.batches.At(i)
 		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: batch %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
@@ -340,7 +340,7 @@ func (c *checker) checkDraw(e *event) {
 			c.require(len(leaves) == int(h.Count) && draw.Root(leaves) == h.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
 		}
 		if !l.pastCutOff || issued < l.drawSize {
-			chain = draw.Extend(chain, h)
+			chain = draw.ExtendChain(chain, h)
 		}
 		issued += h.Count
 	}

@@ -125,8 +125,8 @@ func (c *checker) checkUnits() {
 		owned := uint32(0)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			s, holder := e.units.State(unit), e.units.Owner(unit)
-			c.require(s < holdfast.SeatStates && belongsToHold(s) == (holder != 0), RuleOwner, "%s: unit %d is %s with owner %d", e.id, unit, s, holder)
-			if s < holdfast.SeatStates {
+			c.require(s < holdfast.SeatStateCount && belongsToHold(s) == (holder != 0), RuleOwner, "%s: unit %d is %s with owner %d", e.id, unit, s, holder)
+			if s < holdfast.SeatStateCount {
 				count.add(&e.units, unit, s)
 			}
 			if holder != 0 {

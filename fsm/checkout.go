@@ -55,7 +55,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	if first {
 		window := e.rules.PayWindowMs
 		if c.Capture == holdfast.CaptureAutomatic {
-			window = e.paymentRules.AtOnceMs
+			window = e.paymentRules.AutoCaptureWindowMs
 		}
 		deadline := m.state.clock + clockFromMs(window)
 		if m.rulesVersion >= 1 {
@@ -128,10 +128,10 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 // smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
 func (e *event) smallestCharge(rules uint8) int64 {
 	if rules == 0 {
-		return e.paymentRules.LeastMinor
+		return e.paymentRules.MinimumTotalMinor
 	}
 	rule, _ := e.spec.Currency.Rule()
-	return max(e.paymentRules.LeastMinor, rule.ChargeMin)
+	return max(e.paymentRules.MinimumTotalMinor, rule.ChargeMin)
 }
 
 // quote returns the price of a hold. For an order that is being paid again after a failed capture, it returns the
@@ -274,7 +274,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.AttemptOver
 	case paid && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
 		return holdfast.PaymentAccountMismatch
-	case c.SaleKind == command.SoldByInvoice && !e.paymentRules.Invoices:
+	case c.SaleKind == command.SoldByInvoice && !e.paymentRules.AllowInvoices:
 		return holdfast.InvoiceRefused
 	}
 	return holdfast.OK

@@ -123,7 +123,7 @@ func (m *Machine) execute(cmd []byte, decided holdfast.Outcome) holdfast.Outcome
 	return run(m, cmd, decided)
 }
 
-// Apply applies the log entry at index. It writes the results to out if out.Answer is set. It panics with an
+// Apply applies the log entry at index. It writes the results to out if out.WantResults is set. It panics with an
 // *invariant.Error if the entry is damaged or was meant for another machine; the machine must not be used afterwards.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	e, err := command.OpenEntry(entry)
@@ -141,7 +141,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		m.state.endedHolds.SetSeed(m.hashSeed)
 		m.state.accessCodes.SetSeed(m.hashSeed)
 	}
-	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.Answer, result: m.output.result}
+	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
 	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
 	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rulesVersion)
@@ -223,7 +223,7 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 				m.author, e.Authors = e.Authors[0].Author, e.Authors[1:]
 			}
 			m.applyCommand(cmd)
-			if out.Answer {
+			if out.WantResults {
 				out.Add(&m.output.result)
 			}
 			if len(m.eventsWithOffersDue) > 0 {
@@ -243,14 +243,14 @@ func (m *Machine) applyCommand(cmd []byte) {
 	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
 		return
 	}
-	hasKey = hasKey && !command.KindOf(cmd).Prepares() // a preparation leaves the key to the command that follows
+	hasKey = hasKey && !command.KindOf(cmd).IsPreparatory() // a preparation leaves the key to the command that follows
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
 	firstOutcome, found, same := m.state.commandOutcomes.Find(id, fingerprint)
 	switch validUntil := id.ValidUntil(); {
 	case validUntil < m.state.clock:
 		r.Outcome = holdfast.CommandExpired
-	case validUntil > m.state.clock.Add(holdfast.ValidityMax):
+	case validUntil > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
 	case found && !same && !faultinject.Active(faultinject.ReusedID):
 		r.Outcome = holdfast.CommandReused
@@ -285,7 +285,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 // did. It ignores the command's id, which may even have expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.Command) {
+	if first == nil || faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
 		return false
 	}
 	r := &m.output.result
@@ -295,7 +295,7 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	}
 	// Build the result with the original command's id, because a hold's id is that of the command that created it.
 	m.repeatedCommand = append(m.repeatedCommand[:0], cmd...)
-	command.SetID(m.repeatedCommand, first.Command)
+	command.SetID(m.repeatedCommand, first.CommandID)
 	r.Repeated = true
 	r.Outcome = m.execute(m.repeatedCommand, first.Outcome)
 	return true
@@ -308,7 +308,7 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 	if o != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
 		return false
 	}
-	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), Command: command.IDOf(cmd),
+	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
 		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: o}, m.state.clock)
 	return true
 }
@@ -368,7 +368,7 @@ func (m *Machine) planReads(cmd []byte) {
 		return
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
-		buyer, unit, named := command.HolderOf(cmd)
+		buyer, unit, named := command.BuyerAndFirstSeatOf(cmd)
 		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID, m.hashBuyer(e.index, buyer)})
 		if named && int(unit) < e.units.Len() {
 			reads.units = append(reads.units, unitRead{e, unit})

@@ -51,7 +51,7 @@ func (q *queue) join(n int) {
 }
 
 func (q *queue) proof(i int) command.Proof {
-	return command.Proof{Number: holdfast.QueueNumber(i), Key: queueKey(i)}
+	return command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: queueKey(i)}
 }
 
 func (q *queue) redeem(want holdfast.Outcome, i int) command.Result {
@@ -79,12 +79,12 @@ func (q *queue) admitUntil(i int) (seconds int) {
 
 func (q *queue) entryView(i int) QueueEntryView {
 	p := q.proof(i)
-	v, _ := q.m.QueueEntry(theEvent, p.Number, p.Key, p.Path)
+	v, _ := q.m.QueueEntry(theEvent, p.QueueNumber, p.Key, p.Path)
 	return v
 }
 
 func TestPain08_LeavingDoesNotBlockTheQueue(t *testing.T) {
-	q := newQueue(t, command.QueueRules{CallMs: 5000, CeilingMax: 3}, 40)
+	q := newQueue(t, command.QueueRules{CallMs: 5000, Ceiling: 3}, 40)
 	for i := range 30 { // 30 of 40 people give up: half leave the queue, half just disappear
 		if i%2 == 0 {
 			q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(i)})
@@ -123,7 +123,7 @@ func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
 	q.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Leaf(theEvent, queueKey(0))})
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
-	again := command.Proof{Number: 1, Key: queueKey(0)}
+	again := command.Proof{QueueNumber: 1, Key: queueKey(0)}
 	q.redeem(holdfast.OK, 0)
 	r := q.must(holdfast.OK, &command.StartSession{Proof: again})
 	equal(t, "queue entry in the answer to the second proof", r.QueueNumber, 0)
@@ -137,7 +137,7 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		q := newUnopenedQueue(t, command.QueueRules{
-			Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, CeilingMax: 1000})
+			Enabled: true, CallMs: 3_600_000, IdleMs: 3_600_000, SessionMs: 7_200_000, Ceiling: 1000})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{byte(seed + 1)}})
 		var people []int       // the person who owns each entry
 		first := map[int]int{} // each person's first entry
@@ -153,11 +153,11 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 			}
 		}
 		proof := func(entry int) command.Proof {
-			return command.Proof{Number: holdfast.QueueNumber(entry), Key: queueKey(people[entry])}
+			return command.Proof{QueueNumber: holdfast.QueueNumber(entry), Key: queueKey(people[entry])}
 		}
 		position := func(entry int) holdfast.QueuePosition {
 			p := proof(entry)
-			v, _ := q.m.QueueEntry(theEvent, p.Number, p.Key, nil)
+			v, _ := q.m.QueueEntry(theEvent, p.QueueNumber, p.Key, nil)
 			return v.Position
 		}
 		join(12)

@@ -18,7 +18,7 @@ func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	if e == nil {
 		return "", false
 	}
-	queue := holdfast.QueueClosed
+	queue := holdfast.QueueUnopened
 	if e.queue != nil {
 		queue = e.queue.state
 	}
@@ -34,11 +34,11 @@ func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
 	case e == nil:
-		return m.createEvent(c.Event, c.Expect, &spec)
+		return m.createEvent(c.Event, c.ExpectedVersion, &spec)
 	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
 		return holdfast.OK
 	}
-	return m.updateEvent(e, c.Expect, &spec)
+	return m.updateEvent(e, c.ExpectedVersion, &spec)
 }
 
 func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.EventSpec) holdfast.Outcome {
@@ -93,7 +93,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.OK
 	case e.spec.Stage == command.StageDeleted:
 		return holdfast.EventUnknown
-	case c.Expect != e.version:
+	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	}
 	restart, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
@@ -103,7 +103,7 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.EventConflict
 	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
 		return holdfast.EventConflict
-	case c.KeepTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
+	case c.RefuseIfTaken && len(layout.Reallocated(&spec, e.units.IsTaken)) > 0:
 		return holdfast.SeatTaken
 	}
 
@@ -179,17 +179,17 @@ func (m *Machine) hasPayments(e *event) bool {
 // the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or tier; the
 // caller must then update the indexes stored in access codes.
 func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bool) bool {
-	field, _ := e.spec.FixedField(spec)
+	field, _ := e.spec.ForbiddenChange(spec)
 	if relabel {
 		field, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
 	} else if field == "" && m.state.accessCodes.Len(e.index) > 0 {
-		field, _ = e.spec.FieldOfCodes(spec)
+		field, _ = e.spec.ChangeThatBreaksCodes(spec)
 	}
 	if field != "" {
 		return false
 	}
 	_, queue := spec.RulesIn(e.phaseIndex)
-	return e.queue == nil || queue.SameDraw(&e.queueSpec)
+	return e.queue == nil || queue.SameDrawSettings(&e.queueSpec)
 }
 
 // setSpec replaces the event's spec. The argument gap is the number of event revisions to skip: a watcher that sees

@@ -14,7 +14,7 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 		t.Helper()
 		spec := hall()
 		change(&spec)
-		return s.must(want, &command.PutEvent{Expect: expect, Spec: spec})
+		return s.must(want, &command.PutEvent{ExpectedVersion: expect, Spec: spec})
 	}
 	same := func(*command.EventSpec) {}
 	title := func(spec *command.EventSpec) { spec.Title = "New" }
@@ -58,7 +58,7 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 	old := s.hold(1, 1)
 	for i := range 3 {
 		spec.Tiers[0].PriceMinor = int64(1 + i%2)
-		s.must(holdfast.OK, &command.PutEvent{Expect: uint32(1 + i), Spec: spec})
+		s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: uint32(1 + i), Spec: spec})
 	}
 	e := s.m.event(theEvent)
 	equal(t, "lists", len(e.priceLists), 3)
@@ -71,7 +71,7 @@ func TestPriceListsAreKeptAndLimited(t *testing.T) {
 		e.priceLists = append(e.priceLists, []int64{int64(len(e.priceLists)), 0, 0})
 	}
 	spec.Tiers[0].PriceMinor = 7777777
-	s.must(holdfast.EventConflict, &command.PutEvent{Expect: 4, Spec: spec})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 4, Spec: spec})
 }
 
 func TestEventsPerShardAreLimited(t *testing.T) {
@@ -89,7 +89,7 @@ func TestEventsPerShardAreLimited(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: holdfast.EventsPerShardMax}, Spec: spec})
 	spec.Name = "one-more"
 	next := command.Header{Event: holdfast.EventsPerShardMax + 1}
-	s.must(holdfast.EventUnknown, &command.PutEvent{Header: next, Expect: 1, Spec: spec})
+	s.must(holdfast.EventUnknown, &command.PutEvent{Header: next, ExpectedVersion: 1, Spec: spec})
 	s.must(holdfast.EventsFull, &command.PutEvent{Header: next, Spec: spec})
 }
 
@@ -106,23 +106,23 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	for i := range other.Allocations {
 		other.Allocations[i].Spans = nil
 	}
-	s.must(holdfast.EventConflict, &command.PutEvent{Expect: 1, Spec: other})
+	s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: other})
 	renamed := other
 	renamed.Name = "other"
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: renamed})
+	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: renamed})
 
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{3}}) // the change below removes this seat
-	s.must(holdfast.EventChanged, &command.CorrectEvent{Expect: 2, Spec: other})
+	s.must(holdfast.EventChanged, &command.CorrectEvent{ExpectedVersion: 2, Spec: other})
 	before, _ := s.m.Event(theEvent)
-	equal(t, "version", s.must(holdfast.OK, &command.CorrectEvent{Expect: 1, Spec: other}).Version, 2)
+	equal(t, "version", s.must(holdfast.OK, &command.CorrectEvent{ExpectedVersion: 1, Spec: other}).Version, 2)
 	after, _ := s.m.Event(theEvent)
 	equal(t, "free seats", after.Total[holdfast.Free], 1)
 	equal(t, "revisions: a gap, so that watchers read all seats", after.Revision, before.Revision+3)
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1}})
 
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 2, Spec: hall()})
+	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 2, Spec: hall()})
 	equal(t, "currency", s.hold(1, 1).Amount.Currency, "gbp")
 }
 
@@ -169,7 +169,7 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 		t.Helper()
 		spec := hall()
 		spec.Removed = removed
-		s.must(want, &command.CorrectEvent{Expect: version, Spec: spec})
+		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
 	}
 	row := command.Removal{Section: 1, Row: 1, Units: 10}
 	// Removing all 20 places of the floor must fail, because unit 59 is held.

@@ -26,7 +26,7 @@ func FuzzApply(f *testing.F) {
 			{Name: "floor", Capacity: 5}},
 		Allocations: []command.Allocation{{Name: "sponsor", Spans: []command.Span{{Section: 0, Row: 0, First: 7, Last: 8}}}}}
 	withCheckout := spec
-	withCheckout.Name, withCheckout.PaymentRules = "paid", command.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AtOnceMs: 300,
+	withCheckout.Name, withCheckout.PaymentRules = "paid", command.PaymentRules{Mode: holdfast.ModeTest, Account: "a", FeeBps: 100, KeepFees: true, PayAgainMs: 300, AutoCaptureWindowMs: 300,
 		Promos: []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 5000, UsesMax: 1}}}
 	through := func(n byte) command.Header { return command.Header{ID: id(n), Event: 3} }
 	larger := spec
@@ -40,7 +40,7 @@ func FuzzApply(f *testing.F) {
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
 	keyOf := func(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 	proof := func(n int) command.Proof {
-		return command.Proof{Number: holdfast.QueueNumber(n), Key: keyOf(fmt.Sprint(n)), Path: [][32]byte{}}
+		return command.Proof{QueueNumber: holdfast.QueueNumber(n), Key: keyOf(fmt.Sprint(n)), Path: [][32]byte{}}
 	}
 
 	seats := func(units ...holdfast.SeatIndex) []command.SeatSelection {
@@ -56,7 +56,7 @@ func FuzzApply(f *testing.F) {
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(3, 5)}},
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(9)}, &command.Sell{Header: head(2), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldFree, Amount: holdfast.Money{Currency: "eur"}},
 			&command.Block{Header: head(3), Seats: []holdfast.SeatIndex{9, 2}}, &command.Block{Header: head(4), Seats: []holdfast.SeatIndex{2}, Unblock: true}},
-		{&command.Hold{Header: head(1), Buyer: ann, Allocation: 1, Selections: seats(7, 8)}, &command.PutEvent{Header: head(2), Expect: 1, Spec: larger},
+		{&command.Hold{Header: head(1), Buyer: ann, Allocation: 1, Selections: seats(7, 8)}, &command.PutEvent{Header: head(2), ExpectedVersion: 1, Spec: larger},
 			&command.Swap{Header: head(3), Buyer: ann, Hold: holdfast.HoldID(id(1)), Selections: best}, &command.SetSale{Header: head(4), State: holdfast.SalePaused}, &command.HashState{Header: head(5)}},
 		{&command.StartSession{Header: of(1), Proof: proof(0)}, &command.Hold{Header: of(2), Buyer: keyOf("0").Buyer(), Selections: seats(0, 1)}, &command.AdvanceQueue{Header: of(3), Count: 3},
 			&command.Release{Header: of(4), Buyer: keyOf("0").Buyer(), Hold: holdfast.HoldID(id(2))}, &command.LeaveQueue{Header: of(5), Proof: proof(1)}},
@@ -77,7 +77,7 @@ func FuzzApply(f *testing.F) {
 			&command.FailPayment{Header: through(3), Hold: holdfast.HoldID(id(1)), Attempt: 1, Payment: "p"}, &command.AttachPayment{Header: through(4), Hold: holdfast.HoldID(id(1)), Attempt: 1, Payment: "p"},
 			&command.ReportUnmatchedPayment{Header: through(5), Hold: holdfast.HoldID(id(1)), Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Captured: true, Mode: holdfast.ModeTest, Account: "a", Payment: "p"},
 			&command.AckEffect{Header: through(6), Effect: 1, Result: holdfast.EffectRetry, Amount: holdfast.Money{Currency: "eur"}}, &command.RetryEffect{Header: through(7), Effect: 1},
-			&command.PutPerson{Header: through(8), Hold: holdfast.HoldID(id(1)), Blob: []byte{1}}, &command.ErasePerson{Header: through(9), Hold: holdfast.HoldID(id(1))},
+			&command.PutPerson{Header: through(8), Hold: holdfast.HoldID(id(1)), Ciphertext: []byte{1}}, &command.ErasePerson{Header: through(9), Hold: holdfast.HoldID(id(1))},
 			&command.SetRestoreEpoch{Header: through(10), RestoreEpoch: 1}},
 	} {
 		var batch []byte
@@ -99,7 +99,7 @@ func FuzzApply(f *testing.F) {
 			cmd, rest, _ = command.Split(rest)
 			was := command.IDOf(cmd)
 			command.SetID(cmd, holdfast.NewCommandID(valid, [10]byte(was[6:])))
-			if command.KindOf(cmd).Directory() {
+			if command.KindOf(cmd).ForDirectory() {
 				return // skip this input: directory commands never reach this state machine
 			}
 			if command.KindOf(cmd) == command.KindPutEvent {
@@ -122,7 +122,7 @@ func FuzzApply(f *testing.F) {
 		opening = (&command.AdvanceQueue{Header: of(120), Count: 1}).Append(opening)
 		opening = (&command.PutEvent{Header: through(130), Spec: withCheckout}).Append(opening)
 		opening = (&command.SetSale{Header: through(131), State: holdfast.SaleOpen}).Append(opening)
-		out := command.Output{Answer: true}
+		out := command.Output{WantResults: true}
 		m.Apply(1, command.FinishEntry(opening, 0, 0, 14), &out)
 		m.Apply(2, command.FinishEntry(append(command.BeginEntry(nil), batch...), step, 1, count), &out)
 		if len(out.Ends) != count {

@@ -160,7 +160,7 @@ func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, o holdfast.Outcome)
 
 // Compile-time check: the grace period is longer than the largest clock step. One log entry therefore cannot pass both
 // a hold's payment deadline and the end of its grace period.
-const _ = uint(holdfast.GraceMax - holdfast.ClockDeltaMax - 1)
+const _ = uint(holdfast.PaymentGracePeriod - holdfast.ClockDeltaMax - 1)
 
 // beginGrace runs when a hold reaches its payment deadline. The buyer may have paid at the last moment, so the hold
 // gets a grace period while the provider is asked for the payment's state. If the payment attempt has already ended,
@@ -172,7 +172,7 @@ func (m *Machine) beginGrace(slot uint32) {
 		m.expireHold(slot)
 		return
 	}
-	m.setDeadline(slot, h.Deadline.Add(holdfast.GraceMax))
+	m.setDeadline(slot, h.Deadline.Add(holdfast.PaymentGracePeriod))
 	m.state.holds.Edit(slot).State = holdfast.HoldClosing
 	if payment != 0 && !m.state.payments.At(payment).costsNothing() {
 		m.enqueueEffect(payment, holdfast.EffectCheckStatus, true)

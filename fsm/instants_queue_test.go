@@ -92,7 +92,7 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		spec := hall()
 		spec.Queue = command.QueueRules{Enabled: true, FallbackMs: 5_000,
 			Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(key), GenesisMs: 1_000, PeriodMs: 2_000}}
-		q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+		q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 		q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 		q.join(2)
 		q.must(holdfast.OK, &command.SetQueue{Change: command.QueueFreeze})

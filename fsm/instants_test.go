@@ -50,7 +50,7 @@ func seen(m *Machine, out *command.Output) string {
 func (h *history) restoreEverywhere() {
 	h.Helper()
 	for i := range h.moments {
-		m, out := restored(h, h.moments[i].snapshot), command.Output{Answer: true}
+		m, out := restored(h, h.moments[i].snapshot), command.Output{WantResults: true}
 		for _, next := range h.moments[i+1:] {
 			m.Apply(next.index, next.entry, &out)
 			if got := seen(m, &out); got != next.seen {
@@ -124,14 +124,14 @@ var instants = map[string]func(t *testing.T) *history{
 		h.must(holdfast.OK, c)
 		h.at("the command's validity ends", c.ID.ValidUntil()+1, h.outcome(func() command.Command { return c }))
 		early := wantSeats(2, 2)
-		early.ID = h.newID(uint64(holdfast.ValidityMax.Milliseconds()) + 700)
-		h.at("the command's validity is no longer too far in the future", early.ID.ValidUntil()-holdfast.Clock(holdfast.ValidityMax.Microseconds()),
+		early.ID = h.newID(uint64(holdfast.CommandValidityMax.Milliseconds()) + 700)
+		h.at("the command's validity is no longer too far in the future", early.ID.ValidUntil()-holdfast.Clock(holdfast.CommandValidityMax.Microseconds()),
 			h.outcome(func() command.Command { return early }))
 		return h
 	},
 	"payments time out": func(t *testing.T) *history {
 		h := record(newCheckout(t, func(spec *command.EventSpec) {
-			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
+			spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs, spec.Rules.SkipCoolDown = 1000, 1000, 1500, true
 		}))
 		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 			r := h.hold(1, holdfast.SeatIndex(seat))
@@ -139,7 +139,7 @@ var instants = map[string]func(t *testing.T) *history{
 			c.Capture = capture
 			ends := h.must(holdfast.OK, c).Deadline
 			h.at("the time to pay ends", ends, h.stateOf(r.Hold))
-			h.at("the grace period ends", ends.Add(holdfast.GraceMax), h.stateOf(r.Hold))
+			h.at("the grace period ends", ends.Add(holdfast.PaymentGracePeriod), h.stateOf(r.Hold))
 		}
 		return h
 	},
@@ -163,7 +163,7 @@ var instants = map[string]func(t *testing.T) *history{
 			return n
 		}
 		again := func(id holdfast.EffectID, result holdfast.EffectResult) {
-			h.must(holdfast.OK, &command.AckEffect{Effect: id, Result: result, Amount: eur(0), Code: "later"})
+			h.must(holdfast.OK, &command.AckEffect{Effect: id, Result: result, Amount: eur(0), ErrorCode: "later"})
 			x, _ := h.m.Effect(id)
 			h.at("the effect is due again", x.NotBefore, due)
 		}

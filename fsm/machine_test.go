@@ -77,7 +77,7 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 		}
 		b = c.Append(b)
 	}
-	s.out.Answer = true
+	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	if s.oldRules {
 		// Setting up the test has already raised the machine's rules version, and no log entry can lower it. Reset it
@@ -310,7 +310,7 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 // and the outcomes of old ones are kept. Neither one buyer nor refused requests can fill the table.
 func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s := newSale(t)
-	s.m.state.requestOutcomes.Max, s.m.state.requestOutcomes.PerBuyerMax = 8, 3
+	s.m.state.requestOutcomes.Capacity, s.m.state.requestOutcomes.PerBuyerMax = 8, 3
 	keyed := func(buyer, key byte, seat holdfast.SeatIndex) *command.Hold {
 		c := wantSeats(buyer, seat)
 		c.IdempotencyKey = holdfast.IdempotencyKey{buyer, 15: key}

@@ -24,19 +24,19 @@ const moveRecordsMax = 250_000
 // moveEvent executes one step of moving an event between shards. Repeating a step changes nothing.
 func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
 	e, last := m.event(c.Event), m.state.moves.Of(c.Event)
-	same := c.Number == last.Number && c.To == last.To
+	same := c.MoveNumber == last.Number && c.To == last.To
 	atTarget := c.Step == command.MoveReceive || c.Step == command.MoveImport
 	switch {
-	case c.Number < last.Number, same && (c.Step == command.MoveExport || e != nil):
+	case c.MoveNumber < last.Number, same && (c.Step == command.MoveExport || e != nil):
 		return holdfast.OK
 	case atTarget != (c.To == m.shard), atTarget && e != nil:
 		return holdfast.EventConflict
-	case c.Step == command.MoveExport && c.Number == last.Number+1:
-		return m.exportEvent(e, moves.Move{Event: c.Event, Number: c.Number, To: c.To})
+	case c.Step == command.MoveExport && c.MoveNumber == last.Number+1:
+		return m.exportEvent(e, moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To})
 	case c.Step == command.MoveReceive && same:
 		return m.receivePart(last, c)
-	case c.Step == command.MoveReceive && c.Number > last.Number && len(m.state.moves) < moves.Max:
-		return m.receivePart(moves.Move{Event: c.Event, Number: c.Number, To: c.To}, c)
+	case c.Step == command.MoveReceive && c.MoveNumber > last.Number && len(m.state.moves) < moves.Max:
+		return m.receivePart(moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To}, c)
 	case c.Step == command.MoveImport && same:
 		return m.importEvent(last)
 	case c.Step == command.MoveFinish && same:
@@ -124,7 +124,7 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 	switch {
 	case err != nil, len(from.state.events) != 1, from.event(move.Event) == nil, len(from.Check()) > 0, m.sharesIDs(from):
 		return holdfast.EventConflict
-	case m.state.requestOutcomes.Len()+from.state.requestOutcomes.Len() > m.state.requestOutcomes.Max,
+	case m.state.requestOutcomes.Len()+from.state.requestOutcomes.Len() > m.state.requestOutcomes.Capacity,
 		!m.state.accessCodes.CanAddAll(&from.state.accessCodes), !m.CanImportEvent():
 		return holdfast.EventsFull
 	}
@@ -218,7 +218,7 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && firstOutcome != holdfast.EventMoved:
 		// The command may have run before the move, so do not tell the client to send it to the new shard.
 		r.Outcome = holdfast.CommandExpired
-	case id.ValidUntil() > m.state.clock.Add(holdfast.ValidityMax):
+	case id.ValidUntil() > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
 	case !found && m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull

@@ -35,7 +35,7 @@ func (s *shard) addNeighbour() {
 	must(&command.PutCodes{Codes: []holdfast.AccessCode{{1}}})
 	for seat := range holdfast.SeatIndex(3) {
 		r := must(wantSeats(1, seat))
-		must(&command.PutPerson{Hold: r.Hold, Blob: []byte("a neighbour")})
+		must(&command.PutPerson{Hold: r.Hold, Ciphertext: []byte("a neighbour")})
 		must(begin(r, 1))
 		must(paidBy(r, 1, fmt.Sprint("pi_neighbour_", s.ids)))
 	}
@@ -46,7 +46,7 @@ func (s *shard) addNeighbour() {
 func move(from, to *shard) holdfast.Outcome {
 	number := from.m.Moves().Of(theEvent).Number + 1
 	step := func(s *shard, c command.MoveEvent) {
-		c.Number, c.To = number, to.m.shard
+		c.MoveNumber, c.To = number, to.m.shard
 		again, twin := c, s.restoredCopy()
 		s.must(holdfast.OK, &c)
 		twin.Apply(s.index, s.packed, &command.Output{})
@@ -55,7 +55,7 @@ func move(from, to *shard) holdfast.Outcome {
 		}
 		s.must(holdfast.OK, &again)
 	}
-	if o := from.entry(0, &command.MoveEvent{Step: command.MoveExport, Number: number, To: to.m.shard})[0].Outcome; o != holdfast.OK {
+	if o := from.entry(0, &command.MoveEvent{Step: command.MoveExport, MoveNumber: number, To: to.m.shard})[0].Outcome; o != holdfast.OK {
 		return o
 	}
 	step(from, command.MoveEvent{Step: command.MoveExport})
@@ -167,15 +167,15 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 	equal(t, "move back", move(to, from), holdfast.OK)
 	from.must(holdfast.EventMoved, late)
 	// A late retry of the first move's export step must not remove the event again.
-	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, Number: 1, To: 4})
+	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
 	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
 }
 
 func TestMoveRefusesDamagedData(t *testing.T) {
 	s := newShard(t)
-	s.must(holdfast.EventChanged, &command.MoveEvent{Step: command.MoveReceive, Number: 1, To: 3, Offset: 1, Data: []byte("x")})
-	s.must(holdfast.OK, &command.MoveEvent{Step: command.MoveReceive, Number: 1, To: 3, Data: []byte("no snapshot")})
-	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, Number: 1, To: 3})
+	s.must(holdfast.EventChanged, &command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Offset: 1, Data: []byte("x")})
+	s.must(holdfast.OK, &command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Data: []byte("no snapshot")})
+	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
 }
 
 // Moving an event rebuilds the shard's whole state, so any field that move.go does not copy is silently lost. This test

@@ -109,7 +109,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	h := m.state.holds.At(slot)
 	o := m.state.orders.At(h.Order)
 	if o.State == holdfast.OrderCancelled ||
-		c.ByHand != "" && (o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid) {
+		c.ManualReference != "" && (o.State == holdfast.OrderCapturing || o.State == holdfast.OrderUnpaid) {
 		return holdfast.OrderNotPaid
 	}
 	if o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened {
@@ -117,12 +117,12 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
 	// What a cancellation leaves to return is one sum, so it cannot be recorded seat by seat.
-	if !ok || c.ByHand != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
+	if !ok || c.ManualReference != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
 
-	if owed := m.refundUnits(e, slot, chosen, c.Reason); c.ByHand != "" {
-		m.recordManualRefund(h.Order, owed, c.ByHand)
+	if owed := m.refundUnits(e, slot, chosen, c.Reason); c.ManualReference != "" {
+		m.recordManualRefund(h.Order, owed, c.ManualReference)
 	}
 	if c.ReturnSeats {
 		m.releaseOrderUnits(slot, func(index int) bool { return chosen>>index&1 != 0 })
@@ -308,7 +308,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	}
 
 	if direct < 0 {
-		m.reopenRefund(slot, -direct, c.Code)
+		m.reopenRefund(slot, -direct, c.ErrorCode)
 	} else if direct > 0 {
 		m.state.payments.Edit(slot).Refunded += direct
 		m.deductFromPayment(slot, direct)

@@ -30,10 +30,10 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", Seats: 6, Tier: holdfast.AnyTier}}}}
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000, ManyOpenHolds: seed%3 == 0, SeatsPerBuyer: uint16(seed % 2 * 3)}
-		spec.PaymentRules.AtOnceMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.Invoices = true, true, seed%2 == 0
+		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
+		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
 		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
-		spec.Queue = command.QueueRules{Enabled: true, CeilingMax: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
+		spec.Queue = command.QueueRules{Enabled: true, Ceiling: 6, SessionMs: 30_000, IdleMs: 6000, CallMs: 8000, OfferMs: 7000}
 	})
 	q := &queue{shard: s}
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -45,7 +45,7 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 // proof picks one of the 14 most recent visitors at random, and returns the proof of that visitor's place in the queue.
 func (r *randomQueuePayments) proof() command.Proof {
 	number := max(0, len(r.people)-1-r.IntN(14))
-	return command.Proof{Number: holdfast.QueueNumber(number), Key: queueKey(r.people[number])}
+	return command.Proof{QueueNumber: holdfast.QueueNumber(number), Key: queueKey(r.people[number])}
 }
 
 func (r *randomQueuePayments) command(s *shard) command.Command {

@@ -12,9 +12,9 @@ func newPaidQueue(t *testing.T) *queue {
 	q := &queue{shard: newCheckout(t)}
 	spec := hall()
 	spec.Queue = command.QueueRules{Enabled: true, IdleMs: 600_000, OfferMs: 60_000}
-	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AtOnceMs: 5_000, PayAgainMs: 5_000}
+	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 5_000, PayAgainMs: 5_000}
 	spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000
-	q.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+	q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)
 	q.must(holdfast.OK, &command.Draw{})

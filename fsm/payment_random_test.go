@@ -79,7 +79,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 	case 16:
 		return &command.Dispute{State: holdfast.DisputeState(1 + r.IntN(3)), Amount: eur(1 + r.upTo(amount.AmountMinor)), Payment: ref}
 	case 17:
-		return &command.PutPerson{Hold: hold, Blob: make([]byte, 1+r.IntN(400))}
+		return &command.PutPerson{Hold: hold, Ciphertext: make([]byte, 1+r.IntN(400))}
 	case 18:
 		life, _ := s.m.RestoreEpoch()
 		return &command.SetRestoreEpoch{RestoreEpoch: life + holdfast.RestoreEpoch(r.IntN(12)/11), Reconciled: r.IntN(2) == 0}
@@ -94,7 +94,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 // reportRefunds builds a ReportRefunds command. Its total may be below the ledger's (a refund failed) or above it (a
 // refund was made directly at the provider). Some reports are deliberately out of date.
 func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
-	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, Code: "card closed"}
+	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, ErrorCode: "card closed"}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
 		if c.Refunded.AmountMinor = r.upTo(c.RecordedMinor); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
@@ -125,7 +125,7 @@ func (r *randomPayments) ack(s *shard) command.Command {
 	if r.IntN(6) == 0 {
 		return &command.RetryEffect{Effect: x.ID}
 	}
-	c := &command.AckEffect{Effect: x.ID, Result: []holdfast.EffectResult{1, 1, 1, 2, 3, 4}[r.IntN(6)], Amount: eur(0), Code: "why"}
+	c := &command.AckEffect{Effect: x.ID, Result: []holdfast.EffectResult{1, 1, 1, 2, 3, 4}[r.IntN(6)], Amount: eur(0), ErrorCode: "why"}
 	if x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && r.IntN(2) == 0 {
 		c.Amount = x.Amount
 	}
@@ -204,8 +204,8 @@ func (b *bank) agree(s *shard) {
 func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
-		spec.PaymentRules.AtOnceMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.Invoices = true, true, seed%2 == 0
+		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
+		spec.PaymentRules.KeepFees, spec.PaymentRules.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
 		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3}, {Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5}}
 	})
 	r := &randomPayments{Rand: rand.New(rand.NewPCG(seed, 5))}

@@ -121,7 +121,7 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	}
 	elsewhere := command.Header{Event: 99}
 	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.PaymentRules.LeastMinor = 4000
+		spec.PaymentRules.MinimumTotalMinor = 4000
 		spec.PaymentRules.Promos = []command.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1, UsesMax: 1}, {Code: holdfast.PromoCode{2}, AmountMinor: 2000}}
 	})
 	pay := func(h command.Result, attempt holdfast.Attempt, minor int64, promo byte) *command.BeginPayment {
@@ -215,8 +215,8 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 	ladder("mark a refund during a dispute", s, refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	ladder("retry effect", s, refusal{holdfast.EventUnknown, &command.RetryEffect{Header: elsewhere, Effect: pending}},
 		refusal{holdfast.OrderDisputed, &command.RetryEffect{Effect: pending}}, refusal{holdfast.EffectNotFound, &command.RetryEffect{Effect: 999}})
-	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Blob: []byte{1}}},
-		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Blob: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Blob: []byte{1}}},
+	ladder("put person", s, refusal{holdfast.EventUnknown, &command.PutPerson{Header: elsewhere, Ciphertext: []byte{1}}},
+		refusal{holdfast.HoldUnknown, &command.PutPerson{Hold: holdfast.HoldID{9}, Ciphertext: []byte{1}}}, refusal{holdfast.OK, &command.PutPerson{Hold: b.Hold, Ciphertext: []byte{1}}},
 		refusal{holdfast.OK, &command.ErasePerson{Hold: b.Hold}}, refusal{holdfast.EventUnknown, &command.ErasePerson{Header: elsewhere, Hold: b.Hold}})
 	moving := newCheckout(t)
 	two := moving.paidOrder("pi_m", 0, 10)
@@ -304,7 +304,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			pay := begin(r, 1)
 			pay.Promo, pay.Amount = holdfast.PromoCode{1}, eur(4999)
 			s.must(holdfast.OK, pay)
-			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: make([]byte, 300)})
+			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: make([]byte, 300)})
 			s.must(holdfast.OK, &command.ReportUnmatchedPayment{Hold: r.Hold, Attempt: 9, Amount: eur(7), Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_s"})
 			c.plant(s.m, marks{s.m.findAttempt(r.Hold, 1), s.m.findAttempt(capturing.Hold, 1), s.m.findAttempt(refunding.Hold, 1), s.m.findPaymentByRef([]byte("pi_s"))})
 			s.mustViolate(c.rule)
@@ -341,7 +341,7 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		}
 		before := s.m.dueEffects.Steps
 		const orders = 20
-		out := command.Output{Answer: true}
+		out := command.Output{WantResults: true}
 		for i := range orders {
 			x := s.m.state.lastEffectID
 			b := command.BeginEntry(nil)
@@ -399,7 +399,7 @@ func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 	id := s.order(1, "pi_1").Effect
 	last := holdfast.Clock(0)
 	for try := range effectTriesMax {
-		s.must(holdfast.OK, &command.AckEffect{Effect: id, Result: holdfast.EffectRetry, Amount: eur(0), Code: "timeout"})
+		s.must(holdfast.OK, &command.AckEffect{Effect: id, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "timeout"})
 		x, _ := s.m.Effect(id)
 		wait := x.NotBefore - s.m.Clock()
 		if try+1 == effectTriesMax {
@@ -424,9 +424,9 @@ func TestPersonalDataIsDeletedWithTheHold(t *testing.T) {
 	s := newCheckout(t)
 	blob := bytes.Repeat([]byte{7}, holdfast.PersonBytesMax)
 	sold, lost := s.order(1, "pi_1"), s.hold(1, 2)
-	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Blob: []byte("first")})
-	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Blob: blob})
-	s.must(holdfast.OK, &command.PutPerson{Hold: lost.Hold, Blob: blob[:1]})
+	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Ciphertext: []byte("first")})
+	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Ciphertext: blob})
+	s.must(holdfast.OK, &command.PutPerson{Hold: lost.Hold, Ciphertext: blob[:1]})
 	s.m = restored(t, snapshot(t, s.m))
 	got, ok := s.m.Person(sold.Hold)
 	if !ok || !bytes.Equal(got, blob) {
@@ -449,10 +449,10 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 	spec.Rules.ManyOpenHolds = true
 	for _, c := range []command.PaymentRules{{}, {Mode: holdfast.ModeLive, Account: "acct"}, {Mode: holdfast.ModeTest, Account: "other"}} {
 		spec.PaymentRules = c
-		s.must(holdfast.EventConflict, &command.PutEvent{Expect: 1, Spec: spec})
+		s.must(holdfast.EventConflict, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	}
 	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 1}
-	s.must(holdfast.OK, &command.PutEvent{Expect: 1, Spec: spec})
+	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 }
 
 // A wrong payment account is often noticed only when the first buyer cannot pay. CorrectEvent can change the account
@@ -464,7 +464,7 @@ func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	set := func(want holdfast.Outcome, c command.PaymentRules) {
 		t.Helper()
 		spec.PaymentRules = c
-		s.must(want, &command.CorrectEvent{Expect: version, Spec: spec})
+		s.must(want, &command.CorrectEvent{ExpectedVersion: version, Spec: spec})
 		if want == holdfast.OK {
 			version++
 		}
@@ -489,9 +489,9 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	r := s.hold(1, 4)
 	s.must(holdfast.OK, begin(r, 1))
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
 	s.must(holdfast.OK, paid(r, 1, "pi_1"))
-	s.must(holdfast.EventConflict, &command.CorrectEvent{Expect: 1, Spec: spec})
+	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
 }
 
 // TestOrderIsMailedAgain: each MailOrder command sends one more receipt, with the order's current state. If the command

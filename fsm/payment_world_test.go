@@ -118,7 +118,7 @@ func (x *explorer) open() {
 		spec.Rules = command.Rules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
 		spec.Sections = []command.Section{{Name: "floor", Capacity: 1}}
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AtOnceMs: 300}
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", PayAgainMs: 300, AutoCaptureWindowMs: 300}
 	})
 	x.hold = sale.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}}).Hold
 	x.m, x.s = sale.m, systemState{parent: -1}
@@ -393,7 +393,7 @@ func (x *explorer) entry(stepMicros uint32, cmds ...command.Command) holdfast.Ou
 	for _, c := range cmds {
 		b = c.Append(b)
 	}
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	x.m.Apply(x.m.Index()+1, command.FinishEntry(b, stepMicros, 1000, len(cmds)), &out)
 	var r command.Result
 	if len(cmds) > 0 {

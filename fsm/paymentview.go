@@ -402,7 +402,7 @@ func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
 
 // Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans all orders
 // and outbox tasks of the shard.
-func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
+func (c *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &c.state
 	for slot, o := range s.orders.All() {
 		e := s.events[s.holds.At(o.Hold).Event]
@@ -411,14 +411,14 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.Progress) {
 		}
 		p.Orders++
 		if slot >= e.announcement.next && slot < e.announcement.end {
-			p.Waiting++
+			p.Unprocessed++
 		}
 		if o.Payment == 0 {
 			totals := s.detailsOf(o)
 			p.RefundedMinor += totals.ManuallyRefunded
 			switch {
 			case o.State != holdfast.OrderUnpaid && totals.RemainingMinor+totals.ManualRefundDue > 0:
-				p.Outside++
+				p.PaidElsewhere++
 			case totals.ManuallyRefunded > 0:
 				p.Refunded++
 			}

@@ -12,13 +12,13 @@ import (
 // used a card.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *command.EventSpec) {
-		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AtOnceMs = 5_000, 5_000, 5_000
+		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 5_000, 5_000, 5_000
 	})
 	r = s.hold(1, 1)
 	first := begin(r, 1)
 	first.Capture, first.Contact = holdfast.CaptureAutomatic, holdfast.ContactID{1}
 	s.must(holdfast.OK, first)
-	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: []byte("ann")})
+	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte("ann")})
 	void = s.must(holdfast.OK, begin(r, 2)).Effect
 	s.wait(5_000 + 15_000)
 	equal(t, "holds", s.m.Stats().Holds, 0)
@@ -91,7 +91,7 @@ func TestUnneededPersonalDataIsDeleted(t *testing.T) {
 	r := s.hold(1, 1)
 	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.
 	s.must(holdfast.OK, begin(r, 1))
-	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Blob: []byte("ann")})
+	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte("ann")})
 	s.wait(5_000 + 15_000)
 	equal(t, "pending voids", len(s.m.Effects(1, 9)), 1)
 	s.knows(r.Hold, "")

@@ -32,7 +32,7 @@ func TestEventsShareAPicture(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Header: at(4), Spec: withPicture("event-4", first)})
 	equal(t, "picture of a later event", string(s.m.Picture(4)), string(first))
 
-	s.must(holdfast.OK, &command.PutEvent{Header: at(1), Expect: 1, Spec: withPicture("event-1", second)})
+	s.must(holdfast.OK, &command.PutEvent{Header: at(1), ExpectedVersion: 1, Spec: withPicture("event-1", second)})
 	equal(t, "picture after a change", len(s.m.Picture(1)), 0)
 	s.must(holdfast.OK, &command.PutPicture{Header: at(1), Data: second})
 

@@ -61,7 +61,7 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 
 // TestLatePaymentsKeepThePriceTypes: a payment that arrives after its hold has ended buys the same tickets.
 func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
-	s := newFamilySale(t, command.PaymentRules{AtOnceMs: 1000})
+	s := newFamilySale(t, command.PaymentRules{AutoCaptureWindowMs: 1000})
 	h := s.hold(1, 0, 1)
 	h.Amount = s.setChildren(h, 1).Amount
 	pay := begin(h, 1)
@@ -83,7 +83,7 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 func TestMoneyOfExtras(t *testing.T) {
 	var parking command.SeatSelection
 	s := newCheckout(t, func(spec *command.EventSpec) {
-		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AtOnceMs: 1000, KeepFees: true}
+		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeePerUnitMinor: 100, AutoCaptureWindowMs: 1000, KeepFees: true}
 		spec.AddExtra("parking", 800, 2, 1)
 		parking = command.SeatSelection{Kind: command.SelectExtra, Section: spec.Extras()[0], Count: 1}
 	})

@@ -38,7 +38,7 @@ func (m *Machine) openQueue(c *command.OpenQueue) holdfast.Outcome {
 
 	e.publish()
 	e.queue = &queueRecord{
-		secret: c.Secret, commitment: draw.Commitment(e.id, c.Secret), openedMs: m.state.wallMs, batchChain: draw.Start(e.id), admission: newAdmissionState(m.state.clock),
+		secret: c.Secret, commitment: draw.Commitment(e.id, c.Secret), openedMs: m.state.wallMs, batchChain: draw.EmptyChain(e.id), admission: newAdmissionState(m.state.clock),
 	}
 	if e.saleState != holdfast.SaleOpen {
 		e.queue.timersPausedAt = m.state.clock
@@ -57,7 +57,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -82,7 +82,7 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	l.batches.Grow(l.batches.Len() + 1)
 	*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
 	if l.state == holdfast.QueueOpen {
-		l.batchChain = draw.Extend(l.batchChain, &h)
+		l.batchChain = draw.ExtendChain(l.batchChain, &h)
 	}
 	l.entryCount += h.Count
 	l.tail = max(l.tail, holdfast.QueuePosition(l.entryCount))
@@ -98,7 +98,7 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 		return
 	}
 	if o == holdfast.QueueNotOpen && e.queueSpec.OpensMs > m.state.wallMs {
-		r.RetryAfterMs = uint32(min(e.queueSpec.OpensMs-m.state.wallMs, int64(command.TimeMsMax)))
+		r.RetryAfterMs = uint32(min(e.queueSpec.OpensMs-m.state.wallMs, int64(command.DurationMsMax)))
 	}
 	if o != holdfast.OK || e.queue == nil {
 		return
@@ -124,7 +124,7 @@ func (m *Machine) applySchedule(e *event) {
 		return
 	}
 	rules, l := &e.queueSpec, e.queue
-	if l != nil && l.state == holdfast.QueueClosed && rules.OpensMs <= m.state.wallMs {
+	if l != nil && l.state == holdfast.QueueUnopened && rules.OpensMs <= m.state.wallMs {
 		l.state = holdfast.QueueOpen
 		m.markQueueChanged(e)
 	}
@@ -155,7 +155,7 @@ func (e *event) nextScheduledMs(nowMs int64) (ms int64) {
 			ms = when
 		}
 	}
-	if l != nil && l.state == holdfast.QueueClosed {
+	if l != nil && l.state == holdfast.QueueUnopened {
 		at(rules.OpensMs)
 	}
 	if l != nil && l.state <= holdfast.QueueOpen {
@@ -197,7 +197,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -234,7 +234,7 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	l.state, l.drawnMs, l.beacon, l.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, fallback
 	l.seed = draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound())
 	if faultinject.Active(faultinject.DrawSteered) {
-		l.seed = draw.Seed(l.secret, draw.Start(e.id), l.drawSize, l.beaconRound())
+		l.seed = draw.Seed(l.secret, draw.EmptyChain(e.id), l.drawSize, l.beaconRound())
 	}
 	m.markQueueChanged(e)
 	return holdfast.OK
@@ -247,7 +247,7 @@ func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 	if e := m.event(c.Event); o == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 		rules := e.queueRules()
 		at := rules.Beacon.RoundTimeMs(draw.RoundFor(&rules.Beacon, e.queue.cutOffMs)) + int64(rules.FallbackMs)
-		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(command.TimeMsMax)))
+		m.output.result.RetryAfterMs = uint32(min(max(at-m.state.wallMs, 0), int64(command.DurationMsMax)))
 	}
 }
 
@@ -271,7 +271,7 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		return holdfast.OK
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueClosed:
+	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
 		// Freezing closes entry to the draw. It cannot be done manually if a cut-off time is scheduled, or after the
@@ -321,7 +321,7 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case !e.validProof(&c.Proof):
 		return holdfast.QueueProofInvalid
@@ -375,14 +375,14 @@ func (e *event) drawRecord() *draw.Record {
 	if !l.pastCutOff {
 		return r
 	}
-	r.FrozenMs, r.Cohort, r.Chain = l.cutOffMs, l.drawSize, l.batchChain
+	r.FrozenMs, r.Participants, r.Chain = l.cutOffMs, l.drawSize, l.batchChain
 	for i := range uint32(l.batches.Len()) {
 		if h := l.batches.At(i); uint32(h.Base) < l.drawSize {
 			r.Batches = append(r.Batches, *h)
 		}
 	}
 	if l.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.Revealed(l.secret), l.beaconRound(), l.drawnWithoutBeacon, l.seed
+		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.RevealedSecret(l.secret), l.beaconRound(), l.drawnWithoutBeacon, l.seed
 	}
 	return r
 }

@@ -201,7 +201,7 @@ func TestSchedulesFollowTheWallClock(t *testing.T) {
 		at := s.m.WallMs()
 		queue, _ := s.m.Queue(theEvent)
 		view, _ := s.m.Event(theEvent)
-		want := holdfast.QueueClosed
+		want := holdfast.QueueUnopened
 		if at >= 20_000 {
 			want = holdfast.QueueOpen
 		}
@@ -259,7 +259,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 	for b.Loop() {
 		b.StopTimer()
 		s := newSale(b, func(spec *command.EventSpec) {
-			spec.Queue = command.QueueRules{Enabled: true, CeilingMax: command.CeilingMax}
+			spec.Queue = command.QueueRules{Enabled: true, Ceiling: command.CeilingMax}
 			spec.Sections[2].Capacity = 100_000
 		})
 		s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -268,7 +268,7 @@ func BenchmarkApplyStartSession(b *testing.B) {
 		s.must(holdfast.OK, &command.AdvanceQueue{Count: people})
 		entry = command.BeginEntry(entry)
 		for i := range people {
-			c := &command.StartSession{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Proof: command.Proof{Number: holdfast.QueueNumber(i), Key: keys[i], Path: draw.Path(leaves, i)}}
+			c := &command.StartSession{Header: command.Header{ID: s.newID(1000), Event: theEvent}, Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: keys[i], Path: draw.Path(leaves, i)}}
 			entry = c.Append(entry)
 		}
 		entry = command.FinishEntry(entry, 0, 0, people)
@@ -321,7 +321,7 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	twin := restored(t, image)
 	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
 	equal(t, "same entries", reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts), entries), true)
-	equal(t, "last number", entries[127].Number, 127*128/2+2*127)
+	equal(t, "last number", entries[127].QueueNumber, 127*128/2+2*127)
 }
 
 // The shard remembers a limited number of listed visitors. At the limit it refuses new ones instead of forgetting any.

@@ -37,7 +37,7 @@ func TestEntriesOfEarlierBuildsAreDecidedTheSame(t *testing.T) {
 	}
 	for _, file := range files {
 		for n, sale := range readRecordedSales(t, file) {
-			m, out := restored(t, sale.Start), &command.Output{Answer: true}
+			m, out := restored(t, sale.Start), &command.Output{WantResults: true}
 			for i, entry := range sale.Entries {
 				m.Apply(m.Index()+1, entry, out)
 				results, state := crc32.ChecksumIEEE(out.Results) == sale.Results[i], stateSum(m) == sale.States[i]

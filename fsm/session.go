@@ -58,20 +58,20 @@ func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntrySta
 
 // validProof reports whether the Merkle proof p shows that its key and number belong to an entry in the event's queue.
 func (e *event) validProof(p *command.Proof) bool {
-	if e.queue == nil || uint32(p.Number) >= e.queue.entryCount {
+	if e.queue == nil || uint32(p.QueueNumber) >= e.queue.entryCount {
 		return false
 	}
 	batches := &e.queue.batches
 	low, high := uint32(0), uint32(batches.Len())
 	for high-low > 1 { // binary search for the batch that contains the number
-		if mid := (low + high) / 2; batches.At(mid).Base > p.Number {
+		if mid := (low + high) / 2; batches.At(mid).Base > p.QueueNumber {
 			high = mid
 		} else {
 			low = mid
 		}
 	}
 	h := batches.At(low)
-	return draw.Includes(h.Root, h.Count, uint32(p.Number-h.Base), draw.Leaf(e.id, p.Key), p.Path)
+	return draw.VerifyPath(h.Root, h.Count, uint32(p.QueueNumber-h.Base), draw.Leaf(e.id, p.Key), p.Path)
 }
 
 // drawnPosition computes the position that the draw gave to a queue entry. It applies until the visitor has a buyer
@@ -101,7 +101,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case known && isFinal(state):
 		return holdfast.QueueEntryUsed
 	}
-	position := l.drawnPosition(c.Number, c.Key)
+	position := l.drawnPosition(c.QueueNumber, c.Key)
 	if known {
 		position = m.state.buyers.At(slot).QueuePosition
 	}
@@ -134,7 +134,7 @@ func queueRefusal(e *event) holdfast.Outcome {
 		return holdfast.EventUnknown
 	case e.saleState == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case e.queue == nil || e.queue.state == holdfast.QueueClosed:
+	case e.queue == nil || e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case !e.queue.drawn && e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -158,9 +158,9 @@ func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	}
 	if _, known := m.queueStateOf(slot); !known {
 		b := m.state.buyers.Edit(slot)
-		b.QueueNumber = p.Number
+		b.QueueNumber = p.QueueNumber
 		if e.queue.drawn {
-			b.QueuePosition = e.queue.drawnPosition(p.Number, p.Key)
+			b.QueuePosition = e.queue.drawnPosition(p.QueueNumber, p.Key)
 		}
 		m.setQueueState(e, slot, holdfast.EntryWaiting)
 	}
@@ -206,7 +206,7 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		e.queue.idleSessions--
 	}
 	begun := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
-	e.queue.admission.recordSession(uint32(min((m.state.clock-min(begun, m.state.clock))/1000, command.TimeMsMax)))
+	e.queue.admission.recordSession(uint32(min((m.state.clock-min(begun, m.state.clock))/1000, command.DurationMsMax)))
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds, b.IdleEnds = 0, 0
 }
@@ -324,9 +324,9 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 	if e == nil || !e.validProof(p) {
 		return
 	}
-	v, _ := m.QueueEntry(e.id, p.Number, p.Key, p.Path)
+	v, _ := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
 	r := &m.output.result
-	r.QueueNumber, r.Position, r.CalledUpTo, r.Session = v.Number, v.Position, v.CalledUpTo, v.Until
+	r.QueueNumber, r.Position, r.CalledUpTo, r.SessionDeadline = v.Number, v.Position, v.CalledUpTo, v.Until
 }
 
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
@@ -380,7 +380,7 @@ type QueueEntryView struct {
 // owns the entry.
 func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte) (QueueEntryView, bool) {
 	e := m.event(id)
-	if e == nil || !e.validProof(&command.Proof{Number: number, Key: key, Path: path}) {
+	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {
 		return QueueEntryView{}, false
 	}
 	l := e.queue

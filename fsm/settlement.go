@@ -306,9 +306,9 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case holdfast.EffectFailed:
 		m.failEffect(slot, c)
 	case holdfast.EffectRetry:
-		m.retryLater(slot, c.Code)
+		m.retryLater(slot, c.ErrorCode)
 	case holdfast.EffectInProgress:
-		m.pollEffect(slot, c.Code)
+		m.pollEffect(slot, c.ErrorCode)
 	}
 	if x.Kind == holdfast.EffectRefund {
 		// A payment's refunds are requested one at a time, so start the next one if any is waiting.
@@ -378,7 +378,7 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	case x.Kind == holdfast.EffectRefund && m.state.payments.At(x.Payment).Overdrawn > 0:
 		m.settleByChargeback(slot)
 	default:
-		m.recordTry(slot, c.Code)
+		m.recordTry(slot, c.ErrorCode)
 		m.deadLetter(slot)
 	}
 }

@@ -59,7 +59,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.U64(uint64(s.clock))
 	f.U64(uint64(s.wallMs))
 	f.U32(s.buyerSweepCursor)
-	f.U32(uint32(s.commandOutcomes.Max))
+	f.U32(uint32(s.commandOutcomes.Capacity))
 	f.U32(uint32(len(s.events)))
 	if s.rulesVersion != 0 {
 		f.U8(s.rulesVersion)
@@ -190,7 +190,7 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.clock = holdfast.Clock(f.U64())
 	s.wallMs = int64(f.U64())
 	s.buyerSweepCursor = f.U32()
-	s.commandOutcomes.Max = f.Count("entries of the deduplication table", math.MaxInt32)
+	s.commandOutcomes.Capacity = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
 	if len(f.Payload()) > 0 {
 		if s.rulesVersion = f.U8(); s.rulesVersion < firstStoredRulesVersion || s.rulesVersion > command.RulesVersion {
@@ -285,7 +285,7 @@ func (s *state) validate() error {
 		for u := range holdfast.SeatIndex(e.units.Len()) {
 			is, owner := e.units.State(u), e.units.Owner(u)
 			next := e.units.Next(u)
-			if is >= holdfast.SeatStates || belongsToHold(is) != s.holds.Has(owner) || owner != 0 && !belongsToHold(is) ||
+			if is >= holdfast.SeatStateCount || belongsToHold(is) != s.holds.Has(owner) || owner != 0 && !belongsToHold(is) ||
 				next != NoSeat && int(next) >= e.units.Len() || int(e.units.PriceType(u)) >= e.spec.PriceTypes() {
 				return fmt.Errorf("%s: unit %d is %s, owned by slot %d and followed by unit %d", e.id, u, is, owner, next)
 			}

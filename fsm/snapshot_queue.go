@@ -17,7 +17,7 @@ func (m *Machine) rebuildQueueIndexes() {
 	m.sessionTimers = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
 		if e.waitlist = nil; e.queue != nil {
-			e.queue.entriesByState, e.queue.idleSessions = [holdfast.QueueEntryStates]uint32{}, 0
+			e.queue.entriesByState, e.queue.idleSessions = [holdfast.QueueEntryStateCount]uint32{}, 0
 		}
 	}
 	for slot, b := range m.state.buyers.All() {

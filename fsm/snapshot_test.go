@@ -94,7 +94,7 @@ func (r *randomCommands) command(s *shard) command.Command {
 		spec.Tiers[0].PriceMinor = int64(r.IntN(3)) * 1000
 		spec.Sections[2].Capacity += uint32(s.index)
 		view, _ := s.m.Event(theEvent)
-		return &command.PutEvent{Expect: view.Version, Spec: spec}
+		return &command.PutEvent{ExpectedVersion: view.Version, Spec: spec}
 	default:
 		id := s.newID(uint64(r.IntN(60_000)))
 		r.holds = append(r.holds, holdfast.HoldID(id))

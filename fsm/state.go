@@ -258,8 +258,8 @@ type queueRecord struct {
 	purgedCount      uint32 // number of queue entries deleted after the sale closed
 
 	// The remaining fields are derived, and are not stored in snapshots.
-	entriesByState [holdfast.QueueEntryStates]uint32 // queue entries per state; counts only those with a buyer record
-	idleSessions   uint32                            // number of sessions without a hold
+	entriesByState [holdfast.QueueEntryStateCount]uint32 // queue entries per state; counts only those with a buyer record
+	idleSessions   uint32                                // number of sessions without a hold
 
 	changed bool // whether watchers must be notified at the end of the log entry
 }

@@ -144,7 +144,7 @@ func (s *paymentTranscript) rules(words []string) string {
 	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
 		Rules:        command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},
 		Sections:     []command.Section{{Name: "row", Rows: []command.Row{{Label: "A", First: 0, Seats: 10, Tier: holdfast.AnyTier}}}, {Name: "gifts", Tier: 1, Capacity: 2}},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AtOnceMs: 120_000, PayAgainMs: 60_000}}
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", AutoCaptureWindowMs: 120_000, PayAgainMs: 60_000}}
 	c := &spec.PaymentRules
 	for _, word := range words {
 		key, value, _ := strings.Cut(word, "=")
@@ -158,13 +158,13 @@ func (s *paymentTranscript) rules(words []string) string {
 		case "tax":
 			c.TaxBps = uint16(s.number(value))
 		case "least":
-			c.LeastMinor = s.number(value)
+			c.MinimumTotalMinor = s.number(value)
 		case "included":
 			c.TaxIncluded = true
 		case "keep-fees":
 			c.KeepFees = true
 		case "invoices":
-			c.Invoices = true
+			c.AllowInvoices = true
 		case "notify":
 			c.Notify = true
 		case "live":
@@ -191,7 +191,7 @@ func (s *paymentTranscript) rules(words []string) string {
 		}
 	}
 	view, _ := s.m.Event(theEvent)
-	o := s.entry(0, &command.PutEvent{Expect: view.Version, Spec: spec})[0].Outcome
+	o := s.entry(0, &command.PutEvent{ExpectedVersion: view.Version, Spec: spec})[0].Outcome
 	if o == holdfast.OK {
 		s.currency, s.mode = spec.Currency, c.Mode
 		s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
@@ -271,7 +271,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		return &command.ReportUnmatchedPayment{Hold: hold, Attempt: attempt(1), Amount: s.amount(at(2)), Payment: at(3), Captured: has(words, "captured"), Mode: s.mode, Account: "acct"}
 	case "ack":
 		result := map[string]holdfast.EffectResult{"done": holdfast.EffectDone, "failed": holdfast.EffectFailed, "retry": holdfast.EffectRetry}[at(1)]
-		c := &command.AckEffect{Effect: holdfast.EffectID(s.number(at(0))), Result: result, Amount: s.amount("0"), Code: at(3)}
+		c := &command.AckEffect{Effect: holdfast.EffectID(s.number(at(0))), Result: result, Amount: s.amount("0"), ErrorCode: at(3)}
 		if at(2) != "" {
 			c.Amount = s.amount(at(2))
 		}
@@ -279,7 +279,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 	case "retry":
 		return &command.RetryEffect{Effect: holdfast.EffectID(s.number(at(0)))}
 	case "refunds":
-		return &command.ReportRefunds{Payment: at(0), RecordedMinor: s.number(at(1)), Refunded: s.amount(at(2)), Code: at(3)}
+		return &command.ReportRefunds{Payment: at(0), RecordedMinor: s.number(at(1)), Refunded: s.amount(at(2)), ErrorCode: at(3)}
 	case "returned":
 		return &command.MarkRefunded{Effect: holdfast.EffectID(s.number(at(0))), Reference: at(1)}
 	case "refund":

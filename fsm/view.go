@@ -128,7 +128,7 @@ func (m *Machine) Stats() Stats {
 	return Stats{
 		Events: len(m.state.events), Holds: m.unsoldHoldCount(), Orders: m.state.orders.Len(),
 		Payments: m.state.payments.Len(), Effects: m.dueEffects.Len() + m.delayedEffects.Len(), DeadLettered: m.deadLetterCount,
-		DedupEntries: m.state.commandOutcomes.Len(), DedupEntriesMax: m.state.commandOutcomes.Max,
+		DedupEntries: m.state.commandOutcomes.Len(), DedupEntriesMax: m.state.commandOutcomes.Capacity,
 	}
 }
 
@@ -291,11 +291,11 @@ type QueueView struct {
 	Fallback   bool     // the draw was made without the beacon round, which was late
 	Seed       [32]byte // random seed that determines the order; zero before the draw
 
-	Issued      uint32                            // number of queue entries issued so far
-	JoinBatches uint32                            // number of accepted JoinBatch commands, at most JoinBatchesMax
-	CalledUpTo  holdfast.QueuePosition            // every position below this one has been given a turn
-	Tail        holdfast.QueuePosition            // one past the last position
-	Counts      [holdfast.QueueEntryStates]uint32 // entries by state; the sum is Issued
+	Issued      uint32                                // number of queue entries issued so far
+	JoinBatches uint32                                // number of accepted JoinBatch commands, at most JoinBatchesMax
+	CalledUpTo  holdfast.QueuePosition                // every position below this one has been given a turn
+	Tail        holdfast.QueuePosition                // one past the last position
+	Counts      [holdfast.QueueEntryStateCount]uint32 // entries by state; the sum is Issued
 
 	Sessions uint32 // number of live sessions
 	Browsing uint32 // sessions without a hold
@@ -353,7 +353,7 @@ type VisitorView struct {
 	Rank     uint32 // number of waitlist entries ahead
 }
 
-// Queue returns an event's queue. Its state is QueueClosed until it opens. ok is false if the event has no queue.
+// Queue returns an event's queue. Its state is QueueUnopened until it opens. ok is false if the event has no queue.
 func (m *Machine) Queue(id holdfast.EventID) (QueueView, bool) {
 	e := m.event(id)
 	if e == nil || !e.queueSpec.Enabled {
@@ -364,7 +364,7 @@ func (m *Machine) Queue(id holdfast.EventID) (QueueView, bool) {
 
 func (e *event) queueView(clock holdfast.Clock) QueueView {
 	rules, l := e.queueRules(), e.queue
-	v := QueueView{Units: e.units.ByAllocation()[holdfast.Public], Ceiling: rules.CeilingMax, Rate: rules.RateMax}
+	v := QueueView{Units: e.units.ByAllocation()[holdfast.Public], Ceiling: rules.Ceiling, Rate: rules.RatePerSecond}
 	if l == nil {
 		return v
 	}
@@ -393,7 +393,7 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 // countEntries counts the queue entries in each state. Visitors without a buyer record are not tracked individually:
 // they may be waiting, have their turn now, or have missed it. The split between these three states is an estimate, but
 // the sum is exact.
-func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStates]uint32) {
+func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStateCount]uint32) {
 	counts = l.entriesByState
 	known := l.purgedCount
 	for _, n := range counts {

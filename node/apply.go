@@ -60,7 +60,7 @@ func salesMachineKind(shard holdfast.ShardID) machineKind {
 			m, err := fsm.Restore(cfg, r)
 			return salesMachine{m}, err
 		},
-		accepts: func(k command.Kind) bool { return !k.Directory() },
+		accepts: func(k command.Kind) bool { return !k.ForDirectory() },
 	}
 }
 
@@ -73,7 +73,7 @@ func directoryMachineKind(shards int) machineKind {
 			m, err := directory.Restore(cfg, r)
 			return directoryMachine{m}, err
 		},
-		accepts: func(k command.Kind) bool { return k.Directory() || k == command.KindHashState },
+		accepts: func(k command.Kind) bool { return k.ForDirectory() || k == command.KindHashState },
 	}
 }
 
@@ -156,7 +156,7 @@ func (r *applier) ApplyBatch(logs []*raft.Log) []any {
 func (r *applier) apply(l *raft.Log) {
 	e := r.proposer.takeInFlight(l.Data)
 	// Only the proposing node has waiting callers, so other nodes skip the results.
-	r.output.Answer = e != nil && e.commandCount > 0
+	r.output.WantResults = e != nil && e.commandCount > 0
 	var queuedAt time.Duration
 	if e != nil {
 		queuedAt, e.committedAt = e.queuedAt, r.proposer.clock.Monotonic()
@@ -177,7 +177,7 @@ func (r *applier) apply(l *raft.Log) {
 	if e != nil {
 		r.proposer.answerEntry(e, at, &r.output)
 	}
-	if r.output.Answer {
+	if r.output.WantResults {
 		r.tally.RecordAnswers(l.Data, &r.output, r.proposer.clock.Monotonic()-queuedAt)
 		tally.LogCommands(r.log, at, l.Data, &r.output)
 	}
@@ -199,7 +199,7 @@ func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *ha
 		savePreviousView(r)
 	}
 	r.machine.Apply(l.Index, l.Data, &r.output)
-	if got, want := len(r.output.Ends), command.CountOf(l.Data); r.output.Answer && got != want {
+	if got, want := len(r.output.Ends), command.CountOf(l.Data); r.output.WantResults && got != want {
 		panic(fmt.Sprintf("%d results for %d commands", got, want))
 	}
 	r.term = l.Term

@@ -185,7 +185,7 @@ func (n *Node) openAddedShards(ctx context.Context) error {
 	}
 	if _, err := dir.applier.withMachine(func(m machine) {
 		for id := range holdfast.ShardID(m.(directoryMachine).Shards() + 1) {
-			first = append(first, m.(directoryMachine).FirstMembers(id))
+			first = append(first, m.(directoryMachine).InitialMembers(id))
 		}
 	}); err != nil {
 		return nil // the directory has halted on this node, so the list of shards cannot be read

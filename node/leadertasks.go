@@ -93,7 +93,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
 		a := assigned[g.tasks.assignmentsDone]
-		if a.Shard != g.shard || a.Moves > 0 || a.Spec.Stage == command.StageDeleted {
+		if a.Shard != g.shard || a.MoveCount > 0 || a.Spec.Stage == command.StageDeleted {
 			continue
 		}
 		found, clock := false, holdfast.Clock(0)
@@ -160,7 +160,7 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 		if len(moved) == 0 {
 			continue
 		}
-		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, Expect: e.Version, Spec: next}
+		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: next}
 		err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(Reply) {}})
 		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
 			"fields", moved, "release", next.TimeZone.Release, "error", err)

@@ -71,7 +71,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 
 		until(0, 9, 28)
-		state("before the members' waiting room", holdfast.QueueClosed, holdfast.SaleDraft, 1180)
+		state("before the members' waiting room", holdfast.QueueUnopened, holdfast.SaleDraft, 1180)
 		until(0, 9, 30)
 		state("in the members' waiting room", holdfast.QueueOpen, holdfast.SaleDraft, 1180)
 		// 20 members join, plus one visitor without an access code, as if a frontend had skipped the code check.
@@ -89,7 +89,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 
 		until(2, 22, 0)
-		free := state("after the presale", holdfast.QueueClosed, holdfast.SaleDraft, 1180-30-40+sold(c, cr, 1)).Units[holdfast.Free]
+		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft, 1180-30-40+sold(c, cr, 1)).Units[holdfast.Free]
 		if r := cr.one(&command.Hold{Buyer: cr.people[0].buyer(), Code: codes[0], Selections: best(2)}); r.Outcome != holdfast.EventNotOpen {
 			t.Errorf("a member after the presale: %s", r.Outcome)
 		}

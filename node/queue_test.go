@@ -106,7 +106,7 @@ func (c *crowd) join(count int) {
 }
 
 func (p *person) proof() command.Proof {
-	return command.Proof{Number: p.number, Key: p.key, Path: p.path}
+	return command.Proof{QueueNumber: p.number, Key: p.key, Path: p.path}
 }
 
 func (p *person) buyer() holdfast.BuyerID { return p.key.Buyer() }
@@ -187,7 +187,7 @@ func (c *crowd) inOrder(v fsm.QueueView) {
 
 func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 100, command.QueueRules{CeilingMax: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
+		cr := newCrowd(t, c, 100, command.QueueRules{Ceiling: 100}, 2*time.Minute, 3*time.Minute, 4*time.Minute)
 		began := time.Now()
 		until := func(d time.Duration) { time.Sleep(time.Until(began.Add(d))) }
 		state := func(what string, want holdfast.QueueState, committed bool, sale holdfast.SaleState) {
@@ -198,14 +198,14 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 			}
 		}
 		until(50 * time.Second)
-		state("long before", holdfast.QueueClosed, false, holdfast.SaleDraft)
+		state("long before", holdfast.QueueUnopened, false, holdfast.SaleDraft)
 		until(65 * time.Second)
-		state("a minute before it opens", holdfast.QueueClosed, true, holdfast.SaleDraft)
+		state("a minute before it opens", holdfast.QueueUnopened, true, holdfast.SaleDraft)
 		if r := cr.one(&command.JoinBatch{Count: 1, Root: [32]byte{1}}); r.Outcome != holdfast.QueueNotOpen {
 			t.Errorf("a visitor joined a queue that is not open: %s", r.Outcome)
 		}
 		until(2*time.Minute - 10*time.Millisecond)
-		state("just before it opens", holdfast.QueueClosed, true, holdfast.SaleDraft)
+		state("just before it opens", holdfast.QueueUnopened, true, holdfast.SaleDraft)
 		until(2*time.Minute + 50*time.Millisecond)
 		state("just after it opens", holdfast.QueueOpen, true, holdfast.SaleDraft)
 		cr.join(80)
@@ -227,7 +227,7 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 
 func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 3000, command.QueueRules{CeilingMax: 120}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 3000, command.QueueRules{Ceiling: 120}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		for range 8 {
 			cr.join(250)
@@ -252,7 +252,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 // Frequent leader changes must not stall the waiting room: each new leader must admit a visitor within two seconds.
 func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 1000, command.QueueRules{CeilingMax: 40}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 1000, command.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(400)
 		cr.live(5)
@@ -275,7 +275,7 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 
 func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 1000, command.QueueRules{CeilingMax: 40}, time.Second, 3*time.Second, 4*time.Second)
+		cr := newCrowd(t, c, 1000, command.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(200)
 		cr.live(10)

@@ -15,7 +15,7 @@ func CheckAmount(m holdfast.Money) error {
 	switch {
 	case !known:
 		return bad("%q is not a currency code such as eur", m.Currency)
-	case rule.Uncharged:
+	case rule.Unsupported:
 		return bad("the payment provider does not charge in this currency")
 	case m.AmountMinor < rule.ChargeMin:
 		return bad("the minimum is %d", rule.ChargeMin)

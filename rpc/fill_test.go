@@ -26,7 +26,7 @@ type filler struct {
 }
 
 // roundsMin is the minimum number of rounds: enough to try every value of the largest enum.
-const roundsMin = holdfast.QueueEntryStates
+const roundsMin = holdfast.QueueEntryStateCount
 
 // limited holds generators for types in which only some values are valid.
 var limited map[reflect.Type]func(*filler) any

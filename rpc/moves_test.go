@@ -48,7 +48,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return errors.New("it ended")
 		})
 		time.Sleep(time.Second)
-		_, err = c.Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, Number: 1, To: 2}}, nil)
+		_, err = c.Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
 		must(t, err)
 		s.stop(s.leader(1))
 

@@ -24,7 +24,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 		applied, err := c.ApplyEvent(ctx, command.EventSpec{Name: "night", Title: "Night", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
 			Sections: []command.Section{{Name: "floor", Capacity: 10}},
-			Queue:    command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), CeilingMax: 10}})
+			Queue:    command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second), SaleMs: at(15 * time.Second), Ceiling: 10}})
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
@@ -46,7 +46,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 				t.Errorf("the queue entry is %+v, %v", p, err)
 			}
 			record, err := c.DrawRecord(ctx, event, opts...)
-			if err != nil || draw.Verify(record) != nil || record.Cohort != 2 {
+			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
 			if _, err := c.Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(err, holdfast.NotFound) {
@@ -74,7 +74,7 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 		_, without := lines.Get(ctx, &api.GetQueueRequest{Shard: 1, Event: uint32(event.ID)})
 		_, noKey := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: []byte("short")})
 		_, noHash := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: [][]byte{{1}}})
-		_, long := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: make([][]byte, holdfast.PathMax+1)})
+		_, long := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32), Path: make([][]byte, holdfast.MerklePathMax+1)})
 		_, unproven := lines.Entry(ctx, &api.QueueEntryRequest{Shard: 1, Event: uint32(event.ID), Key: make([]byte, 32)})
 		_, noBuyer := lines.Visitor(ctx, &api.VisitorRequest{Shard: 1, Event: uint32(event.ID), Buyer: []byte("short")})
 		parts, err := lines.DrawRecord(ctx, &api.DrawRecordRequest{Shard: 1, Event: uint32(event.ID)})

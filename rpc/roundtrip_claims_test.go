@@ -31,7 +31,7 @@ func heldBy(event client.EventRef, buyer holdfast.BuyerID, state holdfast.HoldSt
 
 func entryStatusOf(d decided) client.EntryStatus {
 	return client.EntryStatus{Number: d.Result.QueueNumber, Position: d.Result.Position, CalledUpTo: d.Result.CalledUpTo,
-		Until: d.Result.Session, Remaining: d.LogPosition.Clock.Until(d.Result.Session), LogPosition: d.LogPosition}
+		Until: d.Result.SessionDeadline, Remaining: d.LogPosition.Clock.Until(d.Result.SessionDeadline), LogPosition: d.LogPosition}
 }
 
 // plain wraps a client method that returns only an error, giving it the (result, error) signature that claims expects.
@@ -118,19 +118,19 @@ func testPayments(t *testing.T, w *wire) {
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportEffect), func(q client.EffectReport) command.Command {
 		return &command.AckEffect{Header: head(q.CommandID, q.Event), Effect: q.Effect, Result: q.Result, Payment: q.Payment,
-			Amount: q.Amount, Code: q.Code}
+			Amount: q.Amount, ErrorCode: q.Code}
 	}, nothing)
 	long := filled[client.EffectReport](&filler{})
-	long.Code = "x" + strings.Repeat("é", command.CodeBytesMax)
+	long.Code = "x" + strings.Repeat("é", command.ErrorCodeBytesMax)
 	w.decide(t, decided{command.Result{Outcome: holdfast.OK}, holdfast.LogPosition{Shard: long.Event.Shard}},
 		&command.AckEffect{Header: head(long.CommandID, long.Event), Effect: long.Effect, Result: long.Result,
-			Payment: long.Payment, Amount: long.Amount, Code: "x" + strings.Repeat("é", (command.CodeBytesMax-1)/2)})
+			Payment: long.Payment, Amount: long.Amount, ErrorCode: "x" + strings.Repeat("é", (command.ErrorCodeBytesMax-1)/2)})
 	if err := w.client.ReportEffect(t.Context(), long); err != nil {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
 	claims(t, w, (*client.Client).Refund, func(q client.RefundRequest) command.Command {
 		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
-			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ByHand: q.ByHand}
+			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ByHand}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
 		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
 	})
@@ -138,7 +138,7 @@ func testPayments(t *testing.T, w *wire) {
 		return &command.Dispute{Header: head(q.CommandID, q.Event), State: q.State, Amount: q.Amount, Payment: q.Payment}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {
-		return &command.ReportRefunds{Header: head(q.CommandID, q.Event), Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, Code: q.Code}
+		return &command.ReportRefunds{Header: head(q.CommandID, q.Event), Payment: q.Payment, Refunded: q.Refunded, RecordedMinor: q.RecordedMinor, ErrorCode: q.Code}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReseatOrder), func(q client.ReseatRequest) command.Command {
 		return &command.ReseatOrder{Header: head(q.CommandID, q.Event), Order: q.Order, From: q.From, To: q.To, Block: q.Block}
@@ -180,7 +180,7 @@ func testPayments(t *testing.T, w *wire) {
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
 		return c.PutPerson(ctx, q.Event, q.Hold, q.Blob)
 	}), func(q person) command.Command {
-		return &command.PutPerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold, Blob: q.Blob}
+		return &command.PutPerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold, Ciphertext: q.Blob}
 	}, nothing)
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
 		return c.ErasePerson(ctx, q.Event, q.Hold)
@@ -224,7 +224,7 @@ func testOrganizers(t *testing.T, w *wire) {
 // testQueues covers the commands about queues.
 func testQueues(t *testing.T, w *wire) {
 	proof := func(p client.QueueEntryRef) command.Proof {
-		return command.Proof{Number: p.Number, Key: p.Key, Path: p.Path}
+		return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
 	}
 	type entered struct {
 		First       holdfast.QueueNumber

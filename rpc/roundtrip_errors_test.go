@@ -106,7 +106,7 @@ func testApply(t *testing.T, w *wire) {
 				Shard: in.Shard}, holdfast.LogPosition{}}},
 			{&command.PutEvent{Header: command.Header{Event: in.Event}, Spec: in.Spec},
 				decided{command.Result{Outcome: holdfast.EventChanged}, in.Changed}},
-			{&command.CorrectEvent{Header: command.Header{Event: in.Event}, Expect: in.Was, Spec: in.Spec},
+			{&command.CorrectEvent{Header: command.Header{Event: in.Event}, ExpectedVersion: in.Was, Spec: in.Spec},
 				decided{command.Result{Outcome: holdfast.OK, Version: in.Is}, in.Last}},
 		}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {

@@ -276,7 +276,7 @@ func (p *shop) queue() {
 	p.create(command.EventSpec{Title: "line", Currency: "eur", Tiers: []command.Tier{{Name: "all"}},
 		Sections: []command.Section{{Name: "floor", Capacity: 10}},
 		Queue: command.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
-			SaleMs: at(15 * time.Second), CeilingMax: 10}})
+			SaleMs: at(15 * time.Second), Ceiling: 10}})
 	time.Sleep(6 * time.Second)
 	entry := client.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}

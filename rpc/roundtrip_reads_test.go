@@ -374,13 +374,13 @@ func testQueueReads(t *testing.T, w *wire) {
 func testPaymentReads(t *testing.T, w *wire) {
 	type progress struct {
 		Event    client.EventRef
-		Progress holdfast.Progress
+		Progress holdfast.RefundProgress
 	}
 	reads(t, w, func(f progress) []proto.Message { return single(convert.Progress(f.Progress)) },
-		func(ctx context.Context, c *client.Client, f progress) (holdfast.Progress, error) {
+		func(ctx context.Context, c *client.Client, f progress) (holdfast.RefundProgress, error) {
 			return c.Progress(ctx, f.Event)
 		},
-		func(f progress) holdfast.Progress { return f.Progress })
+		func(f progress) holdfast.RefundProgress { return f.Progress })
 	type book struct {
 		Event    client.EventRef
 		Page     *api.PaymentPage // filled with made-up values; testNode checks a real page

@@ -53,8 +53,8 @@ func TestEveryFieldCrossesTheWire(t *testing.T) {
 var notSet = []exempt{
 	field(func(v *client.Refusal) any { return &v.Field }, "the client compares the descriptions itself"),
 	field(func(v *client.Refusal) any { return &v.Reason }, "as Field"),
-	field(func(v *command.PutEvent) any { return &v.Expect }, "the client changes events with CorrectEvent"),
-	field(func(v *command.CorrectEvent) any { return &v.KeepTaken }, "see TestSeatsMoveBetweenAllocations"),
+	field(func(v *command.PutEvent) any { return &v.ExpectedVersion }, "the client changes events with CorrectEvent"),
+	field(func(v *command.CorrectEvent) any { return &v.RefuseIfTaken }, "see TestSeatsMoveBetweenAllocations"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.PictureContent) any { return &v.Data }, "see TestLargestPictureThroughServer"),
 	field(func(v *api.FindPersonRequest) any { return &v.Consistency }, "the client always uses a linearizable read"),
@@ -65,7 +65,7 @@ var notSet = []exempt{
 
 // notCarried lists the fields that need not affect the converted message, each with the reason.
 var notCarried = []exempt{
-	field(func(v *directory.Assignment) any { return &v.Moves }, "only leaders and restores need it"),
+	field(func(v *directory.Assignment) any { return &v.MoveCount }, "only leaders and restores need it"),
 	field(func(v *draw.Record) any { return &v.Drawn }, "set in every case, because a record contains its secret only then"),
 	field(func(v *auditlog.Record) any { return &v.Command }, "the case sets a valid command"),
 	field(func(v *auditlog.Record) any { return &v.Before }, "the case sets a valid command"),

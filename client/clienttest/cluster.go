@@ -290,7 +290,7 @@ func (s *shard) apply(commands []byte, count int, author string, step time.Durat
 	s.entry = command.FinishEntry(s.entry, uint32(step/time.Microsecond), wall, count)
 	s.index++
 	s.output.Reset()
-	s.output.Answer = true
+	s.output.WantResults = true
 	s.machine.Apply(s.index, s.entry, &s.output)
 	for _, change := range s.machine.Changes() {
 		s.feeds[change.Event] = append(s.feeds[change.Event], change)

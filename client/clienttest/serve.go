@@ -99,7 +99,7 @@ func (c *Cluster) apply(shard holdfast.ShardID, commands []byte, opened convert.
 	}
 	entry := append(command.BeginEntry(nil), commands...)
 	c.index++
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	c.directory.Apply(c.index, command.FinishEntry(entry, 0, wallStart+(c.wallAhead+c.shards[0].elapsed()).Milliseconds(), opened.Count), &out)
 	return c.logPosition(shard), out.Results
 }

@@ -16,7 +16,7 @@ const Validity = 30 * time.Second
 const clockAgeMax = 5 * time.Second
 
 const (
-	_ = uint64(holdfast.ValidityMax - Validity)
+	_ = uint64(holdfast.CommandValidityMax - Validity)
 	_ = uint64(Validity - 2*clockAgeMax)
 )
 

@@ -141,7 +141,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	s.exits(exitUsage, "event", "cancel", "gig") // refused without --yes
 	began, limited := time.Now(), s.Sandbox.Counts().Limited
 	s.must("event", "cancel", "gig", "--yes")
-	var p holdfast.Progress
+	var p holdfast.RefundProgress
 	await(t, "the first refunds", patience, func() bool {
 		p, _ = s.client.Progress(t.Context(), client.Named("gig"))
 		return p.Refunded > int64(orders/10)

@@ -213,7 +213,7 @@ func describeChange(c command.Command) (map[string]any, error) {
 		return map[string]any{"seats": c.Seats, "blocked": !c.Unblock}, nil
 	case *command.Refund:
 		return map[string]any{"order": c.Order.String(), "reason": c.Reason.String(), "seats": c.Seats, "return_seats": c.ReturnSeats,
-			"by_hand": c.ByHand}, nil
+			"by_hand": c.ManualReference}, nil
 	case *command.Sell:
 		return map[string]any{"order": c.Hold.Order().String(), "amount": console.Money(c.Amount), "reference": c.Payment}, nil
 	case *command.PutUser:

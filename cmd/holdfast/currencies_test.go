@@ -105,9 +105,9 @@ func allCurrencies() (all []currencyCase) {
 	}
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
-		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Uncharged && rule.Successor == "" {
+		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Unsupported && rule.Successor == "" {
 			zeros, name := strings.TrimSuffix("."+strings.Repeat("0", int(rule.Decimals)), "."), " "+strings.ToUpper(code)
-			unit := int64(math.Pow10(int(rule.Decimals))) * rule.PerMinor
+			unit := int64(math.Pow10(int(rule.Decimals))) * rule.ProviderUnitsPerMinor
 			all = append(all, currencyCase{code, "400" + zeros, "7" + zeros, "407" + zeros + "<", "814" + zeros + "<",
 				"814" + zeros + name, "407" + zeros + name, 814 * unit, 407 * unit})
 		}

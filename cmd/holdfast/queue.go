@@ -249,7 +249,7 @@ type drawOutput struct {
 }
 
 func newDrawOutput(r *draw.Record) drawOutput {
-	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Cohort, Batches: len(r.Batches), Commitment: hex.EncodeToString(r.Commitment[:]),
+	out := drawOutput{Event: r.Event.String(), DrawnEntries: r.Participants, Batches: len(r.Batches), Commitment: hex.EncodeToString(r.Commitment[:]),
 		Chain: hex.EncodeToString(r.Chain[:]), Beacon: "none: the result depends on the operator not having joined last with a chosen key"}
 	if r.Drawn {
 		out.Seed = hex.EncodeToString(r.Seed[:])
@@ -333,7 +333,7 @@ func newQueueOutput(queue *client.Queue) queueOutput {
 		Commitment: hashText(queue.Commitment), Chain: hashText(queue.Chain), Seed: hashText(queue.Seed),
 		Pacing: pacingOutput{LimitedBy: queue.LimitedBy.String(), Target: queue.Target, Busy: queue.Busy, OrdersPerMin: queue.ProviderPerMinute, ShowUp: queue.ShowUp, UnitsPerHold: queue.UnitsPerHold, PaidShare: queue.PaidShare,
 			SessionMeanMs: queue.SessionMean.Milliseconds()}}
-	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
+	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		if n := queue.Counts[s]; n > 0 {
 			o.Counts[s.String()] = n
 		}
@@ -359,7 +359,7 @@ func (o queueOutput) Table(w io.Writer) {
 	console.Row(w, o.Sessions, o.Ceiling, o.Browsing, o.Called, o.Units.Free, o.Units.Held, o.Units.Paying, o.Units.Sold, o.Waitlisted)
 	console.Row(w)
 	console.Row(w, "ENTRIES", "")
-	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
+	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		if n := o.Counts[s.String()]; n > 0 {
 			console.Row(w, s.String(), n)
 		}

@@ -100,7 +100,7 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 		"the secret":               func(r *draw.Record) { r.Secret[0] ^= 1 },
 		"an entry is missing":      func(r *draw.Record) { r.Batches = r.Batches[:1] },
 		"the order of joins":       func(r *draw.Record) { r.Batches[0], r.Batches[1] = r.Batches[1], r.Batches[0] },
-		"one more entry took part": func(r *draw.Record) { r.Cohort++ },
+		"one more entry took part": func(r *draw.Record) { r.Participants++ },
 	} {
 		t.Log("forged:", what)
 		var record draw.Record

@@ -103,7 +103,7 @@ func drawView(forged string) page.DrawView {
 		own.Path = append(own.Path, text(h))
 	}
 	return page.DrawView{Frame: page.Frame{Nonce: sample.Nonce, CSRF: sample.CSRF}, Event: sample.Head(), RecordURL: "/record?forge=" + forged, Own: own, Limits: sample.Limits(),
-		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Cohort, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
+		Draw: page.Draw{Commit: text(record.Commitment), Frozen: true, Drawn: true, Entries: record.Participants, Root: text(record.Chain), Seed: text(record.Seed), Beacon: "a test beacon"}}
 }
 
 // withQuicknet, when passed to drawRecord, yields a valid record whose randomness comes from drand's real Quicknet
@@ -122,9 +122,9 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 	signer := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	r = &draw.Record{Format: draw.Format, Event: drawEvent, Commitment: draw.Commitment(drawEvent, secret), OpenedMs: 1000, DrawMs: 2000, FrozenMs: 2000, DrawnMs: 9000,
 		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: [32]byte(signer.Public().(ed25519.PublicKey)), GenesisMs: 500, PeriodMs: 300}, FallbackMs: 5000,
-		Chain: draw.Start(drawEvent), Drawn: true, Secret: draw.Revealed(secret)}
+		Chain: draw.EmptyChain(drawEvent), Drawn: true, Secret: draw.RevealedSecret(secret)}
 	for _, n := range drawBatches {
-		base := int(r.Cohort)
+		base := int(r.Participants)
 		leaves := make([]draw.Hash, n)
 		for i := range leaves {
 			leaves[i] = draw.Leaf(drawEvent, drawKey(base+i))
@@ -133,12 +133,12 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 			path = draw.Path(leaves, drawNumber-base)
 		}
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
-		r.Batches, r.Chain, r.Cohort = append(r.Batches, h), draw.Extend(r.Chain, &h), r.Cohort+uint32(n)
+		r.Batches, r.Chain, r.Participants = append(r.Batches, h), draw.ExtendChain(r.Chain, &h), r.Participants+uint32(n)
 	}
 	round := &holdfast.BeaconRound{Round: draw.RoundFor(&r.Beacon, r.FrozenMs), Previous: [64]byte{1, 2, 3}}
-	message := draw.Signed(round.Round, &round.Previous)
+	message := draw.SignedMessage(round.Round, &round.Previous)
 	round.Signature = [64]byte(ed25519.Sign(signer, message[:]))
-	r.Round, r.Seed = round, draw.Seed(secret, r.Chain, r.Cohort, round)
+	r.Round, r.Seed = round, draw.Seed(secret, r.Chain, r.Participants, round)
 	switch forged {
 	case "":
 	case withQuicknet:
@@ -154,9 +154,9 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
 	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())
-	change(r.Round.Signature[:draw.SignatureBytes])
+	change(r.Round.Signature[:draw.QuicknetSignatureBytes])
 	r.OpenedMs, r.DrawMs, r.FrozenMs, r.DrawnMs = 1, 0, r.Beacon.RoundTimeMs(round)-1, r.Beacon.RoundTimeMs(round)+1
-	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)
+	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, r.Round)
 }
 
 // forgeries maps the name of a draw record's field to a function that tampers with it.
@@ -167,13 +167,13 @@ var forgeries = map[string]func(*draw.Record){
 	"commitment": func(r *draw.Record) {
 		r.Secret[0] ^= 1
 		r.Commitment = draw.Commitment(drawEvent, holdfast.QueueSecret(r.Secret))
-		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, r.Round)
+		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, r.Round)
 	},
 	"seed":                  func(r *draw.Record) { r.Seed[31] ^= 1 },
 	"chain":                 func(r *draw.Record) { r.Chain[0] ^= 1 },
 	"order of batches":      func(r *draw.Record) { r.Batches[0], r.Batches[1] = r.Batches[1], r.Batches[0] },
 	"a root":                func(r *draw.Record) { r.Batches[2].Root[5] ^= 1 },
-	"cohort":                func(r *draw.Record) { r.Cohort-- },
+	"cohort":                func(r *draw.Record) { r.Participants-- },
 	"frozen_ms":             func(r *draw.Record) { r.FrozenMs = 1999 },
 	"drawn_ms":              func(r *draw.Record) { r.DrawnMs = 1999 },
 	"signature":             func(r *draw.Record) { r.Round.Signature[7] ^= 1 },
@@ -184,6 +184,6 @@ var forgeries = map[string]func(*draw.Record){
 	"point, of order 3":     func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { clear(s); s[0] = 0x80 }) },
 	"fallback": func(r *draw.Record) {
 		r.Round, r.Fallback, r.DrawnMs = nil, true, 2001
-		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, nil)
+		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, nil)
 	},
 }

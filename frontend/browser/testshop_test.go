@@ -27,7 +27,7 @@ func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*c
 func moonlight() command.EventSpec {
 	spec := command.EventSpec{Name: eventName, Title: "Moonlight Serenade", Currency: "eur", Queue: command.QueueRules{Enabled: true},
 		Rules:        command.Rules{SeatsPerHold: 6, SkipCoolDown: true},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", LeastMinor: 50},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", MinimumTotalMinor: 50},
 		Tiers:        []command.Tier{{Name: "Stalls", PriceMinor: 8900}, {Name: "Circle", PriceMinor: 6400}, {Name: "Standing", PriceMinor: 4500}}}
 	for _, s := range []struct {
 		name              string

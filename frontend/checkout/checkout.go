@@ -238,7 +238,7 @@ func keyReuseAsAttemptFailed(err error) error {
 // CurrentAttempt returns the current attempt to pay for a hold.
 func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
 	spec := event.Spec()
-	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AtOnceMs))
+	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
 }
 
 // PayAgainAttempt returns the current attempt to pay for an unpaid order.
@@ -247,11 +247,11 @@ func (s *Service) PayAgainAttempt(event *eventcache.Event, h client.Hold) Attemp
 }
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying, from which the
-// attempt's start time (Since) is estimated. Since must not be later than the true start, so holdfast.GraceMax is
+// attempt's start time (Since) is estimated. Since must not be later than the true start, so holdfast.PaymentGracePeriod is
 // subtracted as a margin.
 func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
 	elapsed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsed - holdfast.GraceMax)}
+	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsed - holdfast.PaymentGracePeriod)}
 	if s.Payments != nil {
 		provider := s.Payments.ProviderInfo()
 		a.Methods, a.Mode = provider.Methods, provider.Mode()

@@ -22,10 +22,10 @@ func (d *Dashboard) datePage(req *request) error {
 		req.w.Header().Set("Refresh", "2")
 	}
 	return req.render("date", struct {
-		holdfast.Progress
+		holdfast.RefundProgress
 		Cancelled, Busy, Forms bool
 		Finished               int64 // orders that need no further mail or refund
-	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Waiting-max(p.RefundsPending,
+	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
 		p.MailsPending))})
 }
 

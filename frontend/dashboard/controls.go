@@ -19,7 +19,7 @@ func (d *Dashboard) controlsPage(req *request) (err error) {
 		Links []link
 	}{Owner: req.hasRole(owners)}
 	queue := req.Event.Queue
-	if queue != nil && queue.State != holdfast.QueueClosed && queue.State != holdfast.QueueOver {
+	if queue != nil && queue.State != holdfast.QueueUnopened && queue.State != holdfast.QueueOver {
 		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
 		if err != nil {
 			return err

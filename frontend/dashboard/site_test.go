@@ -67,7 +67,7 @@ func (r *record) String() string {
 
 func newSite(t *testing.T, changes ...func(*command.EventSpec)) *site {
 	spec := command.EventSpec{Name: "gala", Title: "Winter Gala", Organization: "acme", Currency: "eur",
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", Invoices: true},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_test", AllowInvoices: true},
 		Tiers:        []command.Tier{{Name: "stalls", PriceMinor: 25_00}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{
 			{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}, {Label: "B", First: 1, Seats: 10, Tier: holdfast.AnyTier}}}}}

@@ -122,7 +122,7 @@ func (e *Event) Phase() *command.Phase {
 
 // published reports whether visitors may see the event.
 func (e *Event) published() bool {
-	s, queue := e.settings.Load(), holdfast.QueueClosed
+	s, queue := e.settings.Load(), holdfast.QueueUnopened
 	if q := e.Queue(); q != nil {
 		queue = q.State
 	}

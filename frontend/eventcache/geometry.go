@@ -200,7 +200,7 @@ func newGeometry(event client.Event, nowMs int64) *Geometry {
 			stored, row := &sec.Rows[location.Row], rowIndexes[location.Section][location.Row]
 			if position, kept := stored.Position(location.Seat); kept && row >= 0 {
 				sectionJSON.Total++
-				sectionJSON.Rows[row].setIndex(position, unit, stored.Places == nil)
+				sectionJSON.Rows[row].setIndex(position, unit, stored.Placements == nil)
 			}
 			continue
 		}

@@ -54,7 +54,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 		}
 		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
 	}
-	spec.Name, spec.PaymentRules.Invoices = "other", true
+	spec.Name, spec.PaymentRules.AllowInvoices = "other", true
 	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
 }
 

@@ -29,7 +29,7 @@ func TestSummary(t *testing.T) {
 	c, ctx := cluster.Client(), t.Context()
 	spec := command.EventSpec{Name: "concert", Title: "Spring Concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 4950}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 3, Tier: holdfast.AnyTier}}}},
-		Rules:    command.Rules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Invoices: true, FeePerOrderMinor: 100}}
+		Rules:    command.Rules{SkipCoolDown: true, ManyOpenHolds: true}, PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true, FeePerOrderMinor: 100}}
 	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()

@@ -103,7 +103,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, ho
 		return false, nil
 	}
 	blob, err := c.Person(ctx, event, hold)
-	return len(blob) > 0 || time.Since(hold.Waitlisted()) < sweepEvery, err
+	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
 }
 
 // withoutPayments filters out the holds whose pending payment may still create an order.

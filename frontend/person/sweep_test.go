@@ -21,7 +21,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	event := cluster.LoadEvent(command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "seat", PriceMinor: 2500}},
 		Sections:     []command.Section{{Name: "Floor", Capacity: 20}},
 		Rules:        command.Rules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", Invoices: true}})
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}})
 	buyer := byte(0)
 	hold := func() client.Hold {
 		t.Helper()

@@ -224,7 +224,7 @@ func fetchFromRelay(ctx context.Context, relay string, round uint64) (r holdfast
 	r.Round = round
 	copy(r.Signature[:], signature)
 	beacon := holdfast.Quicknet()
-	if err != nil || published.Round != round || len(signature) != draw.SignatureBytes || !draw.ValidRound(&beacon, &r) {
+	if err != nil || published.Round != round || len(signature) != draw.QuicknetSignatureBytes || !draw.ValidRound(&beacon, &r) {
 		return r, errors.New("the relay's answer is not the round, or its signature is invalid")
 	}
 	return r, nil

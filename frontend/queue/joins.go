@@ -282,7 +282,7 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	for i, pending := range batch {
 		delete(j.pendingByKey, pending.key)
 		if pending.err = err; err == nil {
-			pending.entry = Entry{Number: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Path: tree.Path(i)}
+			pending.entry = Entry{QueueNumber: firstNumber + holdfast.QueueNumber(i), Index: uint16(i), Path: tree.Path(i)}
 		}
 	}
 	j.mu.Unlock()
@@ -362,7 +362,7 @@ func (r *recentEntries) find(key holdfast.QueueKey) (Entry, bool) {
 	if !ok {
 		return Entry{}, false
 	}
-	return Entry{Number: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Path: e.tree.Path(int(e.index))}, true
+	return Entry{QueueNumber: e.firstNumber + holdfast.QueueNumber(e.index), Index: e.index, Path: e.tree.Path(int(e.index))}, true
 }
 
 func (r *recentEntries) add(firstNumber holdfast.QueueNumber, tree *draw.Tree, batch []*pendingJoin) {

@@ -94,16 +94,16 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 		}
 		seen := map[holdfast.QueueNumber]bool{}
 		for i, p := range entries {
-			if seen[p.Number] {
-				t.Fatalf("two entries have number %d", p.Number)
+			if seen[p.QueueNumber] {
+				t.Fatalf("two entries have number %d", p.QueueNumber)
 			}
-			seen[p.Number] = true
+			seen[p.QueueNumber] = true
 			block, firstNumber := 1, holdfast.QueueNumber(1)
 			if i == 0 {
 				block, firstNumber = 0, 0
 			}
-			if p.Number-firstNumber != holdfast.QueueNumber(p.Index) || !draw.Includes(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Path) {
-				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.Number, p.Index)
+			if p.QueueNumber-firstNumber != holdfast.QueueNumber(p.Index) || !draw.VerifyPath(b.roots[block], uint32(b.sizes[block]), uint32(p.Index), draw.Leaf(7, key(i)), p.Path) {
+				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.QueueNumber, p.Index)
 			}
 		}
 	})
@@ -116,8 +116,8 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 		b := &fakeShard{failures: []error{lost(), lost(), lost()}, commitsAnyway: []bool{true, false, false}}
 		d := newTestJoins(t, b)
 		p, err := d.Join(t.Context(), key(1), false)
-		if err != nil || p.Number != 0 || b.next != 1 {
-			t.Fatalf("number %d of %d, %v", p.Number, b.next, err)
+		if err != nil || p.QueueNumber != 0 || b.next != 1 {
+			t.Fatalf("number %d of %d, %v", p.QueueNumber, b.next, err)
 		}
 	})
 }
@@ -144,12 +144,12 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 		close(b.gate)
 		wg.Wait()
 		second, err := d.Join(t.Context(), key(1), false)
-		if err != nil || first.Number != second.Number || b.next != 1 || len(b.sizes) != 1 {
-			t.Fatalf("numbers %d and %d, %d in total, %v", first.Number, second.Number, b.next, err)
+		if err != nil || first.QueueNumber != second.QueueNumber || b.next != 1 || len(b.sizes) != 1 {
+			t.Fatalf("numbers %d and %d, %d in total, %v", first.QueueNumber, second.QueueNumber, b.next, err)
 		}
 		d.EvictEntry(key(1))
-		if third, _ := d.Join(t.Context(), key(1), false); third.Number != 1 {
-			t.Errorf("joining after leaving gave number %d", third.Number)
+		if third, _ := d.Join(t.Context(), key(1), false); third.QueueNumber != 1 {
+			t.Errorf("joining after leaving gave number %d", third.QueueNumber)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 				if !known {
 					return nil, &client.Refusal{Op: "join once", Outcome: holdfast.QueueFull}
 				}
-				entries = append(entries, Entry{Number: number})
+				entries = append(entries, Entry{QueueNumber: number})
 			}
 			return entries, nil
 		}
@@ -219,8 +219,8 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 			all.Go(func() {
 				entry, err := d.Join(t.Context(), key(i), true)
 				want, known := joined[key(i)]
-				if known && (err != nil || entry.Number != want) || !known && !errors.Is(err, holdfast.QueueFull) {
-					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v", i, known, entry.Number, err)
+				if known && (err != nil || entry.QueueNumber != want) || !known && !errors.Is(err, holdfast.QueueFull) {
+					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v", i, known, entry.QueueNumber, err)
 				}
 			})
 			synctest.Wait() // the first join waits at the gate, so the other seven form one batch
@@ -274,7 +274,7 @@ func TestMerkleTreeEqualsTheDrawsTree(t *testing.T) {
 			t.Fatalf("%d leaves: the root differs", n)
 		}
 		for i := range leaves {
-			if !draw.Includes(tr.Root(), uint32(n), uint32(i), leaves[i], tr.Path(i)) {
+			if !draw.VerifyPath(tr.Root(), uint32(n), uint32(i), leaves[i], tr.Path(i)) {
 				t.Fatalf("%d leaves: the proof of leaf %d is invalid", n, i)
 			}
 		}
@@ -298,7 +298,7 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 	if _, ok := p.find(key(0)); ok {
 		t.Error("the oldest entry is still remembered")
 	}
-	if got, ok := p.find(key(recentEntriesMax + 2*size)); !ok || got.Number != recentEntriesMax+2*size {
+	if got, ok := p.find(key(recentEntriesMax + 2*size)); !ok || got.QueueNumber != recentEntriesMax+2*size {
 		t.Errorf("the newest entry is %v %v", got, ok)
 	}
 }

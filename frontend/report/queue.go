@@ -25,16 +25,16 @@ type Queue struct {
 }
 
 var limitedByTexts = [holdfast.LimitedByCount]string{
-	holdfast.LimitedByNone:      "admission has not begun",
-	holdfast.LimitedByTarget:    "admitting as fast as buyers choose",
-	holdfast.LimitedBySlew:      "admission is speeding up",
-	holdfast.LimitedByCeiling:   "limited by your maximum of shoppers",
-	holdfast.LimitedByRate:      "limited by your admission rate",
-	holdfast.LimitedByProvider:  "limited by the payment provider",
-	holdfast.LimitedByStock:     "limited by the seats that are left",
-	holdfast.LimitedByQueue:     "visitors are admitted at once",
-	holdfast.LimitedByPause:     "admission is paused",
-	holdfast.LimitedBySaturated: "limited by the load on the cluster",
+	holdfast.LimitedByNone:       "admission has not begun",
+	holdfast.LimitedByTarget:     "admitting as fast as buyers choose",
+	holdfast.LimitedByRampUp:     "admission is speeding up",
+	holdfast.LimitedByCeiling:    "limited by your maximum of shoppers",
+	holdfast.LimitedByRate:       "limited by your admission rate",
+	holdfast.LimitedByProvider:   "limited by the payment provider",
+	holdfast.LimitedByStock:      "limited by the seats that are left",
+	holdfast.LimitedByEmptyQueue: "visitors are admitted at once",
+	holdfast.LimitedByPause:      "admission is paused",
+	holdfast.LimitedByOverload:   "limited by the load on the cluster",
 }
 
 func newQueue(s *client.Sales) *Queue {

@@ -37,7 +37,7 @@ func must[T any](v T, err error) T {
 func newTheatre(t *testing.T) *theatre {
 	const zone = "Europe/Berlin"
 	spec := command.EventSpec{Name: "play", Currency: "eur",
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, Invoices: true},
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct", FeeBps: 1000, TaxBps: 2000, KeepFees: true, AllowInvoices: true},
 		Tiers:        []command.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
 		Prices:       command.Prices{Types: []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}}},
 		Sections: []command.Section{{Name: "Stalls", Rows: []command.Row{{Label: "A", First: 1, Seats: 10, Tier: holdfast.AnyTier}}},

@@ -104,7 +104,7 @@ func TestGracePeriodDuring3DSecure(t *testing.T) {
 		w.pay(w.begin(1, 3, manual), "pm_card_authenticationRequired")
 		began := time.Now()
 		w.await("the seats are free", 4*time.Minute, w.allFree)
-		if took := time.Since(began); took < 180*time.Second+holdfast.GraceMax {
+		if took := time.Since(began); took < 180*time.Second+holdfast.PaymentGracePeriod {
 			t.Errorf("the seats were released after %v", took)
 		}
 		w.settled(time.Minute)

@@ -77,8 +77,8 @@ func concert(change func(*command.EventSpec)) command.EventSpec {
 	spec := command.EventSpec{Name: "concert", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 5000}},
 		Sections: []command.Section{{Name: "Floor", Capacity: 40}},
 		Rules:    command.Rules{HoldTTLMs: 120_000, PayWindowMs: 180_000, SkipCoolDown: true, ManyOpenHolds: true},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
-			PayAgainMs: 600_000, AtOnceMs: 180_000}}
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_sandbox", FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
+			PayAgainMs: 600_000, AutoCaptureWindowMs: 180_000}}
 	change(&spec)
 	return spec
 }

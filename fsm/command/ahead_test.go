@@ -45,7 +45,7 @@ func testLookingAhead(t *testing.T, head Header) {
 		}
 		for n := 1; n < len(cmd); n++ { // truncated commands must not cause a panic
 			HoldOf(cmd[:n])
-			HolderOf(cmd[:n])
+			BuyerAndFirstSeatOf(cmd[:n])
 		}
 	}
 
@@ -54,9 +54,9 @@ func testLookingAhead(t *testing.T, head Header) {
 		named bool
 	}{{selections[0], true}, {selections[1], false}} {
 		cmd, _, _ := Split((&Hold{Header: head, Buyer: buyer, Selections: []SeatSelection{c.want, c.want}}).Append(nil))
-		b, unit, named := HolderOf(cmd)
+		b, unit, named := BuyerAndFirstSeatOf(cmd)
 		if b != buyer || named != c.named || named && unit != 300 {
-			t.Errorf("HolderOf is %s, %d, %t", b, unit, named)
+			t.Errorf("BuyerAndFirstSeatOf is %s, %d, %t", b, unit, named)
 		}
 	}
 }

@@ -25,15 +25,15 @@ func (s *EventSpec) ValidateNew() error {
 	if !s.PaymentRules.Enabled() {
 		return nil
 	}
-	if rule, _ := s.Currency.Rule(); rule.Uncharged {
+	if rule, _ := s.Currency.Rule(); rule.Unsupported {
 		return invalid("currency", "the payment provider does not charge in %s: choose another currency, or remove the checkout rules", s.Currency)
 	}
-	return s.validateLimits()
+	return s.validateChargeLimits()
 }
 
-// validateLimits checks each price against the provider's charge limits. One seat must not cost more than the maximum
+// validateChargeLimits checks each price against the provider's charge limits. One seat must not cost more than the maximum
 // charge, and the largest allowed order must reach the minimum.
-func (s *EventSpec) validateLimits() error {
+func (s *EventSpec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
 	seats, dearest := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
 	_ = s.eachPrice(func(_ string, minor int64) error { dearest = max(dearest, minor); return nil })
@@ -53,9 +53,9 @@ func (s *EventSpec) validateLimits() error {
 	})
 }
 
-// validateStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10 minor
+// validateChargeStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10 minor
 // units. It refuses prices and fees that could produce any other total.
-func (s *EventSpec) validateStep() error {
+func (s *EventSpec) validateChargeStep() error {
 	c := &s.PaymentRules
 	rule, _ := s.Currency.Rule()
 	step := rule.ChargeStep

@@ -32,7 +32,7 @@ type Decoder struct {
 	hashState    HashState
 	picture      PutPicture
 	queue        queueCommands
-	paymentDecoder
+	paymentCommands
 	setPriceTypes SetPriceTypes
 
 	holdSeats, swapSeats []holdfast.SeatIndex // reused backing arrays for SeatSelection.Seats
@@ -43,12 +43,12 @@ func (c *Hold) Append(b []byte) []byte {
 	b, at := c.begin(b, KindHold)
 	b = append(b, c.Buyer[:]...)
 	b = append(b, byte(c.Allocation))
-	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
+	return finishCommand(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
 // Hold decodes a Hold command from its binary form.
 func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
-	r, c := open(cmd, KindHold), &d.hold
+	r, c := newReader(cmd, KindHold), &d.hold
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
@@ -63,12 +63,12 @@ func (c *Swap) Append(b []byte) []byte {
 	b = append(b, c.Buyer[:]...)
 	b = append(b, c.Hold[:]...)
 	b = append(b, byte(c.Allocation))
-	return end(appendCode(appendSelections(b, c.Selections), c.Code), at)
+	return finishCommand(appendCode(appendSelections(b, c.Selections), c.Code), at)
 }
 
 // Swap decodes a Swap command from its binary form.
 func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
-	r, c := open(cmd, KindSwap), &d.swap
+	r, c := newReader(cmd, KindSwap), &d.swap
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Hold = r.id16()
@@ -87,12 +87,12 @@ func (h *Header) appendBuyerHold(b []byte, kind Kind, buyer holdfast.BuyerID, ho
 	b, at := h.begin(b, kind)
 	b = append(b, buyer[:]...)
 	b = append(b, hold[:]...)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Extend decodes an Extend command from its binary form.
 func (d *Decoder) Extend(cmd []byte) (*Extend, error) {
-	r, c := open(cmd, KindExtend), &d.extend
+	r, c := newReader(cmd, KindExtend), &d.extend
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
@@ -104,12 +104,12 @@ func (c *Release) Append(b []byte) []byte {
 	if c.CoolDown {
 		b = append(b, 1)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Release decodes a Release command from its binary form.
 func (d *Decoder) Release(cmd []byte) (*Release, error) {
-	r, c := open(cmd, KindRelease), &d.release
+	r, c := newReader(cmd, KindRelease), &d.release
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	if c.CoolDown = r.more(); c.CoolDown && r.u8() != 1 {
 		r.fail("body", "the cool-down is 1, or left out")
@@ -129,12 +129,12 @@ func (c *BeginPayment) Append(b []byte) []byte {
 		b = append(b, c.Promo[:]...)
 		b = append(b, c.Contact[:]...)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // BeginPayment decodes a BeginPayment command from its binary form.
 func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
-	r, c := open(cmd, KindBeginPayment), &d.beginPayment
+	r, c := newReader(cmd, KindBeginPayment), &d.beginPayment
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
@@ -161,7 +161,7 @@ func (c *CancelPayment) Append(b []byte) []byte {
 
 // CancelPayment decodes a CancelPayment command from its binary form.
 func (d *Decoder) CancelPayment(cmd []byte) (*CancelPayment, error) {
-	r, c := open(cmd, KindCancelPayment), &d.cancel
+	r, c := newReader(cmd, KindCancelPayment), &d.cancel
 	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
@@ -187,20 +187,20 @@ func (c *Sell) Append(b []byte) []byte {
 		b = append(b, c.Promo[:]...)
 		b = append(b, c.Contact[:]...)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Sell decodes a Sell command from its binary form. Payment and Account point into cmd.
 func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
-	r, c := open(cmd, KindSell), &d.sell
+	r, c := newReader(cmd, KindSell), &d.sell
 	c.Header, c.Hold = r.header(), r.id16()
 	c.SaleKind = SaleKind(r.u8())
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
-	c.Payment = r.view("payment", holdfast.PaymentRefBytesMax)
+	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	c.Mode, c.Account, c.CaptureBeforeMs, c.Promo, c.Contact = 0, "", 0, holdfast.PromoCode{}, holdfast.ContactID{}
 	if r.more() {
-		c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.view("account", holdfast.NameBytesMax)
+		c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.textNoCopy("account", holdfast.NameBytesMax)
 		if c.Mode > holdfast.ModeLive || c.Mode == 0 && c.Account == "" && !r.more() {
 			r.fail("mode", "mode %d", c.Mode)
 		}
@@ -235,35 +235,35 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 // Append appends the command's binary encoding to b.
 func (c *PutEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindPutEvent)
-	b = binary.LittleEndian.AppendUint32(b, c.Expect)
+	b = binary.LittleEndian.AppendUint32(b, c.ExpectedVersion)
 	b = c.Spec.Append(b)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // PutEvent decodes a PutEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) PutEvent(cmd []byte) (*PutEvent, error) {
-	r, c := open(cmd, KindPutEvent), &d.putEvent
-	c.Header, c.Expect, c.Spec = r.header(), r.u32(), r.spec()
+	r, c := newReader(cmd, KindPutEvent), &d.putEvent
+	c.Header, c.ExpectedVersion, c.Spec = r.header(), r.u32(), r.spec()
 	return c, r.done()
 }
 
 // Append appends the command's binary encoding to b.
 func (c *CorrectEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindCorrectEvent)
-	b = binary.LittleEndian.AppendUint32(b, c.Expect)
-	if c.KeepTaken {
-		// A zero byte signals KeepTaken. It cannot be mistaken for the spec, which starts with a non-zero name length.
+	b = binary.LittleEndian.AppendUint32(b, c.ExpectedVersion)
+	if c.RefuseIfTaken {
+		// A zero byte signals RefuseIfTaken. It cannot be mistaken for the spec, which starts with a non-zero name length.
 		b = append(b, 0)
 	}
 	b = c.Spec.Append(b)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // CorrectEvent decodes a CorrectEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
-	r := open(cmd, KindCorrectEvent)
-	c := &CorrectEvent{Header: r.header(), Expect: r.u32()}
-	if c.KeepTaken = len(r.b) > 0 && r.b[0] == 0; c.KeepTaken {
+	r := newReader(cmd, KindCorrectEvent)
+	c := &CorrectEvent{Header: r.header(), ExpectedVersion: r.u32()}
+	if c.RefuseIfTaken = len(r.b) > 0 && r.b[0] == 0; c.RefuseIfTaken {
 		r.u8()
 	}
 	c.Spec = r.spec()
@@ -274,12 +274,12 @@ func (d *Decoder) CorrectEvent(cmd []byte) (*CorrectEvent, error) {
 func (c *AssignEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindAssignEvent)
 	b = c.Spec.Append(b)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // AssignEvent decodes an AssignEvent command from its binary form. The Spec field stays valid after later calls.
 func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
-	r, c := open(cmd, KindAssignEvent), &d.assignEvent
+	r, c := newReader(cmd, KindAssignEvent), &d.assignEvent
 	c.Header = r.header()
 	c.Spec = r.spec()
 	return c, r.done()
@@ -289,12 +289,12 @@ func (d *Decoder) AssignEvent(cmd []byte) (*AssignEvent, error) {
 func (c *SetSale) Append(b []byte) []byte {
 	b, at := c.begin(b, KindSetSale)
 	b = append(b, byte(c.State))
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // SetSale decodes a SetSale command from its binary form.
 func (d *Decoder) SetSale(cmd []byte) (*SetSale, error) {
-	r, c := open(cmd, KindSetSale), &d.setSale
+	r, c := newReader(cmd, KindSetSale), &d.setSale
 	c.Header = r.header()
 	c.State = holdfast.SaleState(r.u8())
 	if r.err == nil && (c.State < holdfast.SaleOpen || c.State > holdfast.SaleClosed) {
@@ -311,12 +311,12 @@ func (c *Block) Append(b []byte) []byte {
 	for _, s := range c.Seats {
 		b = binary.LittleEndian.AppendUint32(b, uint32(s))
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Block decodes a Block command from its binary form.
 func (d *Decoder) Block(cmd []byte) (*Block, error) {
-	r, c := open(cmd, KindBlock), &d.block
+	r, c := newReader(cmd, KindBlock), &d.block
 	c.Header = r.header()
 	c.Unblock = r.bool()
 	n := int(r.u16())
@@ -330,12 +330,12 @@ func (d *Decoder) Block(cmd []byte) (*Block, error) {
 // Append appends the command's binary encoding to b.
 func (c *HashState) Append(b []byte) []byte {
 	b, at := c.begin(b, KindHashState)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // HashState decodes a HashState command from its binary form.
 func (d *Decoder) HashState(cmd []byte) (*HashState, error) {
-	r, c := open(cmd, KindHashState), &d.hashState
+	r, c := newReader(cmd, KindHashState), &d.hashState
 	c.Header = r.header()
 	return c, r.done()
 }

@@ -69,12 +69,12 @@ func (c *PutCodes) Append(b []byte) []byte {
 	if c.PriceType != 0 { // omit a zero value, to keep the encoding of releases that had no such field
 		b = append(b, byte(c.PriceType))
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // PutCodes decodes a PutCodes command from its binary form.
 func (d *Decoder) PutCodes(cmd []byte) (*PutCodes, error) {
-	r, c := open(cmd, KindPutCodes), &d.putCodes
+	r, c := newReader(cmd, KindPutCodes), &d.putCodes
 	c.Header, c.Codes = r.header(), c.Codes[:0]
 	c.UsesMax, c.Phase, c.Allocation, c.Revoked = r.u32(), r.u8(), holdfast.AllocationIndex(r.u8()), r.bool()
 	seats := int(r.u8())

@@ -10,7 +10,7 @@
 //	length uint16 | kind uint8 | id [16] | event uint32 | body
 //
 // where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
-// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.Long). Their length field is
+// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.MayBeLong). Their length field is
 // 0xFFFF, followed by the true length as uint32.
 package command
 
@@ -29,7 +29,7 @@ type Header struct {
 	ID    holdfast.CommandID
 	Event holdfast.EventID // 0 for commands without an event
 	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
-	// ID differs. Only buyers' commands can have one; see Kind.Keyed and Kind.Prepares.
+	// ID differs. Only buyers' commands can have one; see Kind.CanHaveKey and Kind.IsPreparatory.
 	IdempotencyKey holdfast.IdempotencyKey
 }
 
@@ -196,8 +196,8 @@ type Sell struct {
 // current spec, or 0 for a new event.
 type PutEvent struct {
 	Header
-	Expect uint32
-	Spec   EventSpec
+	ExpectedVersion uint32
+	Spec            EventSpec
 }
 
 // CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment. Seats
@@ -205,10 +205,10 @@ type PutEvent struct {
 // but the name may change. Access codes and blocked seats are preserved: see Renumbering.
 type CorrectEvent struct {
 	Header
-	Expect uint32 // must be the version of the event's current spec
-	Spec   EventSpec
-	// If KeepTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another allocation.
-	KeepTaken bool
+	ExpectedVersion uint32 // must be the version of the event's current spec
+	Spec            EventSpec
+	// If RefuseIfTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another allocation.
+	RefuseIfTaken bool
 }
 
 // SetSale opens, pauses or closes the event's sale.
@@ -237,13 +237,13 @@ type AssignEvent struct {
 const (
 	headerBytes = 1 + 16 + 4 // kind, id, event
 	keyBytes    = len(holdfast.IdempotencyKey{})
-	// hasKey is a flag bit in the encoded kind byte. If it is set, an idempotency key follows the header.
-	hasKey = 0x80
+	// keyFlag is a flag bit in the encoded kind byte. If it is set, an idempotency key follows the header.
+	keyFlag = 0x80
 )
 
-// bodyAt returns the offset of an encoded command's body, which follows the header and any idempotency key.
-func bodyAt(cmd []byte) int {
-	if cmd[0]&hasKey != 0 {
+// bodyOffset returns the offset of an encoded command's body, which follows the header and any idempotency key.
+func bodyOffset(cmd []byte) int {
+	if cmd[0]&keyFlag != 0 {
 		return headerBytes + keyBytes
 	}
 	return headerBytes
@@ -265,14 +265,14 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 		}
 		n, b = int(binary.LittleEndian.Uint32(b)), b[4:]
 	}
-	if n < headerBytes || n > len(b) || n < bodyAt(b) {
+	if n < headerBytes || n > len(b) || n < bodyOffset(b) {
 		return nil, nil, malformed("length", "%d bytes, have %d", n, len(b))
 	}
 	kind := KindOf(b)
-	if n > kind.bytesMax() || long != kind.Long() {
+	if n > kind.bytesMax() || long != kind.MayBeLong() {
 		return nil, nil, malformed("length", "a %s of %d bytes", kind, n)
 	}
-	if HasKey(b) && !kind.Keyed() && !kind.Prepares() {
+	if HasKey(b) && !kind.CanHaveKey() && !kind.IsPreparatory() {
 		return nil, nil, malformed("idempotency key", "a %s cannot have one", kind)
 	}
 	return b[:n:n], b[n:], nil
@@ -283,7 +283,7 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	h.Kind = k
 	at := len(b)
-	if k.Long() {
+	if k.MayBeLong() {
 		b = binary.LittleEndian.AppendUint16(b, longLengthMarker)
 		b = append(b, 0, 0, 0, 0)
 	} else {
@@ -291,18 +291,18 @@ func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	}
 	kind := byte(k)
 	if h.IdempotencyKey != (holdfast.IdempotencyKey{}) {
-		kind |= hasKey
+		kind |= keyFlag
 	}
 	b = append(b, kind)
 	b = append(b, h.ID[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(h.Event))
-	if kind&hasKey != 0 {
+	if kind&keyFlag != 0 {
 		b = append(b, h.IdempotencyKey[:]...)
 	}
 	return b, at
 }
 
-func end(b []byte, at int) []byte {
+func finishCommand(b []byte, at int) []byte {
 	if binary.LittleEndian.Uint16(b[at:]) == longLengthMarker {
 		binary.LittleEndian.PutUint32(b[at+2:], uint32(len(b)-at-6))
 	} else {
@@ -317,7 +317,7 @@ func malformed(field, format string, args ...any) error {
 }
 
 // KindOf returns the kind of a command that Split returned.
-func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ hasKey) }
+func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ keyFlag) }
 
 // IDOf returns the id of a command that Split returned.
 func IDOf(cmd []byte) holdfast.CommandID { return holdfast.CommandID(cmd[1:17]) }
@@ -331,7 +331,7 @@ func EventOf(cmd []byte) holdfast.EventID {
 }
 
 // HasKey reports whether a command that Split returned has an idempotency key.
-func HasKey(cmd []byte) bool { return cmd[0]&hasKey != 0 }
+func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 
 // KeyOf returns the idempotency key of a command for which HasKey is true.
 func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
@@ -348,12 +348,12 @@ func FingerprintWithoutID(cmd []byte) uint32 {
 	return crc32.Update(crc32.Checksum(cmd[:1], castagnoli), castagnoli, cmd[headerBytes:])
 }
 
-// HoldOf, SaleKindOf and HolderOf read a field of an encoded command without decoding or validating it. If the command
+// HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded command without decoding or validating it. If the command
 // has no such field, the result is zero.
 
 // HoldOf returns the hold that a command is about. For a Hold command it is the command's own id.
 func HoldOf(cmd []byte) holdfast.HoldID {
-	at := bodyAt(cmd)
+	at := bodyOffset(cmd)
 	switch KindOf(cmd) {
 	case KindHold:
 		at = 1
@@ -371,16 +371,16 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 
 // SaleKindOf returns the kind of sale of a Sell command.
 func SaleKindOf(cmd []byte) SaleKind {
-	if KindOf(cmd) == KindSell && len(cmd) > bodyAt(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
-		return SaleKind(cmd[bodyAt(cmd)+16])
+	if KindOf(cmd) == KindSell && len(cmd) > bodyOffset(cmd)+16 { // the sale kind is the byte after the 16-byte hold id
+		return SaleKind(cmd[bodyOffset(cmd)+16])
 	}
 	return 0
 }
 
-// HolderOf returns the buyer of an encoded Hold command, and the first seat of its first selection. The last result is
+// BuyerAndFirstSeatOf returns the buyer of an encoded Hold command, and the first seat of its first selection. The last result is
 // false if that selection does not list specific seats.
-func HolderOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
-	body := bodyAt(cmd)
+func BuyerAndFirstSeatOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
+	body := bodyOffset(cmd)
 	// The first selection starts after the buyer id (16 bytes), the allocation (1) and the selection count (1).
 	selection := body + 16 + 2
 	if len(cmd) < selection+6 || KindOf(cmd) != KindHold {

@@ -86,16 +86,16 @@ func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
 	got.WriteString("\n")
 	for _, k := range kinds() {
 		fmt.Fprintf(&got, "%d %s", uint8(k), k)
-		if k.Long() {
+		if k.MayBeLong() {
 			got.WriteString(" long")
 		}
-		if k.Priority() {
+		if k.HasPriority() {
 			got.WriteString(" priority")
 		}
-		if k.Keyed() {
+		if k.CanHaveKey() {
 			got.WriteString(" keyed")
 		}
-		if k.Prepares() {
+		if k.IsPreparatory() {
 			got.WriteString(" prepares")
 		}
 		got.WriteString("\n")
@@ -103,7 +103,7 @@ func TestKindsKeepTheirNumbersAndNames(t *testing.T) {
 	if got.String() != pinnedKinds {
 		t.Errorf("the kinds changed:%swant:%s", got.String(), pinnedKinds)
 	}
-	if command.Kind(99).String() != "kind_99" || command.Kind(99).Long() {
+	if command.Kind(99).String() != "kind_99" || command.Kind(99).MayBeLong() {
 		t.Error("an unknown kind must not be long, and must print its number")
 	}
 }
@@ -173,14 +173,14 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"4400" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572"},
 		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: command.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi"},
 			"3800" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "02" + "7069"},
-		{"put event", &command.PutEvent{Header: h, Expect: 3, Spec: spec}, "ffff" + "76000000" + "10" + head + "03000000" + packedSpec},
+		{"put event", &command.PutEvent{Header: h, ExpectedVersion: 3, Spec: spec}, "ffff" + "76000000" + "10" + head + "03000000" + packedSpec},
 		{"assign event", &command.AssignEvent{Header: h, Spec: spec}, "ffff" + "72000000" + "40" + head + packedSpec},
 		{"put key", &command.PutKey{Header: h, Key: holdfast.FrontendKey{Frontend: "f", Public: [32]byte{31: 7}, NotBeforeMs: 1, NotAfterMs: 2}},
 			"4700" + "41" + head + strings.Repeat("00", 31) + "07" + "0100000000000000" + "0200000000000000" + "0166"},
 		{"put user", &command.PutUser{Header: h, User: holdfast.User{Organization: "o", Mail: "a@b", Role: holdfast.RoleViewer}}, "1c00" + "42" + head + "016f" + "03614062" + "04"},
-		{"move event", &command.MoveEvent{Header: h, Step: command.MoveReceive, Number: 1, To: 3, Offset: 4, Data: []byte{5}},
+		{"move event", &command.MoveEvent{Header: h, Step: command.MoveReceive, MoveNumber: 1, To: 3, Offset: 4, Data: []byte{5}},
 			"ffff21000000" + "19" + head + "02" + "0100" + "03000000" + "04000000" + "05"},
-		{"reassign event", &command.ReassignEvent{Header: h, Number: 1, To: 3}, "1b00" + "44" + head + "0100" + "03000000"},
+		{"reassign event", &command.ReassignEvent{Header: h, MoveNumber: 1, To: 3}, "1b00" + "44" + head + "0100" + "03000000"},
 		{"add shard", &command.AddShard{Header: h, Shard: 2, Members: []command.ShardMember{{ID: "n1-a", Address: "n1:7"}}},
 			"2100" + "43" + head + "02" + "01" + "046e312d61" + "046e313a37"},
 		{"set sale", &command.SetSale{Header: h, State: holdfast.SalePaused}, "1600" + "11" + head + "02"},
@@ -196,7 +196,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"4300" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "02" + "7069" + "02" + "0161" + "0500000000000000"},
 		{"attach payment", &command.AttachPayment{Header: h, Hold: hold, Attempt: 2, Payment: "pi"}, "2c00" + "46" + head + d + "02000000" + "02" + "7069"},
 		{"fail payment", &command.FailPayment{Header: h, Hold: hold, Attempt: 2}, "2a00" + "47" + head + d + "02000000" + "00"},
-		{"ack effect", &command.AckEffect{Header: h, Effect: 3, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi", Code: "x"},
+		{"ack effect", &command.AckEffect{Header: h, Effect: 3, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi", ErrorCode: "x"},
 			"2e00" + "48" + head + "0300000000000000" + "02" + "0201000000000000" + "657572" + "02" + "7069" + "01" + "78"},
 		{"refund", &command.Refund{Header: h, Order: holdfast.OrderID(hold), Reason: holdfast.RefundOrganizer, ReturnSeats: true, Seats: []holdfast.SeatIndex{5}},
 			"2c00" + "49" + head + d + "02" + "01" + "01" + "05000000"},
@@ -204,7 +204,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"3b00" + "4a" + head + d + "02000000" + "0201000000000000" + "657572" + "01" + "01" + "0161" + "02" + "7069"},
 		{"dispute", &command.Dispute{Header: h, State: holdfast.DisputeLost, Amount: eur, Payment: "pi"},
 			"2400" + "4b" + head + "03" + "0201000000000000" + "657572" + "02" + "7069"},
-		{"correct event", &command.CorrectEvent{Header: h, Expect: 3, Spec: spec}, "ffff" + "76000000" + "13" + head + "03000000" + packedSpec},
+		{"correct event", &command.CorrectEvent{Header: h, ExpectedVersion: 3, Spec: spec}, "ffff" + "76000000" + "13" + head + "03000000" + packedSpec},
 		{"mail order", &command.MailOrder{Header: h, Order: [16]byte{1}, Contact: [16]byte{2}},
 			"3500" + "50" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
 		{"move order", &command.ReseatOrder{Header: h, Order: [16]byte{1}, From: []holdfast.SeatIndex{2}, To: []holdfast.SeatIndex{3}, Block: true},
@@ -212,12 +212,12 @@ func TestThePackedFormIsPinned(t *testing.T) {
 		{"return order", &command.ReturnOrder{Header: h, Order: [16]byte{1}}, "2500" + "6f" + head + "01" + strings.Repeat("00", 15)},
 		{"claim offer", &command.ClaimOffer{Header: h, Hold: [16]byte{1}, Buyer: [16]byte{2}},
 			"3500" + "70" + head + "01" + strings.Repeat("00", 15) + "02" + strings.Repeat("00", 15)},
-		{"report refunds", &command.ReportRefunds{Header: h, Payment: "pi", Refunded: eur, RecordedMinor: 3, Code: "x"},
+		{"report refunds", &command.ReportRefunds{Header: h, Payment: "pi", Refunded: eur, RecordedMinor: 3, ErrorCode: "x"},
 			"2d00" + "52" + head + "0201000000000000" + "657572" + "0300000000000000" + "02" + "7069" + "01" + "78"},
 		{"mark refunded", &command.MarkRefunded{Header: h, Effect: 3, Reference: "r"}, "1f00" + "53" + head + "0300000000000000" + "01" + "72"},
 		{"retry effect", &command.RetryEffect{Header: h, Effect: 3}, "1d00" + "4c" + head + "0300000000000000"},
 		{"set incarnation", &command.SetRestoreEpoch{Header: h, RestoreEpoch: 3, Reconciled: true}, "1a00" + "4d" + head + "03000000" + "01"},
-		{"put person", &command.PutPerson{Header: h, Hold: hold, Blob: []byte{1, 2}}, "2900" + "4e" + head + d + "0200" + "0102"},
+		{"put person", &command.PutPerson{Header: h, Hold: hold, Ciphertext: []byte{1, 2}}, "2900" + "4e" + head + d + "0200" + "0102"},
 		{"forget person", &command.ErasePerson{Header: h, Hold: hold}, "2500" + "4f" + head + d},
 	} {
 		if got := hex.EncodeToString(c.cmd.Append(nil)); got != c.want {
@@ -345,7 +345,7 @@ func TestDecodingAllocatesNothingOnceGrown(t *testing.T) {
 	batch = (&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{Currency: "eur"}, Payment: "pi_1"}).Append(batch)
 	batch = (&command.Block{Seats: make([]holdfast.SeatIndex, 100)}).Append(batch)
 	batch = (&command.JoinBatch{Count: 9}).Append(batch)
-	batch = (&command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.PathMax)}}).Append(batch)
+	batch = (&command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.MerklePathMax)}}).Append(batch)
 	batch = (&command.AdvanceQueue{Count: 9}).Append(batch)
 	if n := testing.AllocsPerRun(100, func() {
 		if _, err := d.CheckBatch(batch); err != nil {

@@ -194,12 +194,12 @@ const PictureBytesMax = 512 << 10
 // Append appends the command's binary encoding to b.
 func (c *PutPicture) Append(b []byte) []byte {
 	b, at := c.begin(b, KindPutPicture)
-	return end(append(b, c.Data...), at)
+	return finishCommand(append(b, c.Data...), at)
 }
 
 // PutPicture decodes a PutPicture command from its binary form. The Data field points into cmd.
 func (d *Decoder) PutPicture(cmd []byte) (*PutPicture, error) {
-	r, c := open(cmd, KindPutPicture), &d.picture
+	r, c := newReader(cmd, KindPutPicture), &d.picture
 	c.Header = r.header()
 	if n := len(r.b); r.err == nil && (n == 0 || n > PictureBytesMax) {
 		r.fail("picture", "%d bytes, 1 to %d", n, PictureBytesMax)

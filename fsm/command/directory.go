@@ -20,7 +20,7 @@ type PutKey struct {
 // Append appends the command's binary encoding to b.
 func (c *PutKey) Append(b []byte) []byte {
 	b, at := c.begin(b, KindPutKey)
-	return end(AppendKey(b, &c.Key), at)
+	return finishCommand(AppendKey(b, &c.Key), at)
 }
 
 // AppendKey appends an encoded key to b.
@@ -33,7 +33,7 @@ func AppendKey(b []byte, k *holdfast.FrontendKey) []byte {
 
 // PutKey decodes a PutKey command from its binary form. The Key field stays valid after later calls.
 func (d *Decoder) PutKey(cmd []byte) (*PutKey, error) {
-	r, c := open(cmd, KindPutKey), &d.putKey
+	r, c := newReader(cmd, KindPutKey), &d.putKey
 	c.Header = r.header()
 	c.Key = r.key()
 	return c, r.done()
@@ -58,8 +58,8 @@ func (r *reader) key() (k holdfast.FrontendKey) {
 		r.fail("public", "the key has only zeros")
 	case k.NotBeforeMs < 0 || k.NotAfterMs <= k.NotBeforeMs:
 		r.fail("not_after", "the key's validity from %d to %d is empty", k.NotBeforeMs, k.NotAfterMs)
-	case k.NotAfterMs-k.NotBeforeMs > holdfast.KeyLifeMax.Milliseconds():
-		r.fail("not_after", "a key is valid for at most %v", holdfast.KeyLifeMax)
+	case k.NotAfterMs-k.NotBeforeMs > holdfast.FrontendKeyLifeMax.Milliseconds():
+		r.fail("not_after", "a key is valid for at most %v", holdfast.FrontendKeyLifeMax)
 	}
 	return k
 }
@@ -73,7 +73,7 @@ type PutUser struct {
 // Append appends the command's binary encoding to b.
 func (c *PutUser) Append(b []byte) []byte {
 	b, at := c.begin(b, KindPutUser)
-	return end(AppendUser(b, c.User), at)
+	return finishCommand(AppendUser(b, c.User), at)
 }
 
 // AppendUser appends an encoded user to b.
@@ -83,7 +83,7 @@ func AppendUser(b []byte, u holdfast.User) []byte {
 
 // PutUser decodes a PutUser command from its binary form.
 func (d *Decoder) PutUser(cmd []byte) (*PutUser, error) {
-	r, c := open(cmd, KindPutUser), &d.putUser
+	r, c := newReader(cmd, KindPutUser), &d.putUser
 	c.Header = r.header()
 	c.User = r.user()
 	return c, r.done()
@@ -133,7 +133,7 @@ const addressBytesMax = 255
 // Append appends the command's binary encoding to b.
 func (c *AddShard) Append(b []byte) []byte {
 	b, at := c.begin(b, KindAddShard)
-	return end(AppendShardMembers(append(b, byte(c.Shard)), c.Members), at)
+	return finishCommand(AppendShardMembers(append(b, byte(c.Shard)), c.Members), at)
 }
 
 // AppendShardMembers appends encoded members to b.
@@ -147,7 +147,7 @@ func AppendShardMembers(b []byte, members []ShardMember) []byte {
 
 // AddShard decodes an AddShard command from its binary form. The Members field stays valid after later calls.
 func (d *Decoder) AddShard(cmd []byte) (*AddShard, error) {
-	r, c := open(cmd, KindAddShard), &d.addShard
+	r, c := newReader(cmd, KindAddShard), &d.addShard
 	c.Header = r.header()
 	if c.Shard = holdfast.ShardID(r.u8()); r.err == nil && (c.Shard < 2 || c.Shard > holdfast.ShardsMax) {
 		r.fail("shard", "%d is not between 2 and %d", c.Shard, holdfast.ShardsMax)
@@ -185,11 +185,11 @@ func (r *reader) shardMembers() (members []ShardMember) {
 // the directory.
 type MoveEvent struct {
 	Header
-	Step   MoveStep
-	Number uint16           // 1 for the event's first move to another shard, 2 for its second, and so on
-	To     holdfast.ShardID // the destination shard
-	Offset uint32           // for MoveReceive: position of Data in the exported event
-	Data   []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
+	Step       MoveStep
+	MoveNumber uint16           // 1 for the event's first move to another shard, 2 for its second, and so on
+	To         holdfast.ShardID // the destination shard
+	Offset     uint32           // for MoveReceive: position of Data in the exported event
+	Data       []byte           // for MoveReceive: 1 to MovePartBytesMax bytes
 }
 
 // MoveStep is a step in moving an event to another shard. The values are stored in logs and must not change.
@@ -209,15 +209,15 @@ const MovePartBytesMax = 256 << 10
 // Append appends the command's binary encoding to b.
 func (c *MoveEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindMoveEvent)
-	b = binary.LittleEndian.AppendUint32(appendMove(append(b, byte(c.Step)), c.Number, c.To), c.Offset)
-	return end(append(b, c.Data...), at)
+	b = binary.LittleEndian.AppendUint32(appendMove(append(b, byte(c.Step)), c.MoveNumber, c.To), c.Offset)
+	return finishCommand(append(b, c.Data...), at)
 }
 
 // MoveEvent decodes a MoveEvent command from its binary form. The Data field points into cmd.
 func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
-	r := open(cmd, KindMoveEvent)
+	r := newReader(cmd, KindMoveEvent)
 	c := &MoveEvent{Header: r.header(), Step: MoveStep(r.u8())}
-	c.Number, c.To = r.move()
+	c.MoveNumber, c.To = r.move()
 	c.Offset = r.u32()
 	switch {
 	case r.err != nil:
@@ -236,21 +236,21 @@ func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 // already recorded this move or a later one.
 type ReassignEvent struct {
 	Header
-	Number uint16 // sequence number of the move; see MoveEvent.Number
-	To     holdfast.ShardID
+	MoveNumber uint16 // sequence number of the move; see MoveEvent.Number
+	To         holdfast.ShardID
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ReassignEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindReassignEvent)
-	return end(appendMove(b, c.Number, c.To), at)
+	return finishCommand(appendMove(b, c.MoveNumber, c.To), at)
 }
 
 // ReassignEvent decodes a ReassignEvent command from its binary form.
 func (d *Decoder) ReassignEvent(cmd []byte) (*ReassignEvent, error) {
-	r := open(cmd, KindReassignEvent)
+	r := newReader(cmd, KindReassignEvent)
 	c := &ReassignEvent{Header: r.header()}
-	c.Number, c.To = r.move()
+	c.MoveNumber, c.To = r.move()
 	return c, r.done()
 }
 

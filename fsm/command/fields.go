@@ -17,8 +17,8 @@ type reader struct {
 	err error
 }
 
-// open returns a reader for a command that must be of the given kind.
-func open(cmd []byte, want Kind) reader {
+// newReader returns a reader for a command that must be of the given kind.
+func newReader(cmd []byte, want Kind) reader {
 	r := reader{b: cmd}
 	if len(cmd) < headerBytes || KindOf(cmd) != want {
 		r.fail("kind", "not a %s", want)
@@ -58,8 +58,8 @@ var zeros [256]byte
 
 func (r *reader) header() Header {
 	kind := r.u8()
-	h := Header{Kind: Kind(kind &^ hasKey), ID: r.id16(), Event: holdfast.EventID(r.u32())}
-	if kind&hasKey != 0 {
+	h := Header{Kind: Kind(kind &^ keyFlag), ID: r.id16(), Event: holdfast.EventID(r.u32())}
+	if kind&keyFlag != 0 {
 		if h.IdempotencyKey = r.id16(); h.IdempotencyKey == (holdfast.IdempotencyKey{}) {
 			r.fail("idempotency key", "the key has only zeros")
 		}
@@ -94,11 +94,11 @@ func appendString(b []byte, s string) []byte {
 }
 
 // text reads a string of at most max bytes (up to 255).
-func (r *reader) text(field string, max int) string { return strings.Clone(r.view(field, max)) }
+func (r *reader) text(field string, max int) string { return strings.Clone(r.textNoCopy(field, max)) }
 
-// view reads a string without copying it, which saves an allocation for each payment reference. The string shares the
+// textNoCopy reads a string without copying it, which saves an allocation for each payment reference. The string shares the
 // memory of the command, and is valid until that memory is reused.
-func (r *reader) view(field string, max int) string {
+func (r *reader) textNoCopy(field string, max int) string {
 	n := int(r.u8())
 	if n > max {
 		r.fail(field, "%d bytes, at most %d", n, max)

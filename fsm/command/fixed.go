@@ -8,10 +8,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// FixedField checks whether the spec s can be updated to next without renumbering or redefining existing seats. It
+// ForbiddenChange checks whether the spec s can be updated to next without renumbering or redefining existing seats. It
 // returns the first field that prevents this and the reason, or two empty strings. Tiers, sections and rows may be
 // appended, and general admission may grow. Title, prices, rules and allocations may change freely.
-func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
+func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
 		return "name", "the name is fixed"
@@ -35,17 +35,17 @@ func (s *EventSpec) FixedField(next *EventSpec) (field, reason string) {
 		}
 	}
 	for i := range s.Sections {
-		if field, reason := s.Sections[i].fixedField(&next.Sections[i]); field != "" {
+		if field, reason := s.Sections[i].forbiddenChange(&next.Sections[i]); field != "" {
 			return fmt.Sprintf("sections[%d].%s", i, field), reason
 		}
 	}
 	return "", ""
 }
 
-// FieldOfCodes checks whether the updated spec (next) would break access codes, which refer to phases and allocations
+// ChangeThatBreaksCodes checks whether the updated spec (next) would break access codes, which refer to phases and allocations
 // by index. It returns the field name and an error message for the first phase or allocation that is moved, renamed or
 // removed.
-func (s *EventSpec) FieldOfCodes(next *EventSpec) (field, reason string) {
+func (s *EventSpec) ChangeThatBreaksCodes(next *EventSpec) (field, reason string) {
 	for i := range s.Phases {
 		if i >= len(next.Phases) || next.Phases[i].Name != s.Phases[i].Name {
 			return fmt.Sprintf("phases[%d]", i), fmt.Sprintf("phase %q must keep its place and its name, because there are access codes", s.Phases[i].Name)
@@ -59,7 +59,7 @@ func (s *EventSpec) FieldOfCodes(next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-func (s *Section) fixedField(next *Section) (field, reason string) {
+func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
 		return "name", fmt.Sprintf("section %q must keep its place and its name", s.Name)
@@ -78,18 +78,18 @@ func (s *Section) fixedField(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict is like FixedField, but lets seats that are neither held nor sold change their label or tier, and lets a
+// Conflict is like ForbiddenChange, but lets seats that are neither held nor sold change their label or tier, and lets a
 // tier without buyers be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that the update would
 // change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
-	if field, reason = s.FixedField(next); field == "" {
+	if field, reason = s.ForbiddenChange(next); field == "" {
 		return "", "", nil
 	}
-	if field, reason := s.relabelled(next).FixedField(next); field != "" {
+	if field, reason := s.relabelled(next).ForbiddenChange(next); field != "" {
 		return field, reason + ": keep it as it is, or create another event", nil
 	}
-	after := &Layout{spec: next, runs: l.runs}
+	after := &Layout{spec: next, ranges: l.ranges}
 	for u := range holdfast.SeatIndex(s.Units()) {
 		if len(blockingUnits) < ResultSeatsMax && taken(u) {
 			if t := l.Tier(u); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name || after.Label(u) != l.Label(u) {
@@ -127,8 +127,8 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 // Allocations returns the allocation to which spec assigns each seat, by seat index. spec must contain every seat of
 // the layout.
 func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
-	of, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]run{}
-	for _, r := range l.runs {
+	of, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
+	for _, r := range l.ranges {
 		at := [2]int{int(r.section), r.row}
 		runs[at] = append(runs[at], r)
 	}
@@ -149,7 +149,7 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	next, before := *l.spec, l.Allocations(l.spec)
 	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
-	for _, r := range l.runs {
+	for _, r := range l.ranges {
 		for i := range r.count {
 			u := uint32(r.first) + i
 			if of[u] != before[u] {
@@ -238,7 +238,7 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 // label. For general admission it returns the index of the first place under the key "".
 func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
-	section := follow(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
+	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
 		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
 	})
 	if section < 0 || r.next.Sections[section].General() != old.General() {
@@ -249,7 +249,7 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 		return map[string]holdfast.SeatIndex{"": first}
 	}
 	rows := r.next.Sections[section].Rows
-	same := follow(old.Rows, rows, at.Row, func(a, b Row) bool { return a.Seats == b.Seats })
+	same := matchingIndex(old.Rows, rows, at.Row, func(a, b Row) bool { return a.Seats == b.Seats })
 	for j := 0; same >= 0 && j < len(rows); j++ {
 		if rows[j].Label == rows[same].Label {
 			for i, seat := range rows[j].SeatList() {
@@ -261,11 +261,11 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	return units
 }
 
-// MayLoseTerms reports whether the update might remove a seat, phase, allocation or price type that an access code
+// MayBreakAccessCodes reports whether the update might remove a seat, phase, allocation or price type that an access code
 // refers to. If not, the caller need not check the codes.
-func (r *Renumbering) MayLoseTerms() bool {
-	fixed, _ := r.from.spec.FixedField(r.next)
-	moved, _ := r.from.spec.FieldOfCodes(r.next)
+func (r *Renumbering) MayBreakAccessCodes() bool {
+	fixed, _ := r.from.spec.ForbiddenChange(r.next)
+	moved, _ := r.from.spec.ChangeThatBreaksCodes(r.next)
 	return fixed != "" || moved != "" || len(r.removed) > 0 ||
 		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
@@ -276,12 +276,12 @@ func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
 		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
-		if t.Phase = uint8(1 + follow(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
+		if t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
 			return next, "phases", s.Phases[i].Name
 		}
 	}
 	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
-		at := follow(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
+		at := matchingIndex(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
 			return slices.Equal(a.Spans, b.Spans)
 		})
 		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
@@ -289,7 +289,7 @@ func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 		}
 	}
 	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
-		at := follow(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
+		at := matchingIndex(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
 			return slices.Equal(a.TierMinor, b.TierMinor)
 		})
 		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {

@@ -28,18 +28,18 @@ func seedCommands() (seeds [][]byte) {
 		&command.SetSale{State: holdfast.SaleOpen}, &command.Block{Seats: []holdfast.SeatIndex{1}},
 		&command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.JoinBatch{Count: 2, Root: [32]byte{1}},
 		&command.Draw{}, &command.Draw{Beacon: holdfast.BeaconRound{Round: 1}},
-		&command.StartSession{Proof: command.Proof{Number: 1, Path: [][32]byte{{1}, {2}}}}, &command.AdvanceQueue{Count: 1, Target: 2, BusyPermille: 3, ProviderPerMinute: 4, LimitedBy: 5},
+		&command.StartSession{Proof: command.Proof{QueueNumber: 1, Path: [][32]byte{{1}, {2}}}}, &command.AdvanceQueue{Count: 1, Target: 2, BusyPermille: 3, ProviderPerMinute: 4, LimitedBy: 5},
 		&command.SetQueue{Change: command.QueueCeiling, Value: 5}, &command.LeaveQueue{Proof: command.Proof{Path: [][32]byte{{3}}}},
 		&command.JoinWaitlist{Count: 1}, &command.LeaveWaitlist{Buyer: holdfast.BuyerID{1}},
 		&command.BeginPayment{Attempt: 1, Amount: eur, Capture: holdfast.CaptureAutomatic, Promo: holdfast.PromoCode{1}},
 		&command.Sell{SaleKind: command.SoldByPayment, Attempt: 1, Amount: eur, Payment: "pi_1", Mode: holdfast.ModeLive, Account: "acct"},
 		&command.AttachPayment{Attempt: 1, Payment: "pi_1"}, &command.FailPayment{Attempt: 1},
-		&command.AckEffect{Effect: 1, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi_1", Code: "expired"},
+		&command.AckEffect{Effect: 1, Result: holdfast.EffectFailed, Amount: eur, Payment: "pi_1", ErrorCode: "expired"},
 		&command.Refund{Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1}, ReturnSeats: true},
 		&command.ReportUnmatchedPayment{Attempt: 1, Amount: eur, Captured: true, Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"},
 		&command.Dispute{State: holdfast.DisputeLost, Amount: eur, Payment: "pi_1"}, &command.RetryEffect{Effect: 1},
 		&command.ReportRefunds{Payment: "pi_1", Refunded: eur, RecordedMinor: 1}, &command.MarkRefunded{Effect: 1, Reference: "r"},
-		&command.SetRestoreEpoch{RestoreEpoch: 2, Reconciled: true}, &command.PutPerson{Blob: []byte{1}}, &command.ErasePerson{},
+		&command.SetRestoreEpoch{RestoreEpoch: 2, Reconciled: true}, &command.PutPerson{Ciphertext: []byte{1}}, &command.ErasePerson{},
 		&command.PutEvent{Spec: priced()},
 	} {
 		seeds = append(seeds, c.Append(nil))
@@ -61,7 +61,7 @@ func FuzzSplit(f *testing.F) {
 			return
 		}
 		head := len(b) - len(cmd) - len(rest)
-		if want := map[bool]int{false: 2, true: 6}[command.KindOf(cmd).Long()]; head != want {
+		if want := map[bool]int{false: 2, true: 6}[command.KindOf(cmd).MayBeLong()]; head != want {
 			t.Fatalf("a length of %d bytes for a %s", head, command.KindOf(cmd))
 		}
 		if !bytes.Equal(append(append(b[:head:head], cmd...), rest...), b) {

@@ -18,7 +18,7 @@ func id16(t *rapid.T, label string) [16]byte {
 
 func header(t *rapid.T, kind command.Kind) command.Header {
 	h := command.Header{Kind: kind, ID: id16(t, "id"), Event: holdfast.EventID(rapid.Uint32().Draw(t, "event"))}
-	if (kind.Keyed() || kind.Prepares()) && rapid.Bool().Draw(t, "keyed") {
+	if (kind.CanHaveKey() || kind.IsPreparatory()) && rapid.Bool().Draw(t, "keyed") {
 		h.IdempotencyKey = id16(t, "idempotency key")
 	}
 	return h
@@ -114,26 +114,26 @@ func commandOf(t *rapid.T, kind command.Kind) command.Command {
 		}
 		return c
 	case command.KindPutEvent:
-		return &command.PutEvent{Header: header(t, kind), Expect: rapid.Uint32().Draw(t, "expect"), Spec: spec(t)}
+		return &command.PutEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spec(t)}
 	case command.KindAssignEvent:
 		return &command.AssignEvent{Header: header(t, kind), Spec: spec(t)}
 	case command.KindPutKey:
 		from := rapid.Int64Range(0, 1<<50).Draw(t, "from")
 		return &command.PutKey{Header: header(t, kind), Key: holdfast.FrontendKey{
 			Frontend: rapid.StringMatching(`[a-z0-9-]{1,64}`).Draw(t, "frontend"), Public: [32]byte(rapid.SliceOfN(rapid.ByteMin(1), 32, 32).Draw(t, "public")),
-			NotBeforeMs: from, NotAfterMs: from + rapid.Int64Range(1, holdfast.KeyLifeMax.Milliseconds()).Draw(t, "life")}}
+			NotBeforeMs: from, NotAfterMs: from + rapid.Int64Range(1, holdfast.FrontendKeyLifeMax.Milliseconds()).Draw(t, "life")}}
 	case command.KindPutUser:
 		return &command.PutUser{Header: header(t, kind), User: holdfast.User{Organization: rapid.StringMatching(`[a-z0-9-]{1,64}`).Draw(t, "organization"),
 			Mail: rapid.StringMatching(`[a-z0-9.]{1,64}@[a-z0-9.]{1,180}`).Draw(t, "mail"), Role: holdfast.UserRole(rapid.Uint8Max(6).Draw(t, "role"))}}
 	case command.KindMoveEvent:
 		c := &command.MoveEvent{Header: header(t, kind), Step: command.MoveStep(rapid.Uint8Range(1, 4).Draw(t, "step")), To: 3,
-			Number: rapid.Uint16Min(1).Draw(t, "number"), Offset: rapid.Uint32().Draw(t, "offset")}
+			MoveNumber: rapid.Uint16Min(1).Draw(t, "number"), Offset: rapid.Uint32().Draw(t, "offset")}
 		if c.Step == command.MoveReceive {
 			c.Data = rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "data")
 		}
 		return c
 	case command.KindReassignEvent:
-		return &command.ReassignEvent{Header: header(t, kind), Number: rapid.Uint16Min(1).Draw(t, "number"), To: 3}
+		return &command.ReassignEvent{Header: header(t, kind), MoveNumber: rapid.Uint16Min(1).Draw(t, "number"), To: 3}
 	case command.KindAddShard:
 		c := &command.AddShard{Header: header(t, kind), Shard: holdfast.ShardID(rapid.Uint8Range(2, holdfast.ShardsMax).Draw(t, "shard"))}
 		for range rapid.IntRange(1, holdfast.MembersMax).Draw(t, "members") {
@@ -141,8 +141,8 @@ func commandOf(t *rapid.T, kind command.Kind) command.Command {
 		}
 		return c
 	case command.KindCorrectEvent:
-		return &command.CorrectEvent{Header: header(t, kind), Expect: rapid.Uint32().Draw(t, "expect"), Spec: spec(t),
-			KeepTaken: rapid.Bool().Draw(t, "keep taken")}
+		return &command.CorrectEvent{Header: header(t, kind), ExpectedVersion: rapid.Uint32().Draw(t, "expect"), Spec: spec(t),
+			RefuseIfTaken: rapid.Bool().Draw(t, "keep taken")}
 	case command.KindPutPicture:
 		return &command.PutPicture{Header: header(t, kind), Data: rapid.SliceOfN(rapid.Byte(), 1, 300).Draw(t, "picture")}
 	case command.KindSetSale:
@@ -191,10 +191,10 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 		return &command.FailPayment{Header: h, Hold: id16(t, "hold"), Attempt: attempt(t), Payment: maybeRef.Draw(t, "payment")}
 	case command.KindAckEffect:
 		return &command.AckEffect{Header: h, Effect: holdfast.EffectID(effect.Draw(t, "effect")), Result: holdfast.EffectResult(rapid.Uint8Range(1, 3).Draw(t, "result")),
-			Amount: money(t), Payment: maybeRef.Draw(t, "payment"), Code: rapid.StringMatching(`[a-z_]{0,32}`).Draw(t, "code")}
+			Amount: money(t), Payment: maybeRef.Draw(t, "payment"), ErrorCode: rapid.StringMatching(`[a-z_]{0,32}`).Draw(t, "code")}
 	case command.KindRefund:
 		c := &command.Refund{Header: h, Order: id16(t, "order"), Reason: holdfast.RefundReason(rapid.Uint8Range(1, 2).Draw(t, "reason")),
-			ReturnSeats: rapid.Bool().Draw(t, "return"), ByHand: rapid.SampledFrom([]string{"", "cash 7"}).Draw(t, "by hand")}
+			ReturnSeats: rapid.Bool().Draw(t, "return"), ManualReference: rapid.SampledFrom([]string{"", "cash 7"}).Draw(t, "by hand")}
 		if rapid.Bool().Draw(t, "some") {
 			c.Seats = seats(t, 1, command.ResultSeatsMax)
 		}
@@ -219,13 +219,13 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 		return &command.RetryEffect{Header: h, Effect: holdfast.EffectID(effect.Draw(t, "effect"))}
 	case command.KindReportRefunds:
 		return &command.ReportRefunds{Header: h, Payment: ref.Draw(t, "payment"), Refunded: money(t), RecordedMinor: rapid.Int64Min(0).Draw(t, "recorded"),
-			Code: rapid.StringMatching(`[a-z_]{0,32}`).Draw(t, "code")}
+			ErrorCode: rapid.StringMatching(`[a-z_]{0,32}`).Draw(t, "code")}
 	case command.KindMarkRefunded:
 		return &command.MarkRefunded{Header: h, Effect: holdfast.EffectID(effect.Draw(t, "effect")), Reference: rapid.StringMatching(`[ -~]{1,64}`).Draw(t, "reference")}
 	case command.KindSetRestoreEpoch:
 		return &command.SetRestoreEpoch{Header: h, RestoreEpoch: holdfast.RestoreEpoch(rapid.Uint32().Draw(t, "incarnation")), Reconciled: rapid.Bool().Draw(t, "reconciled")}
 	case command.KindPutPerson:
-		return &command.PutPerson{Header: h, Hold: id16(t, "hold"), Blob: rapid.SliceOfN(rapid.Byte(), 1, holdfast.PersonBytesMax).Draw(t, "blob")}
+		return &command.PutPerson{Header: h, Hold: id16(t, "hold"), Ciphertext: rapid.SliceOfN(rapid.Byte(), 1, holdfast.PersonBytesMax).Draw(t, "blob")}
 	case command.KindErasePerson:
 		return &command.ErasePerson{Header: h, Hold: id16(t, "hold")}
 	default:
@@ -241,11 +241,11 @@ func paymentRules(t *rapid.T) (c command.PaymentRules) {
 	price := rapid.Int64Range(0, command.PriceMinorMax)
 	c.Account = rapid.StringMatching(`[a-z_0-9]{1,64}`).Draw(t, "account")
 	c.FeeName = rapid.StringMatching(`[A-Z a-z]{0,64}`).Draw(t, "fee name")
-	c.FeePerUnitMinor, c.FeePerOrderMinor, c.LeastMinor = price.Draw(t, "fee per unit"), price.Draw(t, "fee per order"), price.Draw(t, "least")
+	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(t, "fee per unit"), price.Draw(t, "fee per order"), price.Draw(t, "least")
 	c.FeeBps, c.TaxBps = rapid.Uint16Max(command.BpsMax).Draw(t, "fee"), rapid.Uint16Max(command.BpsMax).Draw(t, "tax")
 	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
-	c.Invoices, c.Notify = rapid.Bool().Draw(t, "invoices"), rapid.Bool().Draw(t, "notify")
-	c.PayAgainMs, c.AtOnceMs = rapid.Uint32Max(command.TimeMsMax).Draw(t, "pay again"), rapid.Uint32Max(command.TimeMsMax).Draw(t, "at once")
+	c.AllowInvoices, c.Notify = rapid.Bool().Draw(t, "invoices"), rapid.Bool().Draw(t, "notify")
+	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "pay again"), rapid.Uint32Max(command.DurationMsMax).Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := command.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
 		if rapid.Bool().Draw(t, "percent") {
@@ -272,8 +272,8 @@ func spec(t *rapid.T) command.EventSpec {
 		Title:        rapid.StringMatching(`[A-Za-zéø ]{0,32}`).Draw(t, "title"),
 		Currency:     holdfast.Currency(rapid.StringMatching(`[a-z]{3}|omr`).Draw(t, "currency")),
 		Rules: command.Rules{
-			HoldTTLMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "ttl"), PayWindowMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "pay window"),
-			ExtensionMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "extension"), CoolDownMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "cool-down"),
+			HoldTTLMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "ttl"), PayWindowMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "pay window"),
+			ExtensionMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "extension"), CoolDownMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "cool-down"),
 			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per hold"), SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
 			NoOrphans: rapid.Bool().Draw(t, "no orphans"), ManyOpenHolds: rapid.Bool().Draw(t, "many"), SkipCoolDown: rapid.Bool().Draw(t, "skip"),
 		},
@@ -332,7 +332,7 @@ func spec(t *rapid.T) command.EventSpec {
 	localTimes(t, &s)
 	removed(t, &s)
 	s.Stage = command.Stage(rapid.Uint8Max(4).Draw(t, "stage"))
-	s.WaitlistOfferMs = rapid.Uint32Max(command.TimeMsMax).Draw(t, "offer")
+	s.WaitlistOfferMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "offer")
 	if from := rapid.Int64Range(0, command.InstantMsMax).Draw(t, "postponed"); from != 0 && from != s.Details.Starts.UnixMs {
 		s.Postponed = command.Postponement{FromMs: from, RefundUntilMs: rapid.Int64Range(0, command.InstantMsMax).Draw(t, "refunds")}
 	}
@@ -371,9 +371,9 @@ func removed(t *rapid.T, s *command.EventSpec) {
 			if rapid.IntRange(0, 3).Draw(t, "row removed") == 0 {
 				s.Removed = append(s.Removed, command.Removal{Section: holdfast.SectionIndex(i), Row: uint16(j), Units: uint32(sec.Rows[j].Seats)})
 			} else if row := &sec.Rows[j]; row.Seats < 50 && rapid.Bool().Draw(t, "first seat removed") {
-				row.Places = []command.Place{{Removed: true}}
+				row.Placements = []command.Placement{{Removed: true}}
 				for n := range row.Seats - 1 {
-					row.Places = append(row.Places, command.Place{Position: n, Aisle: n == 1})
+					row.Placements = append(row.Placements, command.Placement{Position: n, Aisle: n == 1})
 				}
 			}
 		}
@@ -516,12 +516,12 @@ func result(t *rapid.T) command.Result {
 		Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Shard: holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
 		Version: rapid.Uint32().Draw(t, "version"), QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "place")),
 		Position: holdfast.QueuePosition(rapid.Uint32().Draw(t, "position")), CalledUpTo: holdfast.QueuePosition(rapid.Uint32().Draw(t, "served")),
-		Session:    holdfast.Clock(rapid.Uint64().Draw(t, "session")),
-		OrderState: holdfast.OrderState(rapid.Uint8().Draw(t, "order state")), Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
+		SessionDeadline: holdfast.Clock(rapid.Uint64().Draw(t, "session")),
+		OrderState:      holdfast.OrderState(rapid.Uint8().Draw(t, "order state")), Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "entries") {
-		e := command.JoinedEntry{Number: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index")}
-		for range rapid.IntRange(0, holdfast.PathMax).Draw(t, "hashes") {
+		e := command.JoinedEntry{QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Index: rapid.Uint16().Draw(t, "index")}
+		for range rapid.IntRange(0, holdfast.MerklePathMax).Draw(t, "hashes") {
 			e.Path = append(e.Path, id32(t, "hash"))
 		}
 		r.Entries = append(r.Entries, e)

@@ -7,17 +7,17 @@ import (
 )
 
 // An EventSpec has two forms. The written form is what the organizer submits. The stored form also keeps removed seats,
-// tiers and price types at their old indexes, because holds and orders refer to them by index. KeepingUnits converts
+// tiers and price types at their old indexes, because holds and orders refer to them by index. MergedInto converts
 // written to stored, and WithoutRemoved converts back. Both copy slices before changing them, since specs share slices.
 
-// KeepingUnits merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
+// MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
 // types keep their indexes. Those missing from s are kept but marked as removed, and new ones are appended.
-func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
-	if field, _ := old.FixedField(&s); field == "" && old.isAsWritten() {
+func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
+	if field, _ := old.ForbiddenChange(&s); field == "" && old.isAsWritten() {
 		return s
 	}
-	s.keepTiers(old)
-	s.keepPriceTypes(old)
+	s.mergeTiers(old)
+	s.mergePriceTypes(old)
 	out := s
 	out.Sections, out.Removed = nil, nil
 	sections := make([]holdfast.SectionIndex, len(s.Sections)) // for each section of s, its index in the result
@@ -29,14 +29,14 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 			after, sections[at] = s.Sections[at], i
 		}
 		switch {
-		// A switch between seating and general admission is not merged here; FixedField refuses it later.
+		// A switch between seating and general admission is not merged here; ForbiddenChange refuses it later.
 		case at >= 0 && after.General() != before.General():
 		case after.Capacity < before.Capacity:
 			out.Removed = append(out.Removed, Removal{Section: i, Units: before.Capacity - after.Capacity})
 			after.Capacity = before.Capacity
 		case !before.General():
 			var moved map[int][]SeatLocation
-			if after.Rows, moved = out.keepRows(i, before.Rows, after.Rows); at >= 0 {
+			if after.Rows, moved = out.mergeRows(i, before.Rows, after.Rows); at >= 0 {
 				seats[at] = moved
 			}
 		}
@@ -48,7 +48,7 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 			out.Sections = append(out.Sections, s.Sections[at])
 		}
 	}
-	out.moveSpans(&s, func(at SeatLocation) (SeatLocation, bool) {
+	out.copyAllocations(&s, func(at SeatLocation) (SeatLocation, bool) {
 		section := sections[at.Section]
 		if moved := seats[at.Section]; moved != nil {
 			at = moved[at.Row][at.Seat]
@@ -58,9 +58,9 @@ func (s EventSpec) KeepingUnits(old *EventSpec) EventSpec {
 	return out
 }
 
-// keepRows merges a section's rows, as the organizer wrote them, into its stored rows. It also returns where each
+// mergeRows merges a section's rows, as the organizer wrote them, into its stored rows. It also returns where each
 // written seat is stored, and adds dropped rows to s.Removed.
-func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
+func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
 	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
 	for i, row := range written {
 		same := parts[row.Label]
@@ -68,10 +68,10 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 		switch {
 		case same == nil:
 			same, rows = []int{len(rows)}, append(rows, row)
-		case old[same[0]].Places == nil && old[same[0]].Seats == row.Seats:
+		case old[same[0]].Placements == nil && old[same[0]].Seats == row.Seats:
 			rows[same[0]] = row // the seats keep their positions, but their labels may change
 		default:
-			rows, same = spreadRow(rows, same, &row)
+			rows, same = updateRowParts(rows, same, &row)
 		}
 		moved[i] = make([]SeatLocation, row.Seats)
 		for _, j := range same {
@@ -85,7 +85,7 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 	for j := range old {
 		if row := &rows[j]; parts[row.Label] != nil {
 			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
-			if row.Places = edited(row.Places, func(p *Place) { *p = Place{Removed: true} }); row.Places == nil {
+			if row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} }); row.Placements == nil {
 				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
 			}
 		}
@@ -93,21 +93,21 @@ func (s *EventSpec) keepRows(section holdfast.SectionIndex, old, written []Row) 
 	return rows, moved
 }
 
-// spreadRow updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row may be
+// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row may be
 // stored as several; parts lists their indexes. Existing seats are matched by label, and new seats go into an
 // additional stored row.
-func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
+func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	seats, left := written.SeatList(), map[string]int{} // left: positions of the seats not yet assigned, by label
 	for position, seat := range seats {
 		left[seat.Label] = position
 	}
 	part := func(list []Seat) Row {
-		places, points := make([]Place, len(list)), []Point(nil)
+		places, points := make([]Placement, len(list)), []Point(nil)
 		for i := range list {
 			position, kept := left[list[i].Label]
 			delete(left, list[i].Label)
-			if places[i], list[i].Access = (Place{Removed: true}), OrdinarySeat; kept {
-				places[i], list[i] = Place{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
+			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
+				places[i], list[i] = Placement{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
 			}
 			// Mark an aisle between stored seats that are no longer side by side, or the shard would sell them as
 			// adjacent.
@@ -117,7 +117,7 @@ func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
 			}
 		}
 		row := NewRow(written.Label, written.Tier, list)
-		row.Places, row.Points = places, points
+		row.Placements, row.Points = places, points
 		return row
 	}
 	for _, j := range parts {
@@ -131,16 +131,16 @@ func spreadRow(rows []Row, parts []int, written *Row) ([]Row, []int) {
 }
 
 // follows reports whether p is the seat right after the other one, with no aisle between them.
-func (p Place) follows(other Place) bool {
+func (p Placement) follows(other Placement) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// keepTiers reorders the tiers of s so that each keeps its index from the old spec. A new tier at the index of a
+// mergeTiers reorders the tiers of s so that each keeps its index from the old spec. A new tier at the index of a
 // dropped one counts as a rename.
-func (s *EventSpec) keepTiers(old *EventSpec) {
+func (s *EventSpec) mergeTiers(old *EventSpec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
-		at := follow(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
+		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
 		if at < 0 {
 			at, tiers = len(tiers), append(tiers, t)
 		}
@@ -187,9 +187,9 @@ func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
 }
 
-// keepPriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if a
-// different type has become the default, which FixedField refuses later.
-func (s *EventSpec) keepPriceTypes(old *EventSpec) {
+// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if a
+// different type has become the default, which ForbiddenChange refuses later.
+func (s *EventSpec) mergePriceTypes(old *EventSpec) {
 	before, written := old.Prices.Types, s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
 		return
@@ -226,7 +226,7 @@ func (s *EventSpec) keepPriceTypes(old *EventSpec) {
 // keepsDefault reports whether both lists have the same default (first) price type, even if it was renamed. Both lists
 // must be non-empty.
 func keepsDefault(old, next []PriceType) bool {
-	return follow(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
+	return matchingIndex(old, next, 0, func(_, _ PriceType) bool { return true }) == 0
 }
 
 // setPriceTypes replaces the price types. indexes maps each old index to the new one, or to -1 if the type was dropped.
@@ -237,7 +237,7 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
-func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.keptBody() == nil }
+func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
 // as removed. Indexes in the result may differ from those in s.
@@ -257,7 +257,7 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	}
 	var sections []int
 	out.Sections, sections = without(out.Sections, func(sec Section) bool { return sec.General() && sec.Capacity == 0 })
-	out.moveSpans(s, func(at SeatLocation) (SeatLocation, bool) {
+	out.copyAllocations(s, func(at SeatLocation) (SeatLocation, bool) {
 		section, row, kept := sections[at.Section], rows[at.Section][at.Row], true
 		if sec := &s.Sections[at.Section]; !sec.General() {
 			at.Seat, kept = sec.Rows[at.Row].Position(at.Seat)
@@ -279,11 +279,11 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	return out
 }
 
-// moveSpans copies the allocations of another spec into s. The move callback translates a seat's location in that spec
+// copyAllocations copies the allocations of another spec into s. The move callback translates a seat's location in that spec
 // to its location in s, or returns false to leave the seat out.
-func (s *EventSpec) moveSpans(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
+func (s *EventSpec) copyAllocations(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
 	inParts := func(s *EventSpec, sp Span) bool {
-		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Places != nil
+		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Placements != nil
 	}
 	s.Allocations = edited(from.Allocations, func(a *Allocation) {
 		var spans []Span
@@ -351,10 +351,10 @@ func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
 }
 
-// follow finds out where an element went when a list was updated. It looks up the name of from[i] in the second list,
+// matchingIndex finds out where an element went when a list was updated. It looks up the name of from[i] in the second list,
 // and returns its index there, or -1 if it was dropped. If the name is gone and to[i] has a new name, the alike
 // callback decides whether that is the same element, renamed.
-func follow[T named](from, to []T, i int, alike func(a, b T) bool) int {
+func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
 	at := indexOf(to, from[i].name())
 	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {
 		return i

@@ -19,12 +19,12 @@ type Growth struct {
 // Layout translates between seat indexes and the seats' sections, rows and labels. It is immutable and safe for
 // concurrent use.
 type Layout struct {
-	spec *EventSpec
-	runs []run // sorted by the index of their first seat
+	spec   *EventSpec
+	ranges []indexRange // sorted by the index of their first seat
 }
 
-// run is a range of consecutive seat indexes: one row, or general-admission places that were added together.
-type run struct {
+// indexRange is a range of consecutive seat indexes: one row, or general-admission places that were added together.
+type indexRange struct {
 	first   holdfast.SeatIndex
 	count   uint32
 	section holdfast.SectionIndex
@@ -53,13 +53,13 @@ func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 		}
 		had[g.Section] += g.Count
 		if sec.General() {
-			l.runs = append(l.runs, run{first: holdfast.SeatIndex(unit), count: g.Count, section: g.Section, place: from})
+			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: g.Count, section: g.Section, place: from})
 			unit += g.Count
 			continue
 		}
 		for row := from; row < had[g.Section]; row++ {
 			count := uint32(sec.Rows[row].Seats)
-			l.runs = append(l.runs, run{first: holdfast.SeatIndex(unit), count: count, section: g.Section, row: int(row)})
+			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: count, section: g.Section, row: int(row)})
 			unit += count
 		}
 	}
@@ -78,21 +78,21 @@ type SeatLocation struct {
 
 // SeatLocation returns the section, row and position for a seat index, or false if there is no such seat.
 func (l *Layout) SeatLocation(unit holdfast.SeatIndex) (SeatLocation, bool) {
-	i, found := slices.BinarySearchFunc(l.runs, unit, func(r run, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
+	i, found := slices.BinarySearchFunc(l.ranges, unit, func(r indexRange, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
 	if !found {
 		i--
 	}
-	if i < 0 || uint32(unit-l.runs[i].first) >= l.runs[i].count {
+	if i < 0 || uint32(unit-l.ranges[i].first) >= l.ranges[i].count {
 		return SeatLocation{}, false
 	}
-	r := &l.runs[i]
+	r := &l.ranges[i]
 	return SeatLocation{r.section, r.row, r.place + uint32(unit-r.first)}, true
 }
 
 // Unit returns the seat index for a location, or false if there is no such seat.
 func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
-	for i := range l.runs {
-		r := &l.runs[i]
+	for i := range l.ranges {
+		r := &l.ranges[i]
 		if r.section == p.Section && r.row == p.Row && p.Seat >= r.place && p.Seat-r.place < r.count {
 			return r.first + holdfast.SeatIndex(p.Seat-r.place), true
 		}
@@ -190,7 +190,7 @@ func (l *Layout) FindSeats(names ...string) (seats []holdfast.SeatIndex, err err
 		if len(parts) == 1 {
 			return nil, fmt.Errorf("%q is not a seat like 101/A/12", name)
 		}
-		for _, r := range l.runs {
+		for _, r := range l.ranges {
 			sec := &l.spec.Sections[r.section]
 			if sec.General() || sec.Name != parts[0] || sec.Rows[r.row].Label != parts[1] {
 				continue

@@ -31,15 +31,15 @@ type FailPayment struct {
 // captured, Amount is the captured amount, and the provider's payment id must be known.
 type AckEffect struct {
 	Header
-	Effect  holdfast.EffectID
-	Result  holdfast.EffectResult
-	Payment string         // optional; the provider's payment id, in case the shard does not have it yet
-	Amount  holdfast.Money // the amount captured or refunded
-	Code    string         // human-readable error code; at most CodeBytesMax
+	Effect    holdfast.EffectID
+	Result    holdfast.EffectResult
+	Payment   string         // optional; the provider's payment id, in case the shard does not have it yet
+	Amount    holdfast.Money // the amount captured or refunded
+	ErrorCode string         // human-readable error code; at most ErrorCodeBytesMax
 }
 
-// CodeBytesMax limits a provider's error code.
-const CodeBytesMax = 32
+// ErrorCodeBytesMax limits a provider's error code.
+const ErrorCodeBytesMax = 32
 
 // Refund refunds an order or some of its seats. A repetition is harmless: each seat is refunded once.
 type Refund struct {
@@ -48,9 +48,9 @@ type Refund struct {
 	Reason      holdfast.RefundReason
 	ReturnSeats bool                 // put the seats back on sale now, without waiting for the bank
 	Seats       []holdfast.SeatIndex // the seats to refund; empty means all that are not refunded yet
-	// ByHand marks a manual refund. It is the reference of the bank transfer or cash payment, at most ReferenceBytesMax
+	// ManualReference marks a manual refund. It is the reference of the bank transfer or cash payment, at most ReferenceBytesMax
 	// bytes. If it is empty, the refund goes through the payment provider.
-	ByHand string
+	ManualReference string
 }
 
 // ReportUnmatchedPayment reports a payment at the provider that has no order, for example because it succeeded after
@@ -91,7 +91,7 @@ type ReportRefunds struct {
 	// RecordedMinor is the refunded total that the sender read from the shard before asking the provider. The command
 	// is refused if the shard's total has changed since, so that a difference is never corrected twice.
 	RecordedMinor int64
-	Code          string // the provider's failure reason, for display; at most CodeBytesMax
+	ErrorCode     string // the provider's failure reason, for display; at most ErrorCodeBytesMax
 }
 
 // MarkRefunded records that the organizer paid a failed refund by other means, such as a bank transfer.
@@ -116,8 +116,8 @@ type SetRestoreEpoch struct {
 // PutPerson stores the encrypted personal data of a hold or order. It is deleted with the hold.
 type PutPerson struct {
 	Header
-	Hold holdfast.HoldID
-	Blob []byte // the encrypted data, 1 to PersonBytesMax bytes
+	Hold       holdfast.HoldID
+	Ciphertext []byte // the encrypted data, 1 to PersonBytesMax bytes
 }
 
 // ErasePerson deletes the personal data of a hold or order.
@@ -163,7 +163,7 @@ func (h *Header) appendAttempt(b []byte, kind Kind, hold holdfast.HoldID, n hold
 	b = append(b, hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(n))
 	b = appendString(b, payment)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -173,8 +173,8 @@ func (c *AckEffect) Append(b []byte) []byte {
 	b = append(b, byte(c.Result))
 	b = appendMoney(b, c.Amount)
 	b = appendString(b, c.Payment)
-	b = appendString(b, c.Code)
-	return end(b, at)
+	b = appendString(b, c.ErrorCode)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -183,10 +183,10 @@ func (c *Refund) Append(b []byte) []byte {
 	b = append(b, c.Order[:]...)
 	b = append(b, byte(c.Reason), boolByte(c.ReturnSeats))
 	b = appendSeats(b, c.Seats)
-	if c.ByHand != "" {
-		b = appendString(b, c.ByHand)
+	if c.ManualReference != "" {
+		b = appendString(b, c.ManualReference)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -198,7 +198,7 @@ func (c *ReportUnmatchedPayment) Append(b []byte) []byte {
 	b = append(b, boolByte(c.Captured), byte(c.Mode))
 	b = appendString(b, c.Account)
 	b = appendString(b, c.Payment)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -207,14 +207,14 @@ func (c *Dispute) Append(b []byte) []byte {
 	b = append(b, byte(c.State))
 	b = appendMoney(b, c.Amount)
 	b = appendString(b, c.Payment)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *RetryEffect) Append(b []byte) []byte {
 	b, at := c.begin(b, KindRetryEffect)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Effect))
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -223,8 +223,8 @@ func (c *ReportRefunds) Append(b []byte) []byte {
 	b = appendMoney(b, c.Refunded)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.RecordedMinor))
 	b = appendString(b, c.Payment)
-	b = appendString(b, c.Code)
-	return end(b, at)
+	b = appendString(b, c.ErrorCode)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -232,7 +232,7 @@ func (c *MarkRefunded) Append(b []byte) []byte {
 	b, at := c.begin(b, KindMarkRefunded)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Effect))
 	b = appendString(b, c.Reference)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -240,23 +240,23 @@ func (c *SetRestoreEpoch) Append(b []byte) []byte {
 	b, at := c.begin(b, KindSetRestoreEpoch)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.RestoreEpoch))
 	b = append(b, boolByte(c.Reconciled))
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *PutPerson) Append(b []byte) []byte {
 	b, at := c.begin(b, KindPutPerson)
 	b = append(b, c.Hold[:]...)
-	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Blob)))
-	b = append(b, c.Blob...)
-	return end(b, at)
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Ciphertext)))
+	b = append(b, c.Ciphertext...)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ErasePerson) Append(b []byte) []byte {
 	b, at := c.begin(b, KindErasePerson)
 	b = append(b, c.Hold[:]...)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -264,24 +264,24 @@ func (c *MailOrder) Append(b []byte) []byte {
 	b, at := c.begin(b, KindMailOrder)
 	b = append(b, c.Order[:]...)
 	b = append(b, c.Contact[:]...)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ReseatOrder) Append(b []byte) []byte {
 	b, at := c.begin(b, KindReseatOrder)
 	b = append(append(b, c.Order[:]...), boolByte(c.Block))
-	return end(appendSeats(appendSeats(b, c.From), c.To), at)
+	return finishCommand(appendSeats(appendSeats(b, c.From), c.To), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ReturnOrder) Append(b []byte) []byte {
 	b, at := c.begin(b, KindReturnOrder)
-	return end(append(b, c.Order[:]...), at)
+	return finishCommand(append(b, c.Order[:]...), at)
 }
 
-// paymentDecoder holds the structs that a Decoder reuses for the commands in this file.
-type paymentDecoder struct {
+// paymentCommands holds the structs that a Decoder reuses for the commands in this file.
+type paymentCommands struct {
 	attachPayment          AttachPayment
 	failPayment            FailPayment
 	ackEffect              AckEffect
@@ -303,8 +303,8 @@ type paymentDecoder struct {
 
 // AttachPayment decodes an AttachPayment command from its binary form. The Payment field points into cmd.
 func (d *Decoder) AttachPayment(cmd []byte) (*AttachPayment, error) {
-	r, c := open(cmd, KindAttachPayment), &d.attachPayment
-	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.view("payment", holdfast.PaymentRefBytesMax)
+	r, c := newReader(cmd, KindAttachPayment), &d.attachPayment
+	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	if r.err == nil && c.Payment == "" {
 		r.fail("payment", "the payment reference is missing")
 	}
@@ -313,17 +313,17 @@ func (d *Decoder) AttachPayment(cmd []byte) (*AttachPayment, error) {
 
 // FailPayment decodes a FailPayment command from its binary form. The Payment field points into cmd.
 func (d *Decoder) FailPayment(cmd []byte) (*FailPayment, error) {
-	r, c := open(cmd, KindFailPayment), &d.failPayment
-	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.view("payment", holdfast.PaymentRefBytesMax)
+	r, c := newReader(cmd, KindFailPayment), &d.failPayment
+	c.Header, c.Hold, c.Attempt, c.Payment = r.header(), r.id16(), r.attempt(), r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	return c, r.done()
 }
 
 // AckEffect decodes an AckEffect command from its binary form. Payment and Code point into cmd.
 func (d *Decoder) AckEffect(cmd []byte) (*AckEffect, error) {
-	r, c := open(cmd, KindAckEffect), &d.ackEffect
+	r, c := newReader(cmd, KindAckEffect), &d.ackEffect
 	c.Header, c.Effect, c.Result = r.header(), holdfast.EffectID(r.u64()), holdfast.EffectResult(r.u8())
 	c.Amount = r.money(c.Amount.Currency)
-	c.Payment, c.Code = r.view("payment", holdfast.PaymentRefBytesMax), r.view("code", CodeBytesMax)
+	c.Payment, c.ErrorCode = r.textNoCopy("payment", holdfast.PaymentRefBytesMax), r.textNoCopy("code", ErrorCodeBytesMax)
 	if r.err == nil && (c.Result < holdfast.EffectDone || c.Result > holdfast.EffectInProgress) {
 		r.fail("result", "result %d", c.Result)
 	}
@@ -332,14 +332,14 @@ func (d *Decoder) AckEffect(cmd []byte) (*AckEffect, error) {
 
 // Refund decodes a Refund command from its binary form.
 func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
-	r, c := open(cmd, KindRefund), &d.refund
+	r, c := newReader(cmd, KindRefund), &d.refund
 	c.Header, c.Order, c.Reason, c.ReturnSeats = r.header(), r.id16(), holdfast.RefundReason(r.u8()), r.bool()
 	d.refundSeats = r.seatList(d.refundSeats[:0])
 	if c.Seats = nil; len(d.refundSeats) > 0 {
 		c.Seats = d.refundSeats
 	}
-	if c.ByHand = ""; r.more() {
-		if c.ByHand = r.view("reference", ReferenceBytesMax); r.err == nil && c.ByHand == "" {
+	if c.ManualReference = ""; r.more() {
+		if c.ManualReference = r.textNoCopy("reference", ReferenceBytesMax); r.err == nil && c.ManualReference == "" {
 			r.fail("body", "the reference is empty")
 		}
 	}
@@ -352,10 +352,10 @@ func (d *Decoder) Refund(cmd []byte) (*Refund, error) {
 // ReportUnmatchedPayment decodes a ReportUnmatchedPayment command from its binary form. Payment and Account point into
 // cmd.
 func (d *Decoder) ReportUnmatchedPayment(cmd []byte) (*ReportUnmatchedPayment, error) {
-	r, c := open(cmd, KindReportUnmatchedPayment), &d.reportUnmatchedPayment
+	r, c := newReader(cmd, KindReportUnmatchedPayment), &d.reportUnmatchedPayment
 	c.Header, c.Hold, c.Attempt, c.Amount = r.header(), r.id16(), r.attempt(), r.money(c.Amount.Currency)
 	c.Captured, c.Mode = r.bool(), holdfast.PaymentMode(r.u8())
-	c.Account, c.Payment = r.view("account", holdfast.NameBytesMax), r.view("payment", holdfast.PaymentRefBytesMax)
+	c.Account, c.Payment = r.textNoCopy("account", holdfast.NameBytesMax), r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	switch {
 	case r.err != nil:
 	case c.Mode > holdfast.ModeLive:
@@ -370,9 +370,9 @@ func (d *Decoder) ReportUnmatchedPayment(cmd []byte) (*ReportUnmatchedPayment, e
 
 // Dispute decodes a Dispute command from its binary form. The Payment field points into cmd.
 func (d *Decoder) Dispute(cmd []byte) (*Dispute, error) {
-	r, c := open(cmd, KindDispute), &d.dispute
+	r, c := newReader(cmd, KindDispute), &d.dispute
 	c.Header, c.State, c.Amount = r.header(), holdfast.DisputeState(r.u8()), r.money(c.Amount.Currency)
-	c.Payment = r.view("payment", holdfast.PaymentRefBytesMax)
+	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	switch {
 	case r.err != nil:
 	case c.State < holdfast.DisputeOpened || c.State > holdfast.DisputeLost:
@@ -385,17 +385,17 @@ func (d *Decoder) Dispute(cmd []byte) (*Dispute, error) {
 
 // RetryEffect decodes a RetryEffect command from its binary form.
 func (d *Decoder) RetryEffect(cmd []byte) (*RetryEffect, error) {
-	r, c := open(cmd, KindRetryEffect), &d.retryEffect
+	r, c := newReader(cmd, KindRetryEffect), &d.retryEffect
 	c.Header, c.Effect = r.header(), holdfast.EffectID(r.u64())
 	return c, r.done()
 }
 
 // ReportRefunds decodes a ReportRefunds command from its binary form. Payment and Code point into cmd.
 func (d *Decoder) ReportRefunds(cmd []byte) (*ReportRefunds, error) {
-	r, c := open(cmd, KindReportRefunds), &d.reportRefunds
+	r, c := newReader(cmd, KindReportRefunds), &d.reportRefunds
 	c.Header, c.Refunded = r.header(), r.money(c.Refunded.Currency)
 	c.RecordedMinor = int64(r.u64())
-	c.Payment, c.Code = r.view("payment", holdfast.PaymentRefBytesMax), r.view("code", CodeBytesMax)
+	c.Payment, c.ErrorCode = r.textNoCopy("payment", holdfast.PaymentRefBytesMax), r.textNoCopy("code", ErrorCodeBytesMax)
 	switch {
 	case r.err != nil:
 	case c.Payment == "":
@@ -408,8 +408,8 @@ func (d *Decoder) ReportRefunds(cmd []byte) (*ReportRefunds, error) {
 
 // MarkRefunded decodes a MarkRefunded command from its binary form. The Reference field points into cmd.
 func (d *Decoder) MarkRefunded(cmd []byte) (*MarkRefunded, error) {
-	r, c := open(cmd, KindMarkRefunded), &d.markRefunded
-	c.Header, c.Effect, c.Reference = r.header(), holdfast.EffectID(r.u64()), r.view("reference", ReferenceBytesMax)
+	r, c := newReader(cmd, KindMarkRefunded), &d.markRefunded
+	c.Header, c.Effect, c.Reference = r.header(), holdfast.EffectID(r.u64()), r.textNoCopy("reference", ReferenceBytesMax)
 	if r.err == nil && c.Reference == "" {
 		r.fail("reference", "a refund by other means needs a reference")
 	}
@@ -418,36 +418,36 @@ func (d *Decoder) MarkRefunded(cmd []byte) (*MarkRefunded, error) {
 
 // SetRestoreEpoch decodes a SetRestoreEpoch command from its binary form.
 func (d *Decoder) SetRestoreEpoch(cmd []byte) (*SetRestoreEpoch, error) {
-	r, c := open(cmd, KindSetRestoreEpoch), &d.setRestoreEpoch
+	r, c := newReader(cmd, KindSetRestoreEpoch), &d.setRestoreEpoch
 	c.Header, c.RestoreEpoch, c.Reconciled = r.header(), holdfast.RestoreEpoch(r.u32()), r.bool()
 	return c, r.done()
 }
 
 // PutPerson decodes a PutPerson command from its binary form. The Blob field points into cmd.
 func (d *Decoder) PutPerson(cmd []byte) (*PutPerson, error) {
-	r, c := open(cmd, KindPutPerson), &d.putPerson
+	r, c := newReader(cmd, KindPutPerson), &d.putPerson
 	c.Header, c.Hold = r.header(), r.id16()
-	c.Blob = r.person()
+	c.Ciphertext = r.person()
 	return c, r.done()
 }
 
 // ErasePerson decodes an ErasePerson command from its binary form.
 func (d *Decoder) ErasePerson(cmd []byte) (*ErasePerson, error) {
-	r, c := open(cmd, KindErasePerson), &d.erasePerson
+	r, c := newReader(cmd, KindErasePerson), &d.erasePerson
 	c.Header, c.Hold = r.header(), r.id16()
 	return c, r.done()
 }
 
 // MailOrder decodes a MailOrder command from its binary form.
 func (d *Decoder) MailOrder(cmd []byte) (*MailOrder, error) {
-	r, c := open(cmd, KindMailOrder), &d.mailOrder
+	r, c := newReader(cmd, KindMailOrder), &d.mailOrder
 	c.Header, c.Order, c.Contact = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
 
 // ReseatOrder decodes a ReseatOrder command from its binary form.
 func (d *Decoder) ReseatOrder(cmd []byte) (*ReseatOrder, error) {
-	r, c := open(cmd, KindReseatOrder), &d.reseatOrder
+	r, c := newReader(cmd, KindReseatOrder), &d.reseatOrder
 	c.Header, c.Order, c.Block = r.header(), r.id16(), r.bool()
 	c.From, c.To = r.seatList(c.From[:0]), r.seatList(c.To[:0])
 	if r.err == nil && (len(c.From) == 0 || len(c.From) != len(c.To)) {
@@ -458,7 +458,7 @@ func (d *Decoder) ReseatOrder(cmd []byte) (*ReseatOrder, error) {
 
 // ReturnOrder decodes a ReturnOrder command from its binary form.
 func (d *Decoder) ReturnOrder(cmd []byte) (*ReturnOrder, error) {
-	r, c := open(cmd, KindReturnOrder), &d.returnOrder
+	r, c := newReader(cmd, KindReturnOrder), &d.returnOrder
 	c.Header, c.Order = r.header(), r.id16()
 	return c, r.done()
 }

@@ -26,13 +26,13 @@ type PaymentRules struct {
 	TaxBps           uint16 // tax rate in basis points
 	TaxIncluded      bool   // prices and fees include the tax
 
-	LeastMinor int64  // smallest total that the provider charges
-	PayAgainMs uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
-	AtOnceMs   uint32 // time to pay with methods that charge immediately; 0 means AtOnceMsDefault
+	MinimumTotalMinor   int64  // smallest total that the provider charges
+	PayAgainMs          uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
+	AutoCaptureWindowMs uint32 // time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault
 
-	Invoices bool // the organizer may sell by invoice
-	Notify   bool // send order notifications to the organizer's webhook
-	Promos   []Promo
+	AllowInvoices bool // the organizer may sell by invoice
+	Notify        bool // send order notifications to the organizer's webhook
+	Promos        []Promo
 }
 
 // Promo is a promotion code: a discount on the seats by percentage or amount.
@@ -45,10 +45,10 @@ type Promo struct {
 
 // Limits and defaults of PaymentRules.
 const (
-	PromosMax         = 1024
-	BpsMax            = 10_000
-	PayAgainMsDefault = 86_400_000
-	AtOnceMsDefault   = 1_800_000
+	PromosMax                  = 1024
+	BpsMax                     = 10_000
+	PayAgainMsDefault          = 86_400_000
+	AutoCaptureWindowMsDefault = 1_800_000
 )
 
 // Enabled reports whether the shard manages the event's payments, which is the case if Mode is set.
@@ -57,7 +57,7 @@ func (c *PaymentRules) Enabled() bool { return c.Mode != 0 }
 // WithDefaults returns the rules with defaults filled in.
 func (c PaymentRules) WithDefaults() PaymentRules {
 	c.PayAgainMs = cmp.Or(c.PayAgainMs, PayAgainMsDefault)
-	c.AtOnceMs = cmp.Or(c.AtOnceMs, AtOnceMsDefault)
+	c.AutoCaptureWindowMs = cmp.Or(c.AutoCaptureWindowMs, AutoCaptureWindowMsDefault)
 	return c
 }
 
@@ -107,26 +107,26 @@ func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	if promo != nil {
 		q.DiscountMinor = min(promo.AmountMinor, seatsMinor)
 		if promo.Bps > 0 {
-			q.DiscountMinor = part(seatsMinor, int64(promo.Bps), BpsMax)
+			q.DiscountMinor = fractionOf(seatsMinor, int64(promo.Bps), BpsMax)
 		}
 	}
 	goods := q.SeatsMinor - q.DiscountMinor
 	if goods > 0 {
-		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + part(goods, int64(c.FeeBps), BpsMax)
+		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + fractionOf(goods, int64(c.FeeBps), BpsMax)
 	}
 	switch taxed := goods + q.FeeMinor; {
 	case c.TaxIncluded:
-		q.TaxIncludedMinor = part(taxed, int64(c.TaxBps), BpsMax+int64(c.TaxBps))
+		q.TaxIncludedMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax+int64(c.TaxBps))
 		q.TotalMinor = taxed
 	default:
-		q.TaxMinor = part(taxed, int64(c.TaxBps), BpsMax)
+		q.TaxMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax)
 		q.TotalMinor = taxed + q.TaxMinor
 	}
 	return q
 }
 
-// part returns a fraction of an amount, amount*of/whole, rounded half up.
-func part(amount, of, whole int64) int64 { return (2*amount*of + whole) / (2 * whole) }
+// fractionOf returns a fraction of an amount, amount*of/whole, rounded half up.
+func fractionOf(amount, of, whole int64) int64 { return (2*amount*of + whole) / (2 * whole) }
 
 // Compile-time check that the multiplication in func part cannot overflow: an order's total with fees is below 2^45,
 // and 2*BpsMax is below 2^15.
@@ -151,7 +151,7 @@ func (c *PaymentRules) validate() error {
 	for _, a := range []struct {
 		field  string
 		amount int64
-	}{{"fee_per_unit", c.FeePerUnitMinor}, {"fee_per_order", c.FeePerOrderMinor}, {"least", c.LeastMinor}} {
+	}{{"fee_per_unit", c.FeePerUnitMinor}, {"fee_per_order", c.FeePerOrderMinor}, {"least", c.MinimumTotalMinor}} {
 		if a.amount < 0 || a.amount > PriceMinorMax {
 			return invalid("checkout."+a.field, "%d minor units, 0 to %d", a.amount, int64(PriceMinorMax))
 		}
@@ -159,8 +159,8 @@ func (c *PaymentRules) validate() error {
 	if c.FeeBps > BpsMax || c.TaxBps > BpsMax {
 		return invalid("checkout.fee", "%d and %d hundredths of a percent, at most %d", c.FeeBps, c.TaxBps, BpsMax)
 	}
-	if c.PayAgainMs > TimeMsMax || c.AtOnceMs > TimeMsMax {
-		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AtOnceMs)
+	if c.PayAgainMs > DurationMsMax || c.AutoCaptureWindowMs > DurationMsMax {
+		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
 	}
 	return c.validatePromos()
 }
@@ -198,10 +198,10 @@ func (c *PaymentRules) body() (b []byte) {
 	b = append(b, boolByte(c.KeepFees))
 	b = binary.LittleEndian.AppendUint16(b, c.TaxBps)
 	b = append(b, boolByte(c.TaxIncluded))
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.LeastMinor))
+	b = binary.LittleEndian.AppendUint64(b, uint64(c.MinimumTotalMinor))
 	b = binary.LittleEndian.AppendUint32(b, c.PayAgainMs)
-	b = binary.LittleEndian.AppendUint32(b, c.AtOnceMs)
-	b = append(b, boolByte(c.Invoices), boolByte(c.Notify))
+	b = binary.LittleEndian.AppendUint32(b, c.AutoCaptureWindowMs)
+	b = append(b, boolByte(c.AllowInvoices), boolByte(c.Notify))
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Promos)))
 	for i := range c.Promos {
 		p := &c.Promos[i]
@@ -219,7 +219,7 @@ func (c *PaymentRules) body() (b []byte) {
 func (r *reader) paymentRules() (c PaymentRules) {
 	c = PaymentRules{Mode: holdfast.PaymentMode(r.u8()), Account: r.text("account", holdfast.NameBytesMax),
 		FeePerUnitMinor: int64(r.u64()), FeePerOrderMinor: int64(r.u64()), FeeBps: r.u16(), KeepFees: r.bool(), TaxBps: r.u16(), TaxIncluded: r.bool(),
-		LeastMinor: int64(r.u64()), PayAgainMs: r.u32(), AtOnceMs: r.u32(), Invoices: r.bool(), Notify: r.bool()}
+		MinimumTotalMinor: int64(r.u64()), PayAgainMs: r.u32(), AutoCaptureWindowMs: r.u32(), AllowInvoices: r.bool(), Notify: r.bool()}
 	for range r.count("promos", int(r.u16()), PromosMax) {
 		c.Promos = append(c.Promos, Promo{Code: r.id16(), Bps: r.u16(), AmountMinor: int64(r.u64()), UsesMax: r.u32()})
 	}

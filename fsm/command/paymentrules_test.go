@@ -15,8 +15,8 @@ import (
 func priced() command.EventSpec {
 	s := wide(1, 1)
 	s.PaymentRules = command.PaymentRules{
-		Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 1, FeePerOrderMinor: 2, FeeBps: 3, KeepFees: true, TaxBps: 4, LeastMinor: 5,
-		PayAgainMs: 6, AtOnceMs: 7, Invoices: true, Promos: []command.Promo{{Code: holdfast.PromoCode{8}, Bps: 9, UsesMax: 10}, {Code: holdfast.PromoCode{9}, AmountMinor: 11}},
+		Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 1, FeePerOrderMinor: 2, FeeBps: 3, KeepFees: true, TaxBps: 4, MinimumTotalMinor: 5,
+		PayAgainMs: 6, AutoCaptureWindowMs: 7, AllowInvoices: true, Promos: []command.Promo{{Code: holdfast.PromoCode{8}, Bps: 9, UsesMax: 10}, {Code: holdfast.PromoCode{9}, AmountMinor: 11}},
 	}
 	return s
 }
@@ -78,10 +78,10 @@ func TestPaymentRulesAreRefused(t *testing.T) {
 		{"checkout.account", func(c *command.PaymentRules) { c.Account = "" }},
 		{"checkout.fee_per_unit", func(c *command.PaymentRules) { c.FeePerUnitMinor = -1 }},
 		{"checkout.fee_per_order", func(c *command.PaymentRules) { c.FeePerOrderMinor = command.PriceMinorMax + 1 }},
-		{"checkout.least", func(c *command.PaymentRules) { c.LeastMinor = -1 }},
+		{"checkout.least", func(c *command.PaymentRules) { c.MinimumTotalMinor = -1 }},
 		{"checkout.fee", func(c *command.PaymentRules) { c.FeeBps = command.BpsMax + 1 }},
 		{"checkout.fee", func(c *command.PaymentRules) { c.TaxBps = command.BpsMax + 1 }},
-		{"checkout.pay_again", func(c *command.PaymentRules) { c.PayAgainMs = command.TimeMsMax + 1 }},
+		{"checkout.pay_again", func(c *command.PaymentRules) { c.PayAgainMs = command.DurationMsMax + 1 }},
 		{"checkout.promos[1]", func(c *command.PaymentRules) { c.Promos = two }},
 		{"checkout.promos[1]", func(c *command.PaymentRules) { c.Promos = []command.Promo{two[0], two[0]} }},
 		{"checkout.promos[0]", func(c *command.PaymentRules) { c.Promos = []command.Promo{{Bps: 1}} }},

@@ -31,7 +31,7 @@ type Phase struct {
 	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. Their order is drawn when
 	// the phase opens.
 	WaitingRoom bool
-	JoinMs      uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
+	JoinLeadMs  uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
 }
 
 // Audience says who may buy in a phase.
@@ -48,7 +48,7 @@ const (
 const (
 	PhasesMax         = 16
 	PhaseAddressesMax = 3_000 // total over all phases; use access codes for longer lists
-	JoinMsDefault     = 1_800_000
+	JoinLeadMsDefault = 1_800_000
 )
 
 // BeginsMs returns when the phase opens or, if it has a waiting room, when visitors may join.
@@ -56,10 +56,10 @@ func (p *Phase) BeginsMs() int64 {
 	switch {
 	case !p.WaitingRoom:
 		return p.Opens.UnixMs
-	case p.JoinMs == 0:
-		return p.Opens.UnixMs - JoinMsDefault
+	case p.JoinLeadMs == 0:
+		return p.Opens.UnixMs - JoinLeadMsDefault
 	}
-	return p.Opens.UnixMs - int64(p.JoinMs)
+	return p.Opens.UnixMs - int64(p.JoinLeadMs)
 }
 
 // PhaseEndMs returns when phase i ends, in Unix milliseconds, or 0 if it never ends.
@@ -203,7 +203,7 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 		return invalid(field+".opens", "a phase needs the time at which it opens")
 	case p.Closes.IsSet() && p.Closes.UnixMs <= p.Opens.UnixMs:
 		return invalid(field+".closes", "phase %q must close after it opens", p.Name)
-	case p.JoinMs > TimeMsMax || p.JoinMs != 0 && !p.WaitingRoom:
+	case p.JoinLeadMs > DurationMsMax || p.JoinLeadMs != 0 && !p.WaitingRoom:
 		return invalid(field+".join", "at most a day, and only with a waiting room")
 	case p.BeginsMs() <= 0:
 		return invalid(field+".opens", "the waiting room would open before 1970")
@@ -221,7 +221,7 @@ func (s *EventSpec) validatePhase(field string, i int) error {
 		return invalid(field+".audience", "unknown audience %d", p.Audience)
 	case (p.Audience == ForAddresses) != (len(p.Addresses) > 0):
 		return invalid(field+".audience", "%d mail addresses for audience %d", len(p.Addresses), p.Audience)
-	case p.Audience == ForAddresses && s.Queue.Who != ByLink:
+	case p.Audience == ForAddresses && s.Queue.Identity != ByLink:
 		return invalid(field+".audience", "buyers must confirm their mail address: set the queue's identity to link")
 	}
 	for j, a := range p.Allocations {
@@ -272,7 +272,7 @@ func (p *Phase) append(b []byte) []byte {
 	b = p.Closes.append(p.Opens.append(b))
 	b = append(b, byte(p.Audience), boolByte(p.WaitingRoom), p.SeatsPerOrder)
 	b = binary.LittleEndian.AppendUint16(b, p.SeatsPerPerson)
-	b = binary.LittleEndian.AppendUint32(b, p.JoinMs)
+	b = binary.LittleEndian.AppendUint32(b, p.JoinLeadMs)
 	b = append(b, byte(len(p.Allocations)))
 	for _, a := range p.Allocations {
 		b = append(b, byte(a))
@@ -287,7 +287,7 @@ func (p *Phase) append(b []byte) []byte {
 func (r *reader) phases() (phases []Phase) {
 	for range r.count("phases", int(r.u8()), PhasesMax) {
 		p := Phase{Name: r.text("phase", holdfast.NameBytesMax), Opens: r.localTime("opens"), Closes: r.localTime("closes"), Audience: Audience(r.u8()),
-			WaitingRoom: r.bool(), SeatsPerOrder: r.u8(), SeatsPerPerson: r.u16(), JoinMs: r.u32()}
+			WaitingRoom: r.bool(), SeatsPerOrder: r.u8(), SeatsPerPerson: r.u16(), JoinLeadMs: r.u32()}
 		for range r.count("allocations", int(r.u8()), AllocationsMax+1) {
 			p.Allocations = append(p.Allocations, holdfast.AllocationIndex(r.u8()))
 		}

@@ -25,17 +25,17 @@ func phases(t *rapid.T, s *command.EventSpec) {
 		return
 	}
 	s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
-	end := int64(command.TimeMsMax)
+	end := int64(command.DurationMsMax)
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 1, 4, rapid.ID).Draw(t, "phases") {
 		p := command.Phase{Name: name, SeatsPerOrder: rapid.Uint8Max(64).Draw(t, "per order"), SeatsPerPerson: rapid.Uint16().Draw(t, "per person")}
 		if p.WaitingRoom = s.Queue.Enabled && rapid.Bool().Draw(t, "waiting room"); p.WaitingRoom {
-			p.JoinMs = rapid.Uint32Max(command.TimeMsMax).Draw(t, "join")
+			p.JoinLeadMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "join")
 		}
-		p.Opens.UnixMs = end + command.TimeMsMax + at.Draw(t, "opens")
+		p.Opens.UnixMs = end + command.DurationMsMax + at.Draw(t, "opens")
 		if end = p.Opens.UnixMs + at.Draw(t, "closes"); rapid.Bool().Draw(t, "has an end") {
 			p.Closes.UnixMs = end
 		}
-		if p.Audience = rapid.SampledFrom([]command.Audience{command.ForEveryone, command.ForCodes}).Draw(t, "audience"); s.Queue.Who == command.ByLink && rapid.Bool().Draw(t, "addresses") {
+		if p.Audience = rapid.SampledFrom([]command.Audience{command.ForEveryone, command.ForCodes}).Draw(t, "audience"); s.Queue.Identity == command.ByLink && rapid.Bool().Draw(t, "addresses") {
 			p.Audience = command.ForAddresses
 			for i := range rapid.IntRange(1, 3).Draw(t, "count") {
 				p.Addresses = append(p.Addresses, holdfast.AccessCode{byte(i + 1)})
@@ -77,11 +77,11 @@ func TestCodesAreStable(t *testing.T) {
 func twoPhases() command.EventSpec {
 	s := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 9}},
 		Allocations: []command.Allocation{{Name: "members", Spans: []command.Span{{First: 0, Last: 1}}}, {Name: "sponsor", Spans: []command.Span{{First: 2, Last: 3}}}},
-		Queue:       command.QueueRules{Enabled: true, Who: command.ByLink}}
+		Queue:       command.QueueRules{Enabled: true, Identity: command.ByLink}}
 	s.Allocations[1].Release.UnixMs = 40_000
 	s.Phases = []command.Phase{
-		{Name: "presale", Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{1}, SeatsPerOrder: 2, WaitingRoom: true, JoinMs: 5_000},
-		{Name: "general", SeatsPerPerson: 4, WaitingRoom: true, JoinMs: 3_000},
+		{Name: "presale", Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{1}, SeatsPerOrder: 2, WaitingRoom: true, JoinLeadMs: 5_000},
+		{Name: "general", SeatsPerPerson: 4, WaitingRoom: true, JoinLeadMs: 3_000},
 	}
 	s.Phases[0].Opens.UnixMs, s.Phases[0].Closes.UnixMs, s.Phases[1].Opens.UnixMs = 10_000, 20_000, 30_000
 	return s
@@ -118,7 +118,7 @@ func TestPhasesFollowTheClock(t *testing.T) {
 	if rules.SeatsPerBuyer != 4 || rules.SeatsPerHold != 0 || !queue.Enabled || queue.OpensMs != 27_000 || queue.DrawMs != 30_000 {
 		t.Errorf("the general sale has %+v and %+v", rules, queue)
 	}
-	if _, queue = s.RulesIn(2); queue.Enabled || queue.Who != command.ByLink {
+	if _, queue = s.RulesIn(2); queue.Enabled || queue.Identity != command.ByLink {
 		t.Errorf("after the last phase the queue rules are %+v", queue)
 	}
 }
@@ -137,7 +137,7 @@ func TestPhasesNameTheField(t *testing.T) {
 		{"phases[0].allocations", func(s *command.EventSpec) { s.Phases[0].Allocations[0] = 3 }},
 		{"phases[0].audience", func(s *command.EventSpec) { s.Phases[0].Audience = command.ForAddresses }},
 		{"phases[0].audience", func(s *command.EventSpec) {
-			s.Phases[0].Audience, s.Phases[0].Addresses, s.Queue.Who = command.ForAddresses, []holdfast.AccessCode{{1}}, command.Anonymous
+			s.Phases[0].Audience, s.Phases[0].Addresses, s.Queue.Identity = command.ForAddresses, []holdfast.AccessCode{{1}}, command.Anonymous
 		}},
 		{"phases[0].join", func(s *command.EventSpec) { s.Phases[0].WaitingRoom = false }},
 		{"queue", func(s *command.EventSpec) { s.Queue = command.QueueRules{} }},

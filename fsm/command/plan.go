@@ -60,7 +60,7 @@ type ReleaseScope uint8
 
 // Accessible seats can be released when the whole venue, their section or their tier has sold out, or never.
 const (
-	ReleaseHouse   ReleaseScope = 0
+	ReleaseVenue   ReleaseScope = 0
 	ReleaseSection ReleaseScope = 1
 	ReleaseTier    ReleaseScope = 2
 	ReleaseNever   ReleaseScope = 3

@@ -85,7 +85,7 @@ func TestUpdatesKeepSeats(t *testing.T) {
 		return &Section{Name: "s", Rows: []Row{NewRow("A", holdfast.AnyTier, seatsOf(labels))}}
 	}
 	for next, allowed := range map[string]bool{"1 2 | 3 4": true, "1 2 3 4": true, "1 2 3 5": false, "4 3 2 1": false} {
-		if field, _ := section("1 2 3 4").fixedField(section(next)); (field == "") != allowed {
+		if field, _ := section("1 2 3 4").forbiddenChange(section(next)); (field == "") != allowed {
 			t.Errorf("%s: allowed %v, want %v", next, field == "", allowed)
 		}
 	}

@@ -226,12 +226,12 @@ func (c *SetPriceTypes) Append(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint32(b, uint32(s.Seat))
 		b = append(b, byte(s.Type))
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // SetPriceTypes decodes a SetPriceTypes command from its binary form.
 func (d *Decoder) SetPriceTypes(cmd []byte) (*SetPriceTypes, error) {
-	r, c := open(cmd, KindSetPriceTypes), &d.setPriceTypes
+	r, c := newReader(cmd, KindSetPriceTypes), &d.setPriceTypes
 	c.Header, c.Buyer, c.Hold, c.Seats = r.header(), r.id16(), r.id16(), c.Seats[:0]
 	n := int(r.u8())
 	if r.err == nil && (n == 0 || n > holdfast.UnitsPerHoldMax) {

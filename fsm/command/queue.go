@@ -31,9 +31,9 @@ type JoinBatch struct {
 
 // JoinedEntry is a queue entry with the proof that it is part of a JoinBatch.
 type JoinedEntry struct {
-	Number holdfast.QueueNumber
-	Index  uint16     // index within the batch
-	Path   [][32]byte // Merkle path from the entry to the batch's root
+	QueueNumber holdfast.QueueNumber
+	Index       uint16     // index within the batch
+	Path        [][32]byte // Merkle path from the entry to the batch's root
 }
 
 // Draw runs the lottery that puts the waiting visitors in random order. Only those who joined before the cut-off time
@@ -47,9 +47,9 @@ type Draw struct {
 // Proof shows that a queue number belongs to the visitor with this Key. Path is the Merkle proof that links the key to
 // the Root of the JoinBatch command that added the visitor.
 type Proof struct {
-	Number holdfast.QueueNumber
-	Key    holdfast.QueueKey
-	Path   [][32]byte // Merkle path of at most PathMax hashes
+	QueueNumber holdfast.QueueNumber
+	Key         holdfast.QueueKey
+	Path        [][32]byte // Merkle path of at most MerklePathMax hashes
 }
 
 // StartSession starts the shopping session of a visitor who has been called from the queue. Repeating it during the
@@ -137,19 +137,19 @@ type LeaveWaitlist struct {
 func (c *OpenQueue) Append(b []byte) []byte {
 	b, at := c.begin(b, KindOpenQueue)
 	b = append(b, c.Secret[:]...)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *JoinBatch) Append(b []byte) []byte {
 	b, at := c.begin(b, KindJoinBatch)
 	if len(c.Leaves) == 0 {
-		return end(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
+		return finishCommand(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
 	}
 	// The first leaf takes the place of the root. The byte 1 after it says that this is a list.
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Leaves)))
 	b = append(append(b, c.Leaves[0][:]...), 1)
-	return end(appendHashes(b, c.Leaves[1:]), at)
+	return finishCommand(appendHashes(b, c.Leaves[1:]), at)
 }
 
 func appendHashes(b []byte, hashes [][32]byte) []byte {
@@ -167,13 +167,13 @@ func (c *Draw) Append(b []byte) []byte {
 		b = append(b, c.Beacon.Previous[:]...)
 		b = append(b, c.Beacon.Signature[:]...)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *StartSession) Append(b []byte) []byte {
 	b, at := c.begin(b, KindStartSession)
-	return end(appendProof(b, &c.Proof), at)
+	return finishCommand(appendProof(b, &c.Proof), at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -184,7 +184,7 @@ func (c *AdvanceQueue) Append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint16(b, c.BusyPermille)
 	b = binary.LittleEndian.AppendUint32(b, c.ProviderPerMinute)
 	b = append(b, byte(c.LimitedBy))
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -195,13 +195,13 @@ func (c *SetQueue) Append(b []byte) []byte {
 	if c.Change == QueueMessage {
 		b = appendString(b, c.Message)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *LeaveQueue) Append(b []byte) []byte {
 	b, at := c.begin(b, KindLeaveQueue)
-	return end(appendProof(b, &c.Proof), at)
+	return finishCommand(appendProof(b, &c.Proof), at)
 }
 
 // Append appends the command's binary encoding to b.
@@ -215,24 +215,24 @@ func (c *JoinWaitlist) Append(b []byte) []byte {
 		b = binary.LittleEndian.AppendUint16(append(b, c.Offer[:]...), uint16(len(c.Person)))
 		b = append(b, c.Person...)
 	}
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *ClaimOffer) Append(b []byte) []byte {
 	b, at := c.begin(b, KindClaimOffer)
-	return end(append(append(b, c.Hold[:]...), c.Buyer[:]...), at)
+	return finishCommand(append(append(b, c.Hold[:]...), c.Buyer[:]...), at)
 }
 
 // Append appends the command's binary encoding to b.
 func (c *LeaveWaitlist) Append(b []byte) []byte {
 	b, at := c.begin(b, KindLeaveWaitlist)
 	b = append(b, c.Buyer[:]...)
-	return end(b, at)
+	return finishCommand(b, at)
 }
 
 func appendProof(b []byte, p *Proof) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(p.Number))
+	b = binary.LittleEndian.AppendUint32(b, uint32(p.QueueNumber))
 	b = append(b, p.Key[:]...)
 	return appendHashes(append(b, byte(len(p.Path))), p.Path)
 }
@@ -253,7 +253,7 @@ type queueCommands struct {
 
 // OpenQueue decodes an OpenQueue command from its binary form.
 func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
-	r, c := open(cmd, KindOpenQueue), &d.queue.open
+	r, c := newReader(cmd, KindOpenQueue), &d.queue.open
 	c.Header = r.header()
 	c.Secret = r.id32()
 	if r.err == nil && c.Secret == (holdfast.QueueSecret{}) {
@@ -264,7 +264,7 @@ func (d *Decoder) OpenQueue(cmd []byte) (*OpenQueue, error) {
 
 // JoinBatch decodes a JoinBatch command from its binary form.
 func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
-	r, c := open(cmd, KindJoinBatch), &d.queue.joinBatch
+	r, c := newReader(cmd, KindJoinBatch), &d.queue.joinBatch
 	c.Header = r.header()
 	c.Count = r.u16()
 	c.Root, c.Leaves = r.id32(), nil
@@ -285,7 +285,7 @@ func (d *Decoder) JoinBatch(cmd []byte) (*JoinBatch, error) {
 
 // Draw decodes a Draw command from its binary form.
 func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
-	r, c := open(cmd, KindDraw), &d.queue.draw
+	r, c := newReader(cmd, KindDraw), &d.queue.draw
 	c.Header, c.Beacon = r.header(), holdfast.BeaconRound{}
 	if r.more() {
 		c.Beacon.Round = r.u64()
@@ -300,7 +300,7 @@ func (d *Decoder) Draw(cmd []byte) (*Draw, error) {
 
 // StartSession decodes a StartSession command from its binary form.
 func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
-	r, c := open(cmd, KindStartSession), &d.queue.startSession
+	r, c := newReader(cmd, KindStartSession), &d.queue.startSession
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	return c, r.done()
@@ -308,7 +308,7 @@ func (d *Decoder) StartSession(cmd []byte) (*StartSession, error) {
 
 // AdvanceQueue decodes an AdvanceQueue command from its binary form.
 func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
-	r, c := open(cmd, KindAdvanceQueue), &d.queue.advance
+	r, c := newReader(cmd, KindAdvanceQueue), &d.queue.advance
 	c.Header = r.header()
 	c.Count, c.Target, c.BusyPermille, c.ProviderPerMinute = r.u32(), r.u32(), r.u16(), r.u32()
 	c.LimitedBy = holdfast.LimitedBy(r.u8())
@@ -320,7 +320,7 @@ func (d *Decoder) AdvanceQueue(cmd []byte) (*AdvanceQueue, error) {
 
 // SetQueue decodes a SetQueue command from its binary form.
 func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
-	r, c := open(cmd, KindSetQueue), &d.queue.set
+	r, c := newReader(cmd, KindSetQueue), &d.queue.set
 	c.Header = r.header()
 	c.Change, c.Value, c.Message = QueueChange(r.u8()), r.u32(), ""
 	if c.Change == QueueMessage {
@@ -340,7 +340,7 @@ func (d *Decoder) SetQueue(cmd []byte) (*SetQueue, error) {
 
 // LeaveQueue decodes a LeaveQueue command from its binary form.
 func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
-	r, c := open(cmd, KindLeaveQueue), &d.queue.leave
+	r, c := newReader(cmd, KindLeaveQueue), &d.queue.leave
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	return c, r.done()
@@ -348,7 +348,7 @@ func (d *Decoder) LeaveQueue(cmd []byte) (*LeaveQueue, error) {
 
 // JoinWaitlist decodes a JoinWaitlist command from its binary form.
 func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
-	r, c := open(cmd, KindJoinWaitlist), &d.queue.joinWaitlist
+	r, c := newReader(cmd, KindJoinWaitlist), &d.queue.joinWaitlist
 	c.Header = r.header()
 	r.proof(&c.Proof)
 	c.Section, c.Tier, c.Count = holdfast.SectionIndex(r.u16()), holdfast.TierIndex(r.u8()), r.u8()
@@ -366,7 +366,7 @@ func (d *Decoder) JoinWaitlist(cmd []byte) (*JoinWaitlist, error) {
 
 // ClaimOffer decodes a ClaimOffer command from its binary form.
 func (d *Decoder) ClaimOffer(cmd []byte) (*ClaimOffer, error) {
-	r, c := open(cmd, KindClaimOffer), &d.queue.claimOffer
+	r, c := newReader(cmd, KindClaimOffer), &d.queue.claimOffer
 	c.Header, c.Hold, c.Buyer = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
@@ -385,7 +385,7 @@ func (r *reader) person() (blob []byte) {
 
 // LeaveWaitlist decodes a LeaveWaitlist command from its binary form.
 func (d *Decoder) LeaveWaitlist(cmd []byte) (*LeaveWaitlist, error) {
-	r, c := open(cmd, KindLeaveWaitlist), &d.queue.leaveWaitlist
+	r, c := newReader(cmd, KindLeaveWaitlist), &d.queue.leaveWaitlist
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	return c, r.done()
@@ -394,7 +394,7 @@ func (d *Decoder) LeaveWaitlist(cmd []byte) (*LeaveWaitlist, error) {
 func (r *reader) id32() [32]byte { return [32]byte(r.take(32)) }
 
 func (r *reader) proof(p *Proof) {
-	p.Number, p.Key = holdfast.QueueNumber(r.u32()), r.id32()
+	p.QueueNumber, p.Key = holdfast.QueueNumber(r.u32()), r.id32()
 	if p.Path = r.path(p.Path[:0]); p.Path == nil {
 		p.Path = [][32]byte{} // never nil, so that new and reused decoders give equal results
 	}
@@ -403,8 +403,8 @@ func (r *reader) proof(p *Proof) {
 // path reads a Merkle path and appends it to hashes.
 func (r *reader) path(hashes [][32]byte) [][32]byte {
 	n := int(r.u8())
-	if r.err == nil && n > holdfast.PathMax {
-		r.fail("path", "%d hashes, at most %d", n, holdfast.PathMax)
+	if r.err == nil && n > holdfast.MerklePathMax {
+		r.fail("path", "%d hashes, at most %d", n, holdfast.MerklePathMax)
 	}
 	for i := 0; i < n && r.err == nil; i++ {
 		hashes = append(hashes, r.id32())

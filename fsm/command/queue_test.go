@@ -20,8 +20,8 @@ func id32(t *rapid.T, label string) [32]byte {
 }
 
 func proof(t *rapid.T) command.Proof {
-	p := command.Proof{Number: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Key: id32(t, "key"), Path: [][32]byte{}}
-	for range rapid.IntRange(0, holdfast.PathMax).Draw(t, "path") {
+	p := command.Proof{QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "number")), Key: id32(t, "key"), Path: [][32]byte{}}
+	for range rapid.IntRange(0, holdfast.MerklePathMax).Draw(t, "path") {
 		p.Path = append(p.Path, id32(t, "hash"))
 	}
 	return p
@@ -92,19 +92,19 @@ func queueRules(t *rapid.T) (l command.QueueRules) {
 		return ms
 	}
 	l = command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		CeilingMax: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RateMax: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
-		SessionMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "session"), IdleMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "idle"),
-		CallMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "call"), OfferMs: rapid.Uint32Max(command.TimeMsMax).Draw(t, "offer"),
-		Who: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+		Ceiling: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
+		SessionMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "session"), IdleMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "idle"),
+		CallMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "call"), OfferMs: rapid.Uint32Max(command.DurationMsMax).Draw(t, "offer"),
+		Identity: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
 	if l.Challenge == command.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, command.WorkBitsMax).Draw(t, "work")
 	}
 	if rapid.Bool().Draw(t, "beacon") {
 		key := id32(t, "beacon key")
 		key[0] |= 1
-		l.FallbackMs = rapid.Uint32Max(command.TimeMsMax).Draw(t, "fallback")
+		l.FallbackMs = rapid.Uint32Max(command.DurationMsMax).Draw(t, "fallback")
 		l.Beacon = holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: key, GenesisMs: rapid.Int64Range(1, command.InstantMsMax).Draw(t, "genesis"),
-			PeriodMs: rapid.Uint32Range(command.PeriodMsMin, command.TimeMsMax).Draw(t, "period"), Round: rapid.Uint64Max(command.RoundMax).Draw(t, "round")}
+			PeriodMs: rapid.Uint32Range(command.BeaconPeriodMsMin, command.DurationMsMax).Draw(t, "period"), Round: rapid.Uint64Max(command.BeaconRoundMax).Draw(t, "round")}
 		if rapid.Bool().Draw(t, "quicknet") {
 			l.Beacon = holdfast.Quicknet()
 		}
@@ -122,7 +122,7 @@ func TestQueueEncodingIsPinned(t *testing.T) {
 	const head = "c00000000000000000000000000000c1" + "07000000"
 	thirtyTwo := func(b byte) (out [32]byte) { return [32]byte(bytes.Repeat([]byte{b}, 32)) }
 	rep := func(b string, n int) string { return strings.Repeat(b, n) }
-	p := command.Proof{Number: 0x01020304, Key: thirtyTwo(0xAA), Path: [][32]byte{thirtyTwo(0xBB), thirtyTwo(0xCC)}}
+	p := command.Proof{QueueNumber: 0x01020304, Key: thirtyTwo(0xAA), Path: [][32]byte{thirtyTwo(0xBB), thirtyTwo(0xCC)}}
 	packedProof := "04030201" + rep("aa", 32) + "02" + rep("bb", 32) + rep("cc", 32)
 	for _, c := range []struct {
 		cmd  command.Command
@@ -144,8 +144,8 @@ func TestQueueEncodingIsPinned(t *testing.T) {
 			t.Errorf("the encoding of %T changed:\n got %s\nwant %s", c.cmd, got, c.want)
 		}
 	}
-	l := command.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, CeilingMax: 4, RateMax: 5, SessionMs: 6, IdleMs: 7, CallMs: 8, OfferMs: 9,
-		Who: command.ByAccount, Challenge: command.ChallengeWork, WorkBits: 10, FallbackMs: 11,
+	l := command.QueueRules{Enabled: true, OpensMs: 1, DrawMs: 2, SaleMs: 3, Ceiling: 4, RatePerSecond: 5, SessionMs: 6, IdleMs: 7, CallMs: 8, OfferMs: 9,
+		Identity: command.ByAccount, Challenge: command.ChallengeWork, WorkBits: 10, FallbackMs: 11,
 		Beacon: holdfast.Beacon{Kind: holdfast.BeaconChain, PublicKey: thirtyTwo(0xFF), GenesisMs: 12, PeriodMs: 1000, Round: 14}}
 	s := command.EventSpec{Name: "a", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s", Capacity: 1}}}
 	bare := s.Append(nil)
@@ -176,10 +176,10 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 		{"count", &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax + 1}},
 		{"", &command.JoinBatch{Count: holdfast.JoinBatchEntriesMax}},
 		{"round", &command.Draw{Beacon: holdfast.BeaconRound{Signature: [64]byte{1}}}},
-		{"path", &command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.PathMax+1)}}},
-		{"", &command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.PathMax)}}},
-		{"path", &command.LeaveQueue{Proof: command.Proof{Path: make([][32]byte, holdfast.PathMax+1)}}},
-		{"path", &command.JoinWaitlist{Proof: command.Proof{Path: make([][32]byte, holdfast.PathMax+1)}, Count: 1}},
+		{"path", &command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.MerklePathMax+1)}}},
+		{"", &command.StartSession{Proof: command.Proof{Path: make([][32]byte, holdfast.MerklePathMax)}}},
+		{"path", &command.LeaveQueue{Proof: command.Proof{Path: make([][32]byte, holdfast.MerklePathMax+1)}}},
+		{"path", &command.JoinWaitlist{Proof: command.Proof{Path: make([][32]byte, holdfast.MerklePathMax+1)}, Count: 1}},
 		{"count", &command.JoinWaitlist{}},
 		{"count", &command.JoinWaitlist{Count: holdfast.UnitsPerHoldMax + 1}},
 		{"change", &command.SetQueue{}},
@@ -207,14 +207,14 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.draw", func(l *command.QueueRules) { l.DrawMs = l.OpensMs - 1 }},
 		{"queue.sale", func(l *command.QueueRules) { l.SaleMs = l.DrawMs - 1 }},
 		{"", func(l *command.QueueRules) { l.OpensMs, l.DrawMs = 0, 0 }},
-		{"queue.ceiling", func(l *command.QueueRules) { l.CeilingMax = command.CeilingMax + 1 }},
-		{"queue.rate", func(l *command.QueueRules) { l.RateMax = command.RateMax + 1 }},
-		{"queue.session", func(l *command.QueueRules) { l.SessionMs = command.TimeMsMax + 1 }},
-		{"queue.idle", func(l *command.QueueRules) { l.IdleMs = command.TimeMsMax + 1 }},
-		{"queue.call", func(l *command.QueueRules) { l.CallMs = command.TimeMsMax + 1 }},
-		{"queue.offer", func(l *command.QueueRules) { l.OfferMs = command.TimeMsMax + 1 }},
-		{"queue.fallback", func(l *command.QueueRules) { l.FallbackMs = command.TimeMsMax + 1 }},
-		{"queue.identity", func(l *command.QueueRules) { l.Who = 4 }},
+		{"queue.ceiling", func(l *command.QueueRules) { l.Ceiling = command.CeilingMax + 1 }},
+		{"queue.rate", func(l *command.QueueRules) { l.RatePerSecond = command.RateMax + 1 }},
+		{"queue.session", func(l *command.QueueRules) { l.SessionMs = command.DurationMsMax + 1 }},
+		{"queue.idle", func(l *command.QueueRules) { l.IdleMs = command.DurationMsMax + 1 }},
+		{"queue.call", func(l *command.QueueRules) { l.CallMs = command.DurationMsMax + 1 }},
+		{"queue.offer", func(l *command.QueueRules) { l.OfferMs = command.DurationMsMax + 1 }},
+		{"queue.fallback", func(l *command.QueueRules) { l.FallbackMs = command.DurationMsMax + 1 }},
+		{"queue.identity", func(l *command.QueueRules) { l.Identity = 4 }},
 		{"queue.challenge", func(l *command.QueueRules) { l.Challenge = 3 }},
 		{"queue.work_bits", func(l *command.QueueRules) { l.WorkBits = 1 }},
 		{"queue.work_bits", func(l *command.QueueRules) { l.Challenge = command.ChallengeWork }},
@@ -224,8 +224,8 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon", func(l *command.QueueRules) { l.Beacon = holdfast.Beacon{}; l.FallbackMs = 1 }},
 		{"queue.beacon.key", func(l *command.QueueRules) { l.Beacon.PublicKey = [32]byte{} }},
 		{"queue.beacon.genesis", func(l *command.QueueRules) { l.Beacon.GenesisMs = 0 }},
-		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.PeriodMsMin - 1 }},
-		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.RoundMax + 1 }},
+		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.BeaconPeriodMsMin - 1 }},
+		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.BeaconRoundMax + 1 }},
 		// Invalid: round 2 is published exactly when entry to the draw closes, but it must come later.
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *command.QueueRules) { l.Beacon.Round = 3 }},
@@ -251,30 +251,30 @@ func TestQueueRulesHaveDefaults(t *testing.T) {
 	if got := (command.QueueRules{}).WithDefaults(); got != (command.QueueRules{}) {
 		t.Errorf("the defaults of a disabled queue are %+v, want none", got)
 	}
-	want := command.QueueRules{Enabled: true, CeilingMax: 2000, SessionMs: 900_000, IdleMs: 240_000, CallMs: 120_000, OfferMs: 600_000, FallbackMs: 600_000}
+	want := command.QueueRules{Enabled: true, Ceiling: 2000, SessionMs: 900_000, IdleMs: 240_000, CallMs: 120_000, OfferMs: 600_000, FallbackMs: 600_000}
 	if got := (command.QueueRules{Enabled: true}).WithDefaults(); got != want {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDraw must compare
+// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDrawSettings must compare
 // all of them.
 func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 	l := command.QueueRules{Enabled: true}
 	for _, change := range []func(*command.QueueRules){
 		func(l *command.QueueRules) { l.Enabled = false }, func(l *command.QueueRules) { l.OpensMs++ }, func(l *command.QueueRules) { l.DrawMs++ },
-		func(l *command.QueueRules) { l.Beacon.Round++ }, func(l *command.QueueRules) { l.FallbackMs++ }, func(l *command.QueueRules) { l.Who++ },
+		func(l *command.QueueRules) { l.Beacon.Round++ }, func(l *command.QueueRules) { l.FallbackMs++ }, func(l *command.QueueRules) { l.Identity++ },
 	} {
 		other := l
 		change(&other)
-		if l.SameDraw(&other) {
-			t.Errorf("SameDraw accepts %+v", other)
+		if l.SameDrawSettings(&other) {
+			t.Errorf("SameDrawSettings accepts %+v", other)
 		}
 	}
 	other := l
-	other.CeilingMax, other.SaleMs, other.RateMax = 1, 2, 3
-	if !l.SameDraw(&other) {
-		t.Error("SameDraw must ignore the rate at which visitors are called")
+	other.Ceiling, other.SaleMs, other.RatePerSecond = 1, 2, 3
+	if !l.SameDrawSettings(&other) {
+		t.Error("SameDrawSettings must ignore the rate at which visitors are called")
 	}
 }
 

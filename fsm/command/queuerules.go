@@ -18,7 +18,7 @@ import (
 const (
 	tagQueue        uint8 = 1
 	tagPaymentRules uint8 = 2
-	tagOwner        uint8 = 3
+	tagOrganization uint8 = 3
 	tagDetails      uint8 = 4
 	tagTimeZone     uint8 = 5
 	tagPhases       uint8 = 7
@@ -29,10 +29,10 @@ const (
 	tagStage        uint8 = 12
 	tagWaitlist     uint8 = 20
 	tagPostponed    uint8 = 21
-	tagWide         uint8 = 128
+	firstLongTag    uint8 = 128
 	tagPlan         uint8 = 128
 	tagRemoved      uint8 = 129
-	tagKept         uint8 = tagRemoved + 1
+	tagStoredForm   uint8 = tagRemoved + 1
 )
 
 // appendBlock appends a block, unless its body is empty.
@@ -40,7 +40,7 @@ func appendBlock(b []byte, tag uint8, body []byte) []byte {
 	switch {
 	case len(body) == 0:
 		return b
-	case tag < tagWide:
+	case tag < firstLongTag:
 		b = binary.LittleEndian.AppendUint16(append(b, tag), uint16(len(body)))
 	default:
 		b = binary.LittleEndian.AppendUint32(append(b, tag), uint32(len(body)))
@@ -56,14 +56,14 @@ type QueueRules struct {
 	// opens, all in Unix milliseconds. Zero means that the step is triggered by a command instead.
 	OpensMs, DrawMs, SaleMs int64
 
-	CeilingMax uint32 // maximum concurrent sessions; default 2,000
-	RateMax    uint32 // maximum visitors called per second; 0 means no limit
-	SessionMs  uint32 // maximum length of a session; default 15 minutes
-	IdleMs     uint32 // idle time after which a session ends; default 4 minutes
-	CallMs     uint32 // time that a called visitor has to respond; default 2 minutes
-	OfferMs    uint32 // how long seats offered to the waitlist stay reserved; default 10 minutes
+	Ceiling       uint32 // maximum concurrent sessions; default 2,000
+	RatePerSecond uint32 // maximum visitors called per second; 0 means no limit
+	SessionMs     uint32 // maximum length of a session; default 15 minutes
+	IdleMs        uint32 // idle time after which a session ends; default 4 minutes
+	CallMs        uint32 // time that a called visitor has to respond; default 2 minutes
+	OfferMs       uint32 // how long seats offered to the waitlist stay reserved; default 10 minutes
 
-	Who       Identity
+	Identity  Identity
 	Challenge Challenge
 	WorkBits  uint8 // difficulty of ChallengeWork, as the number of leading zero bits
 
@@ -107,9 +107,9 @@ const (
 
 	// InstantMsMax limits times to the year 9999.
 	InstantMsMax = 253_402_300_799_999
-	// RoundMax and PeriodMsMin prevent overflows when converting between times and rounds of the randomness beacon.
-	RoundMax    = 1 << 32
-	PeriodMsMin = 100
+	// BeaconRoundMax and BeaconPeriodMsMin prevent overflows when converting between times and rounds of the randomness beacon.
+	BeaconRoundMax    = 1 << 32
+	BeaconPeriodMsMin = 100
 )
 
 // WithDefaults returns the rules with defaults filled in.
@@ -117,7 +117,7 @@ func (l QueueRules) WithDefaults() QueueRules {
 	if !l.Enabled {
 		return QueueRules{}
 	}
-	l.CeilingMax = cmp.Or(l.CeilingMax, CeilingDefault)
+	l.Ceiling = cmp.Or(l.Ceiling, CeilingDefault)
 	l.SessionMs = cmp.Or(l.SessionMs, SessionMsDefault)
 	l.IdleMs = cmp.Or(l.IdleMs, IdleMsDefault)
 	l.CallMs = cmp.Or(l.CallMs, CallMsDefault)
@@ -151,10 +151,10 @@ func (l *QueueRules) validate() error {
 		v     uint32
 		max   uint32
 	}{
-		{"queue.session", l.SessionMs, TimeMsMax}, {"queue.idle", l.IdleMs, TimeMsMax}, {"queue.call", l.CallMs, TimeMsMax},
-		{"queue.offer", l.OfferMs, TimeMsMax}, {"queue.fallback", l.FallbackMs, TimeMsMax},
-		{"queue.ceiling", l.CeilingMax, CeilingMax}, {"queue.rate", l.RateMax, RateMax},
-		{"queue.identity", uint32(l.Who), uint32(ByAssertion)}, {"queue.challenge", uint32(l.Challenge), uint32(ChallengeCaptcha)},
+		{"queue.session", l.SessionMs, DurationMsMax}, {"queue.idle", l.IdleMs, DurationMsMax}, {"queue.call", l.CallMs, DurationMsMax},
+		{"queue.offer", l.OfferMs, DurationMsMax}, {"queue.fallback", l.FallbackMs, DurationMsMax},
+		{"queue.ceiling", l.Ceiling, CeilingMax}, {"queue.rate", l.RatePerSecond, RateMax},
+		{"queue.identity", uint32(l.Identity), uint32(ByAssertion)}, {"queue.challenge", uint32(l.Challenge), uint32(ChallengeCaptcha)},
 		{"queue.work_bits", uint32(l.WorkBits), WorkBitsMax},
 	} {
 		if d.v > d.max {
@@ -190,21 +190,21 @@ func (l *QueueRules) validateBeacon() error {
 	switch {
 	case b.GenesisMs <= 0 || b.GenesisMs > InstantMsMax:
 		return invalid("queue.beacon.genesis", "%d is not an instant in Unix milliseconds", b.GenesisMs)
-	case b.PeriodMs < PeriodMsMin || b.PeriodMs > TimeMsMax:
-		return invalid("queue.beacon.period", "%d ms, %d to a day", b.PeriodMs, PeriodMsMin)
-	case b.Round > RoundMax:
-		return invalid("queue.beacon.round", "%d, at most %d", b.Round, uint64(RoundMax))
+	case b.PeriodMs < BeaconPeriodMsMin || b.PeriodMs > DurationMsMax:
+		return invalid("queue.beacon.period", "%d ms, %d to a day", b.PeriodMs, BeaconPeriodMsMin)
+	case b.Round > BeaconRoundMax:
+		return invalid("queue.beacon.round", "%d, at most %d", b.Round, uint64(BeaconRoundMax))
 	case b.Round != 0 && b.RoundTimeMs(b.Round) <= l.DrawMs:
 		return invalid("queue.beacon.round", "round %d comes before the freeze, so its value could be known", b.Round)
 	}
 	return nil
 }
 
-// SameDraw reports whether two sets of rules agree on the settings that cannot change once the queue is open: the
+// SameDrawSettings reports whether two sets of rules agree on the settings that cannot change once the queue is open: the
 // opening time, the cut-off time for the draw, the source of randomness, and how visitors are identified.
-func (l *QueueRules) SameDraw(other *QueueRules) bool {
+func (l *QueueRules) SameDrawSettings(other *QueueRules) bool {
 	return l.Enabled == other.Enabled && l.OpensMs == other.OpensMs && l.DrawMs == other.DrawMs && l.Beacon == other.Beacon &&
-		l.FallbackMs == other.FallbackMs && l.Who == other.Who
+		l.FallbackMs == other.FallbackMs && l.Identity == other.Identity
 }
 
 // appendBlocks encodes the optional parts of the spec, each as a tagged block.
@@ -216,7 +216,7 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 		b = appendBlock(b, tagPaymentRules, s.PaymentRules.body())
 	}
 	if s.Organization != "" {
-		b = appendBlock(b, tagOwner, appendString(nil, s.Organization))
+		b = appendBlock(b, tagOrganization, appendString(nil, s.Organization))
 	}
 	b = appendBlock(b, tagDetails, s.Details.body())
 	b = appendBlock(b, tagTimeZone, s.TimeZone.body())
@@ -234,17 +234,17 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 	b = appendBlock(b, tagPostponed, s.Postponed.body())
 	b = appendBlock(b, tagPlan, s.planBody())
 	b = appendBlock(b, tagRemoved, s.removedBody())
-	return appendBlock(b, tagKept, s.keptBody())
+	return appendBlock(b, tagStoredForm, s.storedFormBody())
 }
 
 func (l *QueueRules) body() (b []byte) {
 	for _, v := range []int64{l.OpensMs, l.DrawMs, l.SaleMs} {
 		b = binary.LittleEndian.AppendUint64(b, uint64(v))
 	}
-	for _, v := range []uint32{l.CeilingMax, l.RateMax, l.SessionMs, l.IdleMs, l.CallMs, l.OfferMs, l.FallbackMs} {
+	for _, v := range []uint32{l.Ceiling, l.RatePerSecond, l.SessionMs, l.IdleMs, l.CallMs, l.OfferMs, l.FallbackMs} {
 		b = binary.LittleEndian.AppendUint32(b, v)
 	}
-	b = append(b, byte(l.Who), byte(l.Challenge), l.WorkBits, byte(l.Beacon.Kind))
+	b = append(b, byte(l.Identity), byte(l.Challenge), l.WorkBits, byte(l.Beacon.Kind))
 	if l.Beacon.Kind != holdfast.BeaconNone {
 		b = append(b, l.Beacon.PublicKey[:]...)
 		b = binary.LittleEndian.AppendUint64(b, uint64(l.Beacon.GenesisMs))
@@ -259,7 +259,7 @@ func (r *reader) blocks(s *EventSpec) {
 	last := uint8(0)
 	for r.more() {
 		tag, n := r.u8(), 0
-		if tag < tagWide {
+		if tag < firstLongTag {
 			n = int(r.u16())
 		} else {
 			n = int(r.u32())
@@ -276,7 +276,7 @@ func (r *reader) blocks(s *EventSpec) {
 			body.queueRules(&s.Queue)
 		case tagPaymentRules:
 			s.PaymentRules = body.paymentRules()
-		case tagOwner:
+		case tagOrganization:
 			if s.Organization = body.text("organization", holdfast.NameBytesMax); body.err == nil && s.Organization == "" {
 				body.fail("organization", "the name is empty")
 			}
@@ -295,11 +295,11 @@ func (r *reader) blocks(s *EventSpec) {
 		case tagQuestions:
 			s.Questions = body.questions()
 		case tagWaitlist, tagPostponed:
-			body.afterSale(tag, s)
+			body.waitlistOrPostponement(tag, s)
 		case tagRemoved:
 			s.Removed = body.removed()
-		case tagKept:
-			body.kept(s)
+		case tagStoredForm:
+			body.storedForm(s)
 		case tagStage:
 			s.Stage = body.stage()
 		case tagPlan:
@@ -319,8 +319,8 @@ func (r *reader) blocks(s *EventSpec) {
 func (r *reader) queueRules(l *QueueRules) {
 	*l = QueueRules{Enabled: true,
 		OpensMs: int64(r.u64()), DrawMs: int64(r.u64()), SaleMs: int64(r.u64()),
-		CeilingMax: r.u32(), RateMax: r.u32(), SessionMs: r.u32(), IdleMs: r.u32(), CallMs: r.u32(), OfferMs: r.u32(), FallbackMs: r.u32(),
-		Who: Identity(r.u8()), Challenge: Challenge(r.u8()), WorkBits: r.u8(),
+		Ceiling: r.u32(), RatePerSecond: r.u32(), SessionMs: r.u32(), IdleMs: r.u32(), CallMs: r.u32(), OfferMs: r.u32(), FallbackMs: r.u32(),
+		Identity: Identity(r.u8()), Challenge: Challenge(r.u8()), WorkBits: r.u8(),
 	}
 	if l.Beacon.Kind = holdfast.BeaconKind(r.u8()); l.Beacon.Kind != holdfast.BeaconNone {
 		l.Beacon.PublicKey = r.id32()

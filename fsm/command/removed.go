@@ -16,10 +16,10 @@ type Removal struct {
 	Units   uint32 // number of seats in the row, or of standing places removed
 }
 
-// Place gives a stored seat's position in the row as the organizer wrote it. The two can differ because a stored row
+// Placement gives a stored seat's position in the row as the organizer wrote it. The two can differ because a stored row
 // never changes its size: seats added during the sale go into another stored row with the same label. See decision 58
 // in docs/decisions.
-type Place struct {
+type Placement struct {
 	Position uint16 // zero-based position in the organizer's row
 	Aisle    bool   // an aisle separates the seat from the position before
 	Removed  bool   // the organizer deleted this seat, so it stays blocked
@@ -28,10 +28,10 @@ type Place struct {
 // Position translates a seat of this stored row to its position in the organizer's row. It returns false if the seat
 // was removed.
 func (row *Row) Position(seat uint32) (uint32, bool) {
-	if row.Places == nil {
+	if row.Placements == nil {
 		return seat, true
 	}
-	return uint32(row.Places[seat].Position), !row.Places[seat].Removed
+	return uint32(row.Placements[seat].Position), !row.Placements[seat].Removed
 }
 
 // RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
@@ -49,7 +49,7 @@ func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	}
 	for i := range s.Sections {
 		for j := range s.Sections[i].Rows {
-			for seat, p := range s.Sections[i].Rows[j].Places {
+			for seat, p := range s.Sections[i].Rows[j].Placements {
 				if p.Removed {
 					units[SeatLocation{holdfast.SectionIndex(i), j, uint32(seat)}] = 1
 				}
@@ -107,18 +107,18 @@ func rowsByLabel(rows []Row) map[string][]int {
 // once.
 func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	first := &stored[parts[0]]
-	if first.Places == nil {
+	if first.Placements == nil {
 		return *first, len(parts) == 1
 	}
 	var seats []Seat
 	var points []Point
 	for _, j := range parts {
 		part := &stored[j]
-		if len(part.Places) != int(part.Seats) || part.Tier != first.Tier {
+		if len(part.Placements) != int(part.Seats) || part.Tier != first.Tier {
 			return Row{}, false
 		}
 		for i, seat := range part.SeatList() {
-			p := part.Places[i]
+			p := part.Placements[i]
 			if p.Removed {
 				continue
 			}
@@ -145,7 +145,7 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 // validateParts checks the rows that gained or lost seats during the sale. Such a row may be stored in several parts
 // (see Place), which must join into one valid row. Each part must have been validated first.
 func (s *Section) validateParts(field string, tiers int) error {
-	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Places != nil }) {
+	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Placements != nil }) {
 		return nil
 	}
 	parts := rowsByLabel(s.Rows)
@@ -173,7 +173,7 @@ func (s *EventSpec) validateRemoved() error {
 		if sec.General() {
 			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
 		} else {
-			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && sec.Rows[r.Row].Places == nil
+			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) && sec.Rows[r.Row].Placements == nil
 		}
 		if last := max(i-1, 0); !valid || i > 0 && (r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
 			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)
@@ -201,9 +201,9 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// keptBody encodes what KeepingUnits adds to a spec: bitmaps of the removed tiers and price types, and the rows'
+// storedFormBody encodes what MergedInto adds to a spec: bitmaps of the removed tiers and price types, and the rows'
 // Places. It returns nil if there are none.
-func (s *EventSpec) keptBody() (b []byte) {
+func (s *EventSpec) storedFormBody() (b []byte) {
 	var tiers, types uint64
 	for i := range s.Tiers {
 		tiers |= uint64(boolByte(s.Tiers[i].Removed)) << i
@@ -214,7 +214,7 @@ func (s *EventSpec) keptBody() (b []byte) {
 	var rows []byte
 	for i := range s.Sections {
 		for j := range s.Sections[i].Rows {
-			for n, p := range s.Sections[i].Rows[j].Places {
+			for n, p := range s.Sections[i].Rows[j].Placements {
 				if n == 0 {
 					rows = binary.LittleEndian.AppendUint16(rows, uint16(i))
 					rows = binary.LittleEndian.AppendUint16(rows, uint16(j))
@@ -230,7 +230,7 @@ func (s *EventSpec) keptBody() (b []byte) {
 	return append(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, tiers), types), rows...)
 }
 
-func (r *reader) kept(s *EventSpec) {
+func (r *reader) storedForm(s *EventSpec) {
 	packed := r.b
 	tiers, types := r.u64(), r.u64()
 	for i := range s.Tiers {
@@ -247,10 +247,10 @@ func (r *reader) kept(s *EventSpec) {
 		}
 		row := &s.Sections[i].Rows[j]
 		for range r.count("seats", int(row.Seats), RowSeatsMax) {
-			row.Places = append(row.Places, Place{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
+			row.Placements = append(row.Placements, Placement{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
 		}
 	}
-	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagKept, s.keptBody()), packed) {
+	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagStoredForm, s.storedFormBody()), packed) {
 		r.fail("removed", "the block is not in its shortest form")
 	}
 }

@@ -27,7 +27,7 @@ func venueSpec() command.EventSpec {
 
 func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	old := venueSpec()
-	if same := venueSpec().KeepingUnits(&old); !reflect.DeepEqual(same, old) {
+	if same := venueSpec().MergedInto(&old); !reflect.DeepEqual(same, old) {
 		t.Errorf("an unchanged event: %+v", same)
 	}
 
@@ -41,11 +41,11 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	next.Sections[1].Capacity = 70
 	// The allocation still covers row C and the floor, now under their new indexes.
 	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
-	merged := next.KeepingUnits(&old)
+	merged := next.MergedInto(&old)
 	if err := merged.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if field, reason := old.FixedField(&merged); field != "" {
+	if field, reason := old.ForbiddenChange(&merged); field != "" {
 		t.Errorf("%s: %s", field, reason)
 	}
 	if want := []command.Removal{{Section: 0, Row: 1, Units: 10}, {Section: 1, Row: 0, Units: 10}, {Section: 1, Row: 1, Units: 10}, {Section: 2, Units: 30}}; !reflect.DeepEqual(merged.Removed, want) {
@@ -60,15 +60,15 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	if visible.Units() != next.Units() || len(visible.Sections) != 3 || visible.Sections[1].Capacity != 70 {
 		t.Errorf("without the removed units: %+v", visible.Sections)
 	}
-	if again := visible.KeepingUnits(&merged); !reflect.DeepEqual(again, merged) {
+	if again := visible.MergedInto(&merged); !reflect.DeepEqual(again, merged) {
 		t.Errorf("applied again: %+v\nwant %+v", again, merged)
 	}
-	if again := next.KeepingUnits(&merged); !reflect.DeepEqual(again, merged) {
+	if again := next.MergedInto(&merged); !reflect.DeepEqual(again, merged) {
 		t.Errorf("the file applied again: %+v\nwant %+v", again, merged)
 	}
 
 	// Applying the original spec again restores the removed seats, and removes the added row and box.
-	back := venueSpec().KeepingUnits(&merged)
+	back := venueSpec().MergedInto(&merged)
 	if want := []command.Removal{{Section: 0, Row: 3, Units: 10}, {Section: 3, Units: 4}}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
@@ -148,7 +148,7 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 		stored := anyHouse(t)
 		for range 4 {
 			written := anyHouse(t)
-			kept := written.KeepingUnits(&stored)
+			kept := written.MergedInto(&stored)
 			next, err := command.DecodeSpec(kept.Append(nil))
 			if err != nil {
 				t.Fatal(err)
@@ -168,7 +168,7 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 				t.Fatalf("%d units on sale, want %d", got, written.Units())
 			}
 			for _, same := range []command.EventSpec{written, next.WithoutRemoved()} {
-				if again := same.KeepingUnits(&next); !bytes.Equal(again.Append(nil), next.Append(nil)) {
+				if again := same.MergedInto(&next); !bytes.Equal(again.Append(nil), next.Append(nil)) {
 					t.Fatalf("applied again:\n%+v\nwant\n%+v", again, next)
 				}
 			}
@@ -183,7 +183,7 @@ func TestRemovedTierIsNotFree(t *testing.T) {
 	old.Tiers = append(old.Tiers, command.Tier{Name: "box", PriceMinor: 9000})
 	old.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0, 4500}}}
 	next.Prices.Types = []command.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0}}}
-	kept := next.KeepingUnits(&old)
+	kept := next.MergedInto(&old)
 	if got, want := kept.NormalPrices(), []int64{0, 0, 9000, 9000}; !reflect.DeepEqual(got, want) {
 		t.Errorf("prices %v, want %v", got, want)
 	}

@@ -37,8 +37,8 @@ type Result struct {
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
-	// Session is when the visitor's session or turn ends.
-	Session holdfast.Clock
+	// SessionDeadline is when the visitor's session or turn ends.
+	SessionDeadline holdfast.Clock
 	// OrderState is the state of the order that the command acted on.
 	OrderState holdfast.OrderState
 	// Effect identifies the task, such as a refund, that the command added to the outbox.
@@ -90,7 +90,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasSeats, len(r.Seats) > 0}, {hasAttempt, r.Attempt != 0}, {hasUnavailable, len(r.Unavailable) > 0}, {hasAlternatives, len(r.Alternatives) > 0},
 		{hasRemainingLimit, r.RemainingLimit != 0}, {hasRetryAfter, r.RetryAfterMs != 0}, {hasEvent, r.Event != 0}, {hasShard, r.Shard != 0},
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
-		{hasSession, r.Session != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
+		{hasSession, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0},
 	} {
 		if f.set {
@@ -158,7 +158,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 		b = binary.LittleEndian.AppendUint32(b, uint32(r.CalledUpTo))
 	}
 	if fields&hasSession != 0 {
-		b = binary.LittleEndian.AppendUint64(b, uint64(r.Session))
+		b = binary.LittleEndian.AppendUint64(b, uint64(r.SessionDeadline))
 	}
 	if fields&hasOrderState != 0 {
 		b = append(b, byte(r.OrderState))
@@ -169,7 +169,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasEntries != 0 {
 		b = append(b, byte(len(r.Entries)))
 		for _, e := range r.Entries {
-			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.Number)), e.Index)
+			b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint32(b, uint32(e.QueueNumber)), e.Index)
 			b = appendHashes(append(b, byte(len(e.Path))), e.Path)
 		}
 	}
@@ -249,7 +249,7 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 		result.CalledUpTo = holdfast.QueuePosition(r.u32())
 	}
 	if fields&hasSession != 0 {
-		result.Session = holdfast.Clock(r.u64())
+		result.SessionDeadline = holdfast.Clock(r.u64())
 	}
 	if fields&hasOrderState != 0 {
 		result.OrderState = holdfast.OrderState(r.u8())
@@ -260,17 +260,17 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasEntries != 0 {
 		result.Entries = make([]JoinedEntry, r.u8())
 		for i := range result.Entries {
-			result.Entries[i] = JoinedEntry{Number: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil)}
+			result.Entries[i] = JoinedEntry{QueueNumber: holdfast.QueueNumber(r.u32()), Index: r.u16(), Path: r.path(nil)}
 		}
 	}
 }
 
 // Output receives the results of one log entry. Its slices are reused.
 type Output struct {
-	// Answer tells the machine to encode results. Replicas with no client waiting leave it false, to save that work.
-	Answer  bool
-	Results []byte   // the encoded results, in the order of the commands
-	Ends    []uint32 // Ends[i] is where the result of command i ends in Results
+	// WantResults tells the machine to encode results. Replicas with no client waiting leave it false, to save that work.
+	WantResults bool
+	Results     []byte   // the encoded results, in the order of the commands
+	Ends        []uint32 // Ends[i] is where the result of command i ends in Results
 }
 
 // Reset empties the output for the next entry.

@@ -66,8 +66,8 @@ const (
 	SeatsPerHoldDefault = 8
 )
 
-// TimeMsMax limits every duration in the rules to a day.
-const TimeMsMax = 86_400_000
+// DurationMsMax limits every duration in the rules to a day.
+const DurationMsMax = 86_400_000
 
 // Tier is a price category.
 type Tier struct {
@@ -95,13 +95,13 @@ func (s *Section) General() bool { return len(s.Rows) == 0 }
 
 // Row is a row of seats. A plain row has adjacent seats, whose numbers count up from First.
 type Row struct {
-	Label  string
-	First  uint16 // number of the first seat; 0 if there are Runs
-	Seats  uint16
-	Tier   holdfast.TierIndex // AnyTier means inherit the section's tier
-	Runs   []SeatRun          // custom labels and aisles; empty for a plain row
-	Points []Point            // position of each seat in the drawing of the hall; empty: not known
-	Places []Place            // one per seat; set only if the row lost or gained seats during the sale
+	Label      string
+	First      uint16 // number of the first seat; 0 if there are Runs
+	Seats      uint16
+	Tier       holdfast.TierIndex // AnyTier means inherit the section's tier
+	Runs       []SeatRun          // custom labels and aisles; empty for a plain row
+	Points     []Point            // position of each seat in the drawing of the hall; empty: not known
+	Placements []Placement        // one per seat; set only if the row lost or gained seats during the sale
 }
 
 // Allocation is a set of seats kept off public sale, for example for a sponsor.
@@ -195,13 +195,13 @@ func (s *EventSpec) Validate() error {
 	if err := s.validateSections(); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateAfterSale()); err != nil {
+	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement()); err != nil {
 		return err
 	}
 	if err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(), s.validateTimes(), s.validateRemoved(), s.Details.validate()); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateStep()); err != nil {
+	if err := cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep()); err != nil {
 		return err
 	}
 	if n := len(s.Append(nil)); n > holdfast.SpecBytesMax {
@@ -215,7 +215,7 @@ func (r *Rules) validate() error {
 		field string
 		ms    uint32
 	}{{"hold_ttl", r.HoldTTLMs}, {"pay_window", r.PayWindowMs}, {"extension", r.ExtensionMs}, {"cool_down", r.CoolDownMs}} {
-		if d.ms > TimeMsMax {
+		if d.ms > DurationMsMax {
 			return invalid("rules."+d.field, "%d ms, at most a day", d.ms)
 		}
 	}
@@ -246,7 +246,7 @@ func (s *EventSpec) validateSections() error {
 		}
 		labels := make(map[string]bool, len(sec.Rows))
 		for j := range sec.Rows {
-			if sec.Rows[j].Places != nil {
+			if sec.Rows[j].Placements != nil {
 				delete(labels, sec.Rows[j].Label) // a row may be stored in parts that share a label: see validateParts
 			}
 			// Build the row's field path only on error: formatting it costs more than validating the row.

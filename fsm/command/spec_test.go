@@ -89,7 +89,7 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"currency", func(s *command.EventSpec) { s.Currency = "EUR" }},
 		{"currency", func(s *command.EventSpec) { s.Currency = "euro" }},
 		{"", func(s *command.EventSpec) {
-			s.Rules = command.Rules{HoldTTLMs: command.TimeMsMax, PayWindowMs: command.TimeMsMax, ExtensionMs: command.TimeMsMax, CoolDownMs: command.TimeMsMax, SeatsPerHold: 64, SeatsPerBuyer: 65535}
+			s.Rules = command.Rules{HoldTTLMs: command.DurationMsMax, PayWindowMs: command.DurationMsMax, ExtensionMs: command.DurationMsMax, CoolDownMs: command.DurationMsMax, SeatsPerHold: 64, SeatsPerBuyer: 65535}
 		}},
 		{"", func(s *command.EventSpec) { s.TimeZone = command.TimeZone{Name: "Europe/Berlin", Release: "2026f"} }},
 		{"venue.time_zone", func(s *command.EventSpec) { s.TimeZone.Name = "Europe\n" }},
@@ -102,10 +102,10 @@ func TestValidateNamesTheField(t *testing.T) {
 			// Invalid: there is a local time, but no time zone.
 			s.Queue, s.TimeZone.QueueSale = command.QueueRules{Enabled: true, SaleMs: 1}, "2026-12-15 10:00"
 		}},
-		{"rules.hold_ttl", func(s *command.EventSpec) { s.Rules.HoldTTLMs = command.TimeMsMax + 1 }},
-		{"rules.pay_window", func(s *command.EventSpec) { s.Rules.PayWindowMs = command.TimeMsMax + 1 }},
-		{"rules.extension", func(s *command.EventSpec) { s.Rules.ExtensionMs = command.TimeMsMax + 1 }},
-		{"rules.cool_down", func(s *command.EventSpec) { s.Rules.CoolDownMs = command.TimeMsMax + 1 }},
+		{"rules.hold_ttl", func(s *command.EventSpec) { s.Rules.HoldTTLMs = command.DurationMsMax + 1 }},
+		{"rules.pay_window", func(s *command.EventSpec) { s.Rules.PayWindowMs = command.DurationMsMax + 1 }},
+		{"rules.extension", func(s *command.EventSpec) { s.Rules.ExtensionMs = command.DurationMsMax + 1 }},
+		{"rules.cool_down", func(s *command.EventSpec) { s.Rules.CoolDownMs = command.DurationMsMax + 1 }},
 		{"rules.seats_per_hold", func(s *command.EventSpec) { s.Rules.SeatsPerHold = 65 }},
 		{"tiers", func(s *command.EventSpec) { s.Tiers = nil }},
 		{"", func(s *command.EventSpec) { s.Tiers = tiers(command.TiersMax) }},

@@ -52,9 +52,9 @@ type Postponement struct {
 // WaitlistOfferMsDefault is how long seats stay reserved after they are offered by mail to a buyer on the waitlist.
 const WaitlistOfferMsDefault = 2 * 3_600_000
 
-func (s *EventSpec) validateAfterSale() error {
+func (s *EventSpec) validateWaitlistAndPostponement() error {
 	switch p := s.Postponed; {
-	case s.WaitlistOfferMs > TimeMsMax:
+	case s.WaitlistOfferMs > DurationMsMax:
 		return invalid("waitlist.offer", "%d ms, at most a day", s.WaitlistOfferMs)
 	case p == Postponement{}:
 	case p.FromMs <= 0 || p.RefundUntilMs < 0 || max(p.FromMs, p.RefundUntilMs) > InstantMsMax:
@@ -73,7 +73,7 @@ func (p Postponement) body() (b []byte) {
 	return binary.LittleEndian.AppendUint64(b, uint64(p.RefundUntilMs))
 }
 
-func (r *reader) afterSale(tag uint8, s *EventSpec) {
+func (r *reader) waitlistOrPostponement(tag uint8, s *EventSpec) {
 	if tag == tagWaitlist {
 		if s.WaitlistOfferMs = r.u32(); r.err == nil && s.WaitlistOfferMs == 0 {
 			r.fail("waitlist", "the block is empty")
@@ -90,5 +90,5 @@ func (s *EventSpec) Published(sale holdfast.SaleState, queue holdfast.QueueState
 	if s.Stage != StageUnset {
 		return s.Stage == StagePublished || s.Stage == StageCancelled
 	}
-	return sale != holdfast.SaleDraft || queue != holdfast.QueueClosed || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
+	return sale != holdfast.SaleDraft || queue != holdfast.QueueUnopened || len(s.Phases) > 0 || s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0
 }

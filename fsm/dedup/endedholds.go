@@ -14,10 +14,10 @@ import (
 // completely overwritten. Until then, Find detects overwritten holds by comparing the id in the ring.
 type EndedHolds struct {
 	ring     container.Array[endedHold]
-	next     uint32                      // position in the ring that is written next
-	seed     uint64                      // hash seed; set before the first Add
-	indexes  [indexesMax]container.Index // one per part of the ring; maps a hold id to its ring position plus one
-	oldIndex container.Index             // index of the part that is being overwritten
+	next     uint32                     // position in the ring that is written next
+	seed     uint64                     // hash seed; set before the first Add
+	indexes  [ringParts]container.Index // one per part of the ring; maps a hold id to its ring position plus one
+	oldIndex container.Index            // index of the part that is being overwritten
 	pool     *container.Pool[uint64]
 }
 
@@ -30,8 +30,8 @@ const (
 	// EndedHoldsMax is how many ended holds are remembered. They take 9 MiB, and cover about the first five minutes of
 	// a sale with 50,000 seats.
 	EndedHoldsMax = 1 << 18
-	indexesMax    = 8
-	holdsPerIndex = EndedHoldsMax / indexesMax
+	ringParts     = 8
+	holdsPerPart  = EndedHoldsMax / ringParts
 )
 
 func NewEndedHolds() EndedHolds { return EndedHolds{pool: &container.Pool[uint64]{}} }
@@ -41,10 +41,10 @@ func (e *EndedHolds) SetSeed(seed uint64) { e.seed = seed }
 
 // Add stores how a hold ended.
 func (e *EndedHolds) Add(id holdfast.HoldID, how holdfast.Outcome) {
-	part := &e.indexes[e.next/holdsPerIndex]
-	if e.next%holdsPerIndex == 0 {
+	part := &e.indexes[e.next/holdsPerPart]
+	if e.next%holdsPerPart == 0 {
 		e.oldIndex.Discard()
-		e.oldIndex, *part = *part, container.NewIndex(holdsPerIndex, e.pool)
+		e.oldIndex, *part = *part, container.NewIndex(holdsPerPart, e.pool)
 	}
 	if int(e.next) == e.ring.Len() {
 		e.ring.Grow(e.ring.Len() + 1)
@@ -58,7 +58,7 @@ func (e *EndedHolds) Add(id holdfast.HoldID, how holdfast.Outcome) {
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 	hash, same := container.HashID(e.seed, id), func(position uint32) bool { return e.ring.At(position-1).id == id }
 	position := e.oldIndex.Find(hash, same)
-	for i := 0; i < indexesMax && position == 0; i++ {
+	for i := 0; i < ringParts && position == 0; i++ {
 		position = e.indexes[i].Find(hash, same)
 	}
 	if position == 0 {

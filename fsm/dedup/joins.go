@@ -12,14 +12,14 @@ import (
 // Joins remembers the visitors who joined one queue with command.JoinBatch.Leaves, so that a repeated join gets the
 // same entry. A visitor takes 40 bytes, plus about 60 in the index. The zero value is an empty table.
 type Joins struct {
-	visitors container.Array[join] // in the order of their queue numbers
-	slots    map[draw.Hash]uint32  // index into visitors, by leaf; not stored in snapshots
+	visitors   container.Array[join] // in the order of their queue numbers
+	slotByLeaf map[draw.Hash]uint32  // index into visitors, by leaf; not stored in snapshots
 }
 
 type join struct {
-	leaf         draw.Hash
-	number       holdfast.QueueNumber
-	index, count uint16 // the visitor's index in the batch, and the size of the batch
+	leaf                    draw.Hash
+	queueNumber             holdfast.QueueNumber
+	indexInBatch, batchSize uint16 // the visitor's index in the batch, and the size of the batch
 }
 
 // Len returns the number of visitors.
@@ -29,7 +29,7 @@ func (j *Joins) Len() int { return j.visitors.Len() }
 func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	seen := make(map[draw.Hash]bool, len(leaves))
 	for _, leaf := range leaves {
-		if _, known := j.slots[leaf]; !known && !seen[leaf] {
+		if _, known := j.slotByLeaf[leaf]; !known && !seen[leaf] {
 			missing, seen[leaf] = append(missing, leaf), true
 		}
 	}
@@ -38,21 +38,21 @@ func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 
 // Add stores a batch whose first visitor has the given queue number. The leaves must be a result of Missing.
 func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
-	if j.slots == nil && len(leaves) > 0 {
-		j.slots = map[draw.Hash]uint32{}
+	if j.slotByLeaf == nil && len(leaves) > 0 {
+		j.slotByLeaf = map[draw.Hash]uint32{}
 	}
 	for i, leaf := range leaves {
 		slot := uint32(j.Len())
 		j.visitors.Grow(j.Len() + 1)
 		*j.visitors.Edit(slot) = join{leaf, first + holdfast.QueueNumber(i), uint16(i), uint16(len(leaves))}
-		j.slots[leaf] = slot
+		j.slotByLeaf[leaf] = slot
 	}
 }
 
 // Batch returns the leaves of the batch whose first visitor has this queue number, or nil if that batch is not stored.
 func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
-	slot := uint32(sort.Search(j.Len(), func(i int) bool { return j.visitors.At(uint32(i)).number >= first }))
-	if int(slot) == j.Len() || j.visitors.At(slot).number != first {
+	slot := uint32(sort.Search(j.Len(), func(i int) bool { return j.visitors.At(uint32(i)).queueNumber >= first }))
+	if int(slot) == j.Len() || j.visitors.At(slot).queueNumber != first {
 		return nil
 	}
 	return j.batchAt(slot)
@@ -60,7 +60,7 @@ func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
 
 // batchAt returns the leaves of the batch that begins at a slot.
 func (j *Joins) batchAt(slot uint32) []draw.Hash {
-	leaves := make([]draw.Hash, j.visitors.At(slot).count)
+	leaves := make([]draw.Hash, j.visitors.At(slot).batchSize)
 	for i := range leaves {
 		leaves[i] = j.visitors.At(slot + uint32(i)).leaf
 	}
@@ -71,16 +71,16 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {
-		slot, known := j.slots[leaf]
+		slot, known := j.slotByLeaf[leaf]
 		if !known {
 			return nil
 		}
 		v := j.visitors.At(slot)
-		first := slot - uint32(v.index)
+		first := slot - uint32(v.indexInBatch)
 		if trees[first] == nil {
 			trees[first] = draw.NewTree(j.batchAt(first))
 		}
-		entries[i] = command.JoinedEntry{Number: v.number, Index: v.index, Path: trees[first].Path(int(v.index))}
+		entries[i] = command.JoinedEntry{QueueNumber: v.queueNumber, Index: v.indexInBatch, Path: trees[first].Path(int(v.indexInBatch))}
 	}
 	return entries
 }

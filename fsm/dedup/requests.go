@@ -19,28 +19,28 @@ import (
 // The requests form a list in the order of arrival, which is also the order in which they expire. A request takes 56
 // bytes plus about 12 in the index.
 type Requests struct {
-	Max         int // capacity; must be the same on all replicas
+	Capacity    int // capacity; must be the same on all replicas
 	PerBuyerMax int // maximum number of requests stored for one buyer
 
 	records        container.Slab[Request]
 	oldest, newest uint32 // slots at the two ends of the list; 0 if it is empty
-	refused        int    // number of stored requests whose outcome is a refusal
+	refusedCount   int    // number of stored requests whose outcome is a refusal
 
 	// The fields below are for lookups, and are not stored in snapshots.
-	seed    uint64
-	index   container.Index
-	byBuyer map[uint64]int // number of requests, by IdempotencyKey.Buyer
+	seed         uint64
+	index        container.Index
+	countByBuyer map[uint64]int // number of requests, by IdempotencyKey.Buyer
 }
 
 // Request records the outcome of a request with an idempotency key.
 type Request struct {
 	Key            holdfast.IdempotencyKey
 	Event          holdfast.EventID
-	Command        holdfast.CommandID // id of the command that first carried the request
+	CommandID      holdfast.CommandID // id of the command that first carried the request
 	Fingerprint    uint32             // checksum of the contents: see command.FingerprintWithoutID
 	Outcome        holdfast.Outcome
 	arrivedSeconds uint32 // arrival time on the hold clock, in seconds, rounded up
-	newer          uint32 // slot of the next request; 0 for the newest
+	nextSlot       uint32 // slot of the next request; 0 for the newest
 }
 
 const (
@@ -54,7 +54,7 @@ const (
 
 // NewRequests returns an empty table.
 func NewRequests() Requests {
-	return Requests{Max: RequestsMax, PerBuyerMax: RequestsPerBuyerMax, byBuyer: map[uint64]int{}}
+	return Requests{Capacity: RequestsMax, PerBuyerMax: RequestsPerBuyerMax, countByBuyer: map[uint64]int{}}
 }
 
 // SetSeed sets the hash seed. It must be called before the first Add.
@@ -84,35 +84,35 @@ func (q *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Re
 
 // Full reports whether the table, or this buyer's share of it, is full.
 func (q *Requests) Full(buyer uint64) bool {
-	return q.Len() >= q.Max || q.byBuyer[buyer] >= q.PerBuyerMax
+	return q.Len() >= q.Capacity || q.countByBuyer[buyer] >= q.PerBuyerMax
 }
 
 // FullForRefusals reports whether refused requests have used up their half of the table. If so, only successful
 // requests can be added.
-func (q *Requests) FullForRefusals() bool { return q.refused >= q.Max/2 }
+func (q *Requests) FullForRefusals() bool { return q.refusedCount >= q.Capacity/2 }
 
 // Add stores a new request. The table must not be full.
 func (q *Requests) Add(r Request, clock holdfast.Clock) {
 	if q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
 		invariant.Fail("a request cannot be remembered, because the table is full")
 	}
-	r.arrivedSeconds, r.newer = wholeSeconds(clock), 0
-	q.link(r)
+	r.arrivedSeconds, r.nextSlot = ceilSeconds(clock), 0
+	q.insert(r)
 }
 
-// link appends a request to the list.
-func (q *Requests) link(r Request) {
+// insert appends a request to the list.
+func (q *Requests) insert(r Request) {
 	slot := q.records.Add(r)
 	if q.newest != 0 {
-		q.records.Edit(q.newest).newer = slot
+		q.records.Edit(q.newest).nextSlot = slot
 	} else {
 		q.oldest = slot
 	}
 	q.newest = slot
 	q.index.Add(q.hash(r.Key, r.Event), slot)
-	q.byBuyer[r.Key.Buyer()]++
+	q.countByBuyer[r.Key.Buyer()]++
 	if r.Outcome != holdfast.OK {
-		q.refused++
+		q.refusedCount++
 	}
 }
 
@@ -121,19 +121,19 @@ func (q *Requests) link(r Request) {
 // Otherwise their retention period restarts.
 func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
 	restartRetention := fromClock != clock || q.Len() > 0
-	for slot := from.oldest; slot != 0; slot = from.records.At(slot).newer {
+	for slot := from.oldest; slot != 0; slot = from.records.At(slot).nextSlot {
 		r := *from.records.At(slot)
 		if restartRetention {
-			r.arrivedSeconds = wholeSeconds(clock)
+			r.arrivedSeconds = ceilSeconds(clock)
 		}
-		if r.newer = 0; events[r.Event] && q.find(r.Key, r.Event) == 0 {
-			q.link(r)
+		if r.nextSlot = 0; events[r.Event] && q.find(r.Key, r.Event) == 0 {
+			q.insert(r)
 		}
 	}
 }
 
-// wholeSeconds rounds a time up to seconds.
-func wholeSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) / 1_000_000) }
+// ceilSeconds rounds a time up to seconds.
+func ceilSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) / 1_000_000) }
 
 // Expire drops the requests whose retention period has passed.
 func (q *Requests) Expire(clock holdfast.Clock) {
@@ -144,18 +144,18 @@ func (q *Requests) Expire(clock holdfast.Clock) {
 		if now < r.arrivedSeconds+requestLifeSeconds {
 			return
 		}
-		if q.oldest = r.newer; q.oldest == 0 {
+		if q.oldest = r.nextSlot; q.oldest == 0 {
 			q.newest = 0
 		}
 		q.index.Remove(q.hash(r.Key, r.Event), slot)
 		q.records.Remove(slot)
-		if buyer := r.Key.Buyer(); q.byBuyer[buyer] > 1 {
-			q.byBuyer[buyer]--
+		if buyer := r.Key.Buyer(); q.countByBuyer[buyer] > 1 {
+			q.countByBuyer[buyer]--
 		} else {
-			delete(q.byBuyer, buyer)
+			delete(q.countByBuyer, buyer)
 		}
 		if r.Outcome != holdfast.OK {
-			q.refused--
+			q.refusedCount--
 		}
 	}
 }
@@ -168,12 +168,12 @@ func (q *Requests) Freeze(l *container.Pin) Requests {
 // Write writes the requests to a snapshot, oldest first, so that the bytes do not depend on their slots.
 func (q *Requests) Write(f *frame.Writer) {
 	f.U32(uint32(q.Len()))
-	for slot := q.oldest; slot != 0; slot = q.records.At(slot).newer {
+	for slot := q.oldest; slot != 0; slot = q.records.At(slot).nextSlot {
 		r := q.records.At(slot)
 		f.Record()
 		f.Bytes(r.Key[:])
 		f.U32(uint32(r.Event))
-		f.Bytes(r.Command[:])
+		f.Bytes(r.CommandID[:])
 		f.U32(r.Fingerprint)
 		f.U8(uint8(r.Outcome))
 		f.U32(r.arrivedSeconds)
@@ -183,8 +183,8 @@ func (q *Requests) Write(f *frame.Writer) {
 // Read decodes the snapshot data produced by Write.
 func (q *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
-	for range f.Count("requests", q.Max) {
-		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), Command: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
+	for range f.Count("requests", q.Capacity) {
+		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), CommandID: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
 		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || q.find(r.Key, r.Event) != 0 {
 			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.arrivedSeconds, last)
 		}
@@ -192,7 +192,7 @@ func (q *Requests) Read(f *frame.Reader) {
 			return
 		}
 		last = r.arrivedSeconds
-		q.link(r)
+		q.insert(r)
 	}
 }
 
@@ -200,7 +200,7 @@ func (q *Requests) Read(f *frame.Reader) {
 // index and counters derived from them.
 func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, refused, buyers := 0, 0, map[uint64]int{}
-	for slot := q.oldest; slot != 0; slot = q.records.At(slot).newer {
+	for slot := q.oldest; slot != 0; slot = q.records.At(slot).nextSlot {
 		r := q.records.At(slot)
 		if count++; r.Outcome != holdfast.OK {
 			refused++
@@ -213,13 +213,13 @@ func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 			lost = append(lost, fmt.Sprintf("the request in slot %d is not found", slot))
 		}
 	}
-	if count != q.Len() || count != q.index.Len() || refused != q.refused || len(buyers) != len(q.byBuyer) {
+	if count != q.Len() || count != q.index.Len() || refused != q.refusedCount || len(buyers) != len(q.countByBuyer) {
 		lost = append(lost, fmt.Sprintf("%d requests of %d buyers, %d refused, but there are %d records, %d in the index, %d buyers and %d refused",
-			count, len(buyers), refused, q.Len(), q.index.Len(), len(q.byBuyer), q.refused))
+			count, len(buyers), refused, q.Len(), q.index.Len(), len(q.countByBuyer), q.refusedCount))
 	}
 	for buyer, n := range buyers {
-		if q.byBuyer[buyer] != n {
-			lost = append(lost, fmt.Sprintf("%d requests of a buyer are counted as %d", n, q.byBuyer[buyer]))
+		if q.countByBuyer[buyer] != n {
+			lost = append(lost, fmt.Sprintf("%d requests of a buyer are counted as %d", n, q.countByBuyer[buyer]))
 		}
 	}
 	return stale, lost

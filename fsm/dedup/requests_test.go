@@ -22,10 +22,10 @@ func TestRequestsAgainstAMap(t *testing.T) {
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		q, clock, want := NewRequests(), holdfast.Clock(0), map[holdfast.IdempotencyKey]known{}
-		q.Max, q.PerBuyerMax = 20, 8
+		q.Capacity, q.PerBuyerMax = 20, 8
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				r := Request{Event: 7, Command: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: rapid.Uint32().Draw(t, "contents"),
+				r := Request{Event: 7, CommandID: holdfast.CommandID{rapid.Byte().Draw(t, "command")}, Fingerprint: rapid.Uint32().Draw(t, "contents"),
 					Outcome: rapid.SampledFrom([]holdfast.Outcome{holdfast.OK, holdfast.SeatHeld}).Draw(t, "outcome")}
 				r.Key = holdfast.IdempotencyKey{rapid.Byte().Draw(t, "buyer") % 4, 15: rapid.Byte().Draw(t, "key")}
 				ofBuyer, refused := 0, 0
@@ -62,7 +62,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 			"restore": func(t *rapid.T) {
 				before := written(&q)
 				restored := NewRequests()
-				restored.Max, restored.PerBuyerMax = 20, 8
+				restored.Capacity, restored.PerBuyerMax = 20, 8
 				f := frame.NewReader(bytes.NewReader(before), func(uint8) string { return "requests" })
 				f.Begin(1)
 				restored.Read(f)
@@ -76,7 +76,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 					t.Fatalf("%d requests, want %d: %v %v", q.Len(), len(want), stale, lost)
 				}
 				for key, one := range want {
-					if r := q.Find(key, 7); r.Command != one.Command || r.Fingerprint != one.Fingerprint || r.Outcome != one.Outcome {
+					if r := q.Find(key, 7); r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint || r.Outcome != one.Outcome {
 						t.Fatalf("%+v, want %+v", r, one)
 					}
 					if q.Find(key, 8) != nil {

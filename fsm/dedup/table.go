@@ -27,12 +27,12 @@ import (
 // Clients choose the ids, so an attacker could try to choose ids with equal hashes; the secret seed prevents this (see
 // container.SeedFrom). Many ids with the same expiry time only make one window larger, up to the limit of the table.
 type Table struct {
-	Max   int    // capacity; must be the same on all replicas
-	count int    // outcomes in all windows
-	seed  uint64 // hash seed; set before the first Add
+	Capacity int    // capacity; must be the same on all replicas
+	count    int    // outcomes in all windows
+	seed     uint64 // hash seed; set before the first Add
 
-	windows []window // a ring buffer, indexed by span % windowsMax
-	oldest  uint64   // the first span that has not expired
+	windows    []window // a ring buffer, indexed by span % windowsMax
+	oldestSpan uint64   // the first span that has not expired
 
 	lastWindowLen int    // size of the last dropped window; a size hint for new indexes
 	newestSpan    uint64 // span of the newest window
@@ -66,12 +66,12 @@ const (
 )
 
 // Compile-time check: the ring has room for every span in which a valid id can expire, including the current one.
-const _ = uint(windowsMax - (holdfast.ValidityMax/1_000_000/spanMs + 2))
+const _ = uint(windowsMax - (holdfast.CommandValidityMax/1_000_000/spanMs + 2))
 
 // NewTable returns an empty table that can store up to max outcomes.
 func NewTable(max int) Table {
 	return Table{
-		Max:       max,
+		Capacity:  max,
 		windows:   make([]window, windowsMax),
 		entryPool: &container.Pool[entry]{},
 		indexPool: &container.Pool[uint64]{},
@@ -85,13 +85,13 @@ func (m *Table) SetSeed(seed uint64) { m.seed = seed }
 func (m *Table) Len() int { return m.count }
 
 // Full reports whether the table refuses new outcomes until a window is dropped.
-func (m *Table) Full() bool { return m.count >= m.Max }
+func (m *Table) Full() bool { return m.count >= m.Capacity }
 
 // Find returns the stored outcome of the command with this id. same is true if the stored fingerprint matches, which
 // means that the command is a retry and not a different command with the same id.
 func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfast.Outcome, found, same bool) {
 	span := spanOf(id)
-	if span-m.oldest >= windowsMax { // unsigned underflow makes this true for expired spans too
+	if span-m.oldestSpan >= windowsMax { // unsigned underflow makes this true for expired spans too
 		return 0, false, false
 	}
 	w := &m.windows[span%windowsMax]
@@ -107,7 +107,7 @@ func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 // IndexFor returns the index that Find searches for an id, or nil if there is none.
 func (m *Table) IndexFor(id holdfast.CommandID) *container.Index {
 	span := spanOf(id)
-	if span-m.oldest >= windowsMax {
+	if span-m.oldestSpan >= windowsMax {
 		return nil
 	}
 	return &m.windows[span%windowsMax].index
@@ -116,7 +116,7 @@ func (m *Table) IndexFor(id holdfast.CommandID) *container.Index {
 // Add stores the outcome of a command. The id must be valid and new, and the table must not be full.
 func (m *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.Outcome) {
 	span := spanOf(id)
-	if span-m.oldest >= windowsMax || m.Full() {
+	if span-m.oldestSpan >= windowsMax || m.Full() {
 		invariant.Fail("the outcome of command %s cannot be stored", id)
 	}
 	w := &m.windows[span%windowsMax]
@@ -136,12 +136,12 @@ func (m *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 
 // Expire drops the windows whose span is over at clock.
 func (m *Table) Expire(clock holdfast.Clock) {
-	for now := spanAt(clock); m.oldest < now; m.oldest++ {
+	for now := spanAt(clock); m.oldestSpan < now; m.oldestSpan++ {
 		if m.count == 0 {
-			m.oldest = now
+			m.oldestSpan = now
 			return
 		}
-		w := &m.windows[m.oldest%windowsMax]
+		w := &m.windows[m.oldestSpan%windowsMax]
 		if n := w.entries.Len(); n > 0 {
 			m.count -= n
 			m.lastWindowLen = n
@@ -156,7 +156,7 @@ func (m *Table) Expire(clock holdfast.Clock) {
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it. Its memory stays unchanged until l is
 // released.
 func (m *Table) Freeze(l *container.Pin) Table {
-	frozen := Table{Max: m.Max, count: m.count, oldest: m.oldest, windows: make([]window, windowsMax)}
+	frozen := Table{Capacity: m.Capacity, count: m.count, oldestSpan: m.oldestSpan, windows: make([]window, windowsMax)}
 	for i := range m.windows {
 		if w := &m.windows[i]; w.entries.Len() > 0 {
 			frozen.windows[i] = window{span: w.span, entries: w.entries.Freeze(l)}
@@ -176,7 +176,7 @@ func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs 
 // Write writes the table to a snapshot: the windows in order of expiry, each with its outcomes in order of arrival.
 func (m *Table) Write(f *frame.Writer) {
 	f.U32(uint32(m.count))
-	for span := m.oldest; span < m.oldest+windowsMax; span++ {
+	for span := m.oldestSpan; span < m.oldestSpan+windowsMax; span++ {
 		entries := &m.windows[span%windowsMax].entries
 		if entries.Len() == 0 {
 			continue
@@ -195,11 +195,11 @@ func (m *Table) Write(f *frame.Writer) {
 }
 
 func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
-	m.oldest = spanAt(clock)
-	total := f.Count("outcomes", m.Max)
-	for from := m.oldest; m.count < total && !f.Failed(); {
+	m.oldestSpan = spanAt(clock)
+	total := f.Count("outcomes", m.Capacity)
+	for from := m.oldestSpan; m.count < total && !f.Failed(); {
 		span, n := f.U64(), f.Count("outcomes of one span", total-m.count)
-		if span < from || span-m.oldest >= windowsMax || n == 0 {
+		if span < from || span-m.oldestSpan >= windowsMax || n == 0 {
 			f.Fail("%d outcomes of span %d after span %d", n, span, from)
 			return
 		}
@@ -221,7 +221,7 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 // Check verifies the table and returns two lists of problems. The first has wrong counters, and windows whose ids are
 // not valid at clock. The second has stored outcomes that Find fails to return.
 func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
-	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.ValidityMax))
+	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.CommandValidityMax))
 	for i := range m.windows {
 		w := &m.windows[i]
 		n := w.entries.Len()
@@ -241,8 +241,8 @@ func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 			}
 		}
 	}
-	if m.count != count || count > m.Max {
-		stale = append(stale, fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, m.count, m.Max))
+	if m.count != count || count > m.Capacity {
+		stale = append(stale, fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, m.count, m.Capacity))
 	}
 	return stale, lost
 }

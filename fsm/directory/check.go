@@ -36,8 +36,8 @@ func (m *Machine) Check() []Violation {
 	broken := func(rule, format string, args ...any) {
 		found = append(found, Violation{Rule: rule, Detail: fmt.Sprintf(format, args...)})
 	}
-	names, events, specBytes := map[string]bool{}, make([]int, m.shards), 0
-	for i, a := range m.assigned {
+	names, events, specBytes := map[string]bool{}, make([]int, m.shardCount), 0
+	for i, a := range m.assignments {
 		if int(a.Event) != i+1 {
 			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)
 		}
@@ -53,14 +53,14 @@ func (m *Machine) Check() []Violation {
 			broken(ruleDescriptions, "event %d: %v", a.Event, err)
 		}
 		specBytes += len(a.Spec.Append(nil))
-		if a.Shard < 1 || int(a.Shard) > m.shards {
-			broken(ruleOwners, "event %d is assigned to shard %d of %d", a.Event, a.Shard, m.shards)
+		if a.Shard < 1 || int(a.Shard) > m.shardCount {
+			broken(ruleOwners, "event %d is assigned to shard %d of %d", a.Event, a.Shard, m.shardCount)
 			continue
 		}
 		events[a.Shard-1]++
 	}
-	if !slices.Equal(events, m.events) {
-		broken(ruleCounters, "the shards own %d events, but the counters say %d", events, m.events)
+	if !slices.Equal(events, m.eventsPerShard) {
+		broken(ruleCounters, "the shards own %d events, but the counters say %d", events, m.eventsPerShard)
 	}
 	maps.DeleteFunc(names, func(_ string, used bool) bool { return !used })
 	if len(m.byName) != len(names) {
@@ -69,8 +69,8 @@ func (m *Machine) Check() []Violation {
 	if specBytes != m.specBytes {
 		broken(ruleCounters, "the descriptions have %d bytes, but the counter says %d", specBytes, m.specBytes)
 	}
-	if len(m.assigned) > m.shards*holdfast.EventsPerShardMax || specBytes > SpecsBytesMax {
-		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assigned), specBytes)
+	if len(m.assignments) > m.shardCount*holdfast.EventsPerShardMax || specBytes > AllSpecsBytesMax {
+		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assignments), specBytes)
 	}
 	m.checkShards(broken)
 	m.checkKeys(broken)

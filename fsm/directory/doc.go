@@ -9,7 +9,7 @@
 //     deduplication table, and nothing in it depends on the clock.
 //   - The same name with a different spec is refused with EventConflict and the existing event's id and shard.
 //   - A cluster is created with a number of shards; AddShard adds the next one.
-//   - A frontend's public key is known from its PutKey until it expires. There are at most holdfast.KeysMax keys.
+//   - A frontend's public key is known from its PutKey until it expires. There are at most holdfast.FrontendKeysMax keys.
 //
 // The directory keeps only the spec with which each event was created. If the event does not exist on its shard yet,
 // the shard's leader creates it from that spec (docs/decisions/0005-shard-leaders-create-events.md). Later changes to

@@ -19,32 +19,32 @@ func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
 		}
 	}
 	if key.NotAfterMs > m.wallMs {
-		if len(keys) == holdfast.KeysMax {
+		if len(keys) == holdfast.FrontendKeysMax {
 			return command.Result{Outcome: holdfast.KeysFull}
 		}
 		keys = append(keys, key)
 	}
-	slices.SortFunc(keys, byPublic)
+	slices.SortFunc(keys, compareKeys)
 	m.keys = keys
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// byPublic orders frontend keys by the bytes of their public key.
-func byPublic(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:], b.Public[:]) }
+// compareKeys orders frontend keys by the bytes of their public key.
+func compareKeys(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:], b.Public[:]) }
 
 // Keys returns the keys that were valid at the last PutKey. The slice is never modified.
 func (m *Machine) Keys() []holdfast.FrontendKey { return m.keys[:len(m.keys):len(m.keys)] }
 
 // checkKeys verifies the stored frontend keys, and calls broken for each violated invariant.
 func (m *Machine) checkKeys(broken func(rule, format string, args ...any)) {
-	if len(m.keys) > holdfast.KeysMax {
-		broken(ruleLimits, "%d keys, at most %d", len(m.keys), holdfast.KeysMax)
+	if len(m.keys) > holdfast.FrontendKeysMax {
+		broken(ruleLimits, "%d keys, at most %d", len(m.keys), holdfast.FrontendKeysMax)
 	}
 	for i, k := range m.keys {
 		if _, err := command.DecodeKey(command.AppendKey(nil, &k)); err != nil {
 			broken(ruleKeys, "key %s: %v", k.ID(), err)
 		}
-		if i > 0 && byPublic(m.keys[i-1], k) >= 0 {
+		if i > 0 && compareKeys(m.keys[i-1], k) >= 0 {
 			broken(ruleKeys, "key %s is out of order or appears twice", k.ID())
 		}
 	}

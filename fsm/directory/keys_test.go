@@ -49,12 +49,12 @@ func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 
 func TestKeysAreLimited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
-	for i := range holdfast.KeysMax {
+	for i := range holdfast.FrontendKeysMax {
 		if o := d.putKey(frontendKey(byte(i), 0, 1_000_000+int64(i))); o != holdfast.OK {
 			t.Fatalf("key %d: %s", i, o)
 		}
 	}
-	if o := d.putKey(frontendKey(200, 0, 1_000_000)); o != holdfast.KeysFull || len(d.m.Keys()) != holdfast.KeysMax {
+	if o := d.putKey(frontendKey(200, 0, 1_000_000)); o != holdfast.KeysFull || len(d.m.Keys()) != holdfast.FrontendKeysMax {
 		t.Errorf("one key too many: %s", o)
 	}
 	longer := frontendKey(7, 0, 2_000_000)
@@ -104,7 +104,7 @@ func TestCheckSeesBrokenKeys(t *testing.T) {
 		"order":    func(m *Machine) { m.keys[0], m.keys[1] = m.keys[1], m.keys[0] },
 		"life":     func(m *Machine) { m.keys[0].NotAfterMs = 0 },
 		"nobody's": func(m *Machine) { m.keys[1].Frontend = "" },
-		"too many": func(m *Machine) { m.keys = append(m.keys, make([]holdfast.FrontendKey, holdfast.KeysMax)...) },
+		"too many": func(m *Machine) { m.keys = append(m.keys, make([]holdfast.FrontendKey, holdfast.FrontendKeysMax)...) },
 	} {
 		d := driver{t: t, m: New(Config{Shards: 1})}
 		d.putKey(frontendKey(1, 0, 1_000_000))

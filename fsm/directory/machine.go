@@ -10,12 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// SpecsBytesMax limits the total encoded size of all event specs, because every node keeps them in memory and in
+// AllSpecsBytesMax limits the total encoded size of all event specs, because every node keeps them in memory and in
 // snapshots.
-const SpecsBytesMax = 256 << 20
+const AllSpecsBytesMax = 256 << 20
 
-// Compile-time check that a single spec of maximum size fits within SpecsBytesMax.
-const _ = uint(SpecsBytesMax - holdfast.SpecBytesMax)
+// Compile-time check that a single spec of maximum size fits within AllSpecsBytesMax.
+const _ = uint(AllSpecsBytesMax - holdfast.SpecBytesMax)
 
 // Config configures a directory Machine.
 type Config struct {
@@ -24,43 +24,43 @@ type Config struct {
 
 // Assignment says which shard owns an event. It changes only when the event is moved or deleted.
 type Assignment struct {
-	Event holdfast.EventID
-	Shard holdfast.ShardID
-	Spec  *command.EventSpec // the spec that the event was created with; must not be modified
-	Moves uint16             // how often the event has moved to another shard
+	Event     holdfast.EventID
+	Shard     holdfast.ShardID
+	Spec      *command.EventSpec // the spec that the event was created with; must not be modified
+	MoveCount uint16             // how often the event has moved to another shard
 }
 
 // Machine is the directory's state.
 type Machine struct {
-	shards int
+	shardCount int
 
 	index  uint64         // index of the last applied entry; 0 means none
 	clock  holdfast.Clock // the hold clock: elapsed time, summed over all applied entries
 	wallMs int64          // latest wall-clock time of any applied entry, in Unix milliseconds
 
-	assigned []Assignment            // indexed by event id minus 1; shared with views
-	keys     []holdfast.FrontendKey  // sorted by public key; copied on every change
-	users    []holdfast.User         // sorted by organization and mail address; copied on every change
-	added    [][]command.ShardMember // initial members of each shard created by AddShard; append-only
-	audit    auditlog.Log            // audit log of changes to users
+	assignments []Assignment            // indexed by event id minus 1; shared with views
+	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
+	users       []holdfast.User         // sorted by organization and mail address; copied on every change
+	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
+	audit       auditlog.Log            // audit log of changes to users
 
 	// The next three fields are derived from the assignments.
-	byName    map[string]holdfast.EventID
-	events    []int // number of events of each shard; shard 1 is at index 0
-	specBytes int   // total encoded size of all event specs
+	byName         map[string]holdfast.EventID
+	eventsPerShard []int // number of events of each shard; shard 1 is at index 0
+	specBytes      int   // total encoded size of all event specs
 
 	hashRequested bool // the last entry had a HashState command
 	decoder       command.Decoder
-	packed        [2][]byte // reused buffers for comparing two encoded specs
+	specBuffers   [2][]byte // reused buffers for comparing two encoded specs
 }
 
 // New returns an empty directory.
 func New(cfg Config) *Machine {
 	invariant.Require(cfg.Shards >= 1, "a directory needs at least one shard, not %d", cfg.Shards)
-	return &Machine{shards: cfg.Shards, byName: map[string]holdfast.EventID{}, events: make([]int, cfg.Shards)}
+	return &Machine{shardCount: cfg.Shards, byName: map[string]holdfast.EventID{}, eventsPerShard: make([]int, cfg.Shards)}
 }
 
-// Apply executes the commands of a log entry. If out.Answer is set, it adds their results to out. It panics with an
+// Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with an
 // *invariant.Error if the entry is damaged or has a command that is not meant for the directory.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
@@ -88,7 +88,7 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		if audited {
 			m.audit.Add(&auditlog.Record{Index: index, WallMs: m.wallMs, Author: author, Outcome: result.Outcome, Command: bytes.Clone(cmd), Before: before})
 		}
-		if out.Answer {
+		if out.WantResults {
 			out.Add(&result)
 		}
 	}
@@ -134,20 +134,20 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	if spec.Stage == command.StageDeleted {
 		return m.freeName(&spec)
 	}
-	packed := spec.Append(m.packed[0][:0])
-	m.packed[0] = packed
+	packed := spec.Append(m.specBuffers[0][:0])
+	m.specBuffers[0] = packed
 	if a, ok := m.Assignment(spec.Name); ok {
 		r := command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
-		m.packed[1] = a.Spec.Append(m.packed[1][:0])
-		if !bytes.Equal(packed, m.packed[1]) {
+		m.specBuffers[1] = a.Spec.Append(m.specBuffers[1][:0])
+		if !bytes.Equal(packed, m.specBuffers[1]) {
 			r.Outcome = holdfast.EventConflict
 		}
 		return r
 	}
-	if len(m.assigned) == m.shards*holdfast.EventsPerShardMax || m.specBytes+len(packed) > SpecsBytesMax {
+	if len(m.assignments) == m.shardCount*holdfast.EventsPerShardMax || m.specBytes+len(packed) > AllSpecsBytesMax {
 		return command.Result{Outcome: holdfast.EventsFull}
 	}
-	a := Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
+	a := Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
 	m.add(a, len(packed))
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
@@ -160,8 +160,8 @@ func (m *Machine) freeName(deleted *command.EventSpec) command.Result {
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
 	a.Spec = deleted
-	m.assigned = slices.Clone(m.assigned) // copy, because a StateView may still read the old slice
-	m.assigned[a.Event-1] = a
+	m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
+	m.assignments[a.Event-1] = a
 	delete(m.byName, deleted.Name)
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
@@ -172,30 +172,30 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	switch {
 	case !ok:
 		return holdfast.EventUnknown
-	case int(c.To) > m.shards:
+	case int(c.To) > m.shardCount:
 		return holdfast.EventConflict
-	case c.Number > a.Moves:
-		m.events[a.Shard-1]--
-		m.events[c.To-1]++
-		a.Shard, a.Moves = c.To, c.Number
-		m.assigned = slices.Clone(m.assigned) // copy, because a StateView may still read the old slice
-		m.assigned[a.Event-1] = a
+	case c.MoveNumber > a.MoveCount:
+		m.eventsPerShard[a.Shard-1]--
+		m.eventsPerShard[c.To-1]++
+		a.Shard, a.MoveCount = c.To, c.MoveNumber
+		m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
+		m.assignments[a.Event-1] = a
 	}
 	return holdfast.OK
 }
 
 // leastLoadedShard returns the shard with the fewest events. Ties go to the lowest shard number.
 func (m *Machine) leastLoadedShard() holdfast.ShardID {
-	return holdfast.ShardID(slices.Index(m.events, slices.Min(m.events)) + 1)
+	return holdfast.ShardID(slices.Index(m.eventsPerShard, slices.Min(m.eventsPerShard)) + 1)
 }
 
 // add adds an assignment to the state.
 func (m *Machine) add(a Assignment, specBytes int) {
-	m.assigned = append(m.assigned, a)
+	m.assignments = append(m.assignments, a)
 	if a.Spec.Stage != command.StageDeleted {
 		m.byName[a.Spec.Name] = a.Event
 	}
-	m.events[a.Shard-1]++
+	m.eventsPerShard[a.Shard-1]++
 	m.specBytes += specBytes
 }
 
@@ -215,15 +215,17 @@ func (m *Machine) HasTimers() bool { return false }
 func (m *Machine) HashRequested() bool { return m.hashRequested }
 
 // Assignments returns all assignments ordered by event id. The slice is never modified.
-func (m *Machine) Assignments() []Assignment { return m.assigned[:len(m.assigned):len(m.assigned)] }
+func (m *Machine) Assignments() []Assignment {
+	return m.assignments[:len(m.assignments):len(m.assignments)]
+}
 
 // Assignment finds an event by name.
 func (m *Machine) Assignment(name string) (Assignment, bool) { return m.ByID(m.byName[name]) }
 
 // ByID returns the assignment of the event with this id, or false if there is none.
 func (m *Machine) ByID(id holdfast.EventID) (Assignment, bool) {
-	if id == 0 || int(id) > len(m.assigned) {
+	if id == 0 || int(id) > len(m.assignments) {
 		return Assignment{}, false
 	}
-	return m.assigned[id-1], true
+	return m.assignments[id-1], true
 }

@@ -38,7 +38,7 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	}
 	entry := command.FinishEntry(append(command.BeginEntry(nil), packed...), 1000, 1_700_000_000_000+int64(len(d.entries)), len(cmds))
 	d.entries = append(d.entries, entry)
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	d.m.Apply(d.m.Index()+1, entry, &out)
 	if len(out.Ends) != len(cmds) {
 		d.t.Fatalf("%d results for %d commands", len(out.Ends), len(cmds))
@@ -129,8 +129,8 @@ func TestNewEventsGoToAnAddedShard(t *testing.T) {
 			t.Errorf("%s is on shard %s", name, got.Shard)
 		}
 	}
-	if d.m.FirstMembers(1) != nil || len(d.m.FirstMembers(2)) != 1 || d.m.FirstMembers(3) != nil {
-		t.Errorf("first members: %v, %v, %v", d.m.FirstMembers(1), d.m.FirstMembers(2), d.m.FirstMembers(3))
+	if d.m.InitialMembers(1) != nil || len(d.m.InitialMembers(2)) != 1 || d.m.InitialMembers(3) != nil {
+		t.Errorf("first members: %v, %v, %v", d.m.InitialMembers(1), d.m.InitialMembers(2), d.m.InitialMembers(3))
 	}
 }
 
@@ -161,7 +161,7 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 	}
 
 	heavy := New(Config{Shards: 1})
-	heavy.specBytes = SpecsBytesMax
+	heavy.specBytes = AllSpecsBytesMax
 	if got := heavy.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull {
 		t.Errorf("above the maximum size of all descriptions: %s", got.Outcome)
 	}
@@ -285,16 +285,16 @@ func TestRestoreRefusesDamagedSnapshots(t *testing.T) {
 
 func TestCheckFindsViolations(t *testing.T) {
 	for name, damage := range map[string]func(*Machine){
-		"number":             func(m *Machine) { m.assigned[1].Event = 7 },
-		"owner":              func(m *Machine) { m.assigned[1].Shard = 9 },
-		"name twice":         func(m *Machine) { m.assigned[1].Spec = m.assigned[0].Spec },
+		"number":             func(m *Machine) { m.assignments[1].Event = 7 },
+		"owner":              func(m *Machine) { m.assignments[1].Shard = 9 },
+		"name twice":         func(m *Machine) { m.assignments[1].Spec = m.assignments[0].Spec },
 		"index":              func(m *Machine) { m.byName["a"] = 2 },
 		"name without event": func(m *Machine) { m.byName["z"] = 1 },
-		"counter":            func(m *Machine) { m.events[0]++ },
+		"counter":            func(m *Machine) { m.eventsPerShard[0]++ },
 		"bytes":              func(m *Machine) { m.specBytes++ },
-		"number of shards":   func(m *Machine) { m.shards++ },
-		"first members":      func(m *Machine) { m.added[0][0].Address = "" },
-		"description":        func(m *Machine) { m.assigned[0].Spec.Currency = "Euro" },
+		"number of shards":   func(m *Machine) { m.shardCount++ },
+		"first members":      func(m *Machine) { m.addedShards[0][0].Address = "" },
+		"description":        func(m *Machine) { m.assignments[0].Spec.Currency = "Euro" },
 	} {
 		d := driver{t: t, m: New(Config{Shards: 2})}
 		d.assign(spec("a", 1))

@@ -12,35 +12,35 @@ import (
 
 // addShard adds the shard if it has the next free number, and otherwise does nothing. The result has the shard count.
 func (m *Machine) addShard(c *command.AddShard) command.Result {
-	if int(c.Shard) == m.shards+1 {
-		m.added = append(m.added, c.Members)
-		m.setShards(m.shards + 1)
+	if int(c.Shard) == m.shardCount+1 {
+		m.addedShards = append(m.addedShards, c.Members)
+		m.setShards(m.shardCount + 1)
 	}
-	return command.Result{Outcome: holdfast.OK, Shard: holdfast.ShardID(m.shards)}
+	return command.Result{Outcome: holdfast.OK, Shard: holdfast.ShardID(m.shardCount)}
 }
 
 func (m *Machine) setShards(n int) {
-	m.shards = n
-	m.events = append(m.events, make([]int, n-len(m.events))...)
+	m.shardCount = n
+	m.eventsPerShard = append(m.eventsPerShard, make([]int, n-len(m.eventsPerShard))...)
 }
 
 // Shards returns the number of shards, without the directory.
-func (m *Machine) Shards() int { return m.shards }
+func (m *Machine) Shards() int { return m.shardCount }
 
-// FirstMembers returns the initial Raft members of a shard created by AddShard. For any other shard it returns nil.
-func (m *Machine) FirstMembers(shard holdfast.ShardID) []command.ShardMember {
-	if first := m.shards - len(m.added) + 1; int(shard) >= first && int(shard) <= m.shards {
-		return m.added[int(shard)-first]
+// InitialMembers returns the initial Raft members of a shard created by AddShard. For any other shard it returns nil.
+func (m *Machine) InitialMembers(shard holdfast.ShardID) []command.ShardMember {
+	if first := m.shardCount - len(m.addedShards) + 1; int(shard) >= first && int(shard) <= m.shardCount {
+		return m.addedShards[int(shard)-first]
 	}
 	return nil
 }
 
 // checkShards verifies the shards created by AddShard, and calls broken for each violated invariant.
 func (m *Machine) checkShards(broken func(rule, format string, args ...any)) {
-	if m.shards > holdfast.ShardsMax || len(m.added) >= m.shards || len(m.events) != m.shards {
-		broken(ruleLimits, "%d shards, of which %d were added", m.shards, len(m.added))
+	if m.shardCount > holdfast.ShardsMax || len(m.addedShards) >= m.shardCount || len(m.eventsPerShard) != m.shardCount {
+		broken(ruleLimits, "%d shards, of which %d were added", m.shardCount, len(m.addedShards))
 	}
-	for _, members := range m.added {
+	for _, members := range m.addedShards {
 		if _, err := command.DecodeShardMembers(command.AppendShardMembers(nil, members)); err != nil {
 			broken(ruleShards, "first members: %v", err)
 		}
@@ -64,8 +64,8 @@ func (m *Machine) restoreShards(in *checksumReader) error {
 		return err
 	}
 	count := binary.LittleEndian.Uint32(b)
-	if count == 0 || int64(count) >= int64(m.shards) {
-		return damaged("%d of %d shards were added", count, m.shards)
+	if count == 0 || int64(count) >= int64(m.shardCount) {
+		return damaged("%d of %d shards were added", count, m.shardCount)
 	}
 	for range count {
 		if b, err = in.take(4); err != nil {
@@ -82,7 +82,7 @@ func (m *Machine) restoreShards(in *checksumReader) error {
 		if err != nil {
 			return err
 		}
-		m.added = append(m.added, members)
+		m.addedShards = append(m.addedShards, members)
 	}
 	return nil
 }

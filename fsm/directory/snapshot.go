@@ -39,20 +39,20 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // StateView is the state at one log index. Any goroutine may read it while the machine continues.
 type StateView struct {
-	shards   int
-	index    uint64
-	clock    holdfast.Clock
-	wallMs   int64
-	assigned []Assignment
-	keys     []holdfast.FrontendKey
-	users    []holdfast.User
-	audit    []*auditlog.Record
-	added    [][]command.ShardMember
+	shardCount  int
+	index       uint64
+	clock       holdfast.Clock
+	wallMs      int64
+	assignments []Assignment
+	keys        []holdfast.FrontendKey
+	users       []holdfast.User
+	audit       []*auditlog.Record
+	addedShards [][]command.ShardMember
 }
 
 // StateView returns the current state. It copies nothing, because assignments are never modified.
 func (m *Machine) StateView() *StateView {
-	return &StateView{shards: m.shards, index: m.index, clock: m.clock, wallMs: m.wallMs, assigned: m.Assignments(), keys: m.Keys(), users: m.users, audit: m.Audit(), added: m.added[:len(m.added):len(m.added)]}
+	return &StateView{shardCount: m.shardCount, index: m.index, clock: m.clock, wallMs: m.wallMs, assignments: m.Assignments(), keys: m.Keys(), users: m.users, audit: m.Audit(), addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)]}
 }
 
 // Index returns the log index of the view.
@@ -76,15 +76,15 @@ func (c *StateView) Digest() [32]byte {
 func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 	b := append([]byte(nil), snapshotMagic...)
 	format := uint32(snapshotFormat)
-	if len(c.added) == 0 {
+	if len(c.addedShards) == 0 {
 		format = 3
 	}
 	b = binary.LittleEndian.AppendUint32(b, format)
-	b = binary.LittleEndian.AppendUint32(b, uint32(c.shards))
+	b = binary.LittleEndian.AppendUint32(b, uint32(c.shardCount))
 	b = binary.LittleEndian.AppendUint64(b, c.index)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.clock))
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.wallMs))
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.assigned)))
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.assignments)))
 	total, sum := int64(0), uint32(0)
 	flush := func() error {
 		sum = crc32.Update(sum, castagnoli, b)
@@ -92,8 +92,8 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		total, b = total+int64(n), b[:0]
 		return err
 	}
-	for _, a := range c.assigned {
-		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.Moves)
+	for _, a := range c.assignments {
+		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MoveCount)
 		at := len(b)
 		b = append(b, 0, 0, 0, 0)
 		b = a.Spec.Append(b)
@@ -111,8 +111,8 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
 	}
 	b = appendAudit(appendUsers(b, c.users), c.audit)
-	if len(c.added) > 0 {
-		b = appendShards(b, c.added)
+	if len(c.addedShards) > 0 {
+		b = appendShards(b, c.addedShards)
 	}
 	if err := flush(); err != nil {
 		return total, err
@@ -144,7 +144,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	m.setShards(int(shards))
 	m.index, m.clock, m.wallMs = u64(b[12:]), holdfast.Clock(u64(b[20:])), int64(u64(b[28:]))
 	for i := range u32(b[36:]) {
-		if err := m.restoreOne(in); err != nil {
+		if err := m.restoreAssignment(in); err != nil {
 			return nil, fmt.Errorf("event %d: %w", i+1, err)
 		}
 	}
@@ -163,7 +163,7 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 			return nil, err
 		}
 	}
-	if created := m.shards - len(m.added); created != cfg.Shards {
+	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
 		return nil, damaged("it is of a cluster that was created with %d shards, and this node is told of %d", created, cfg.Shards)
 	}
 	sum := in.sum
@@ -179,13 +179,13 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	return m, nil
 }
 
-func (m *Machine) restoreOne(in *checksumReader) error {
+func (m *Machine) restoreAssignment(in *checksumReader) error {
 	b, err := in.take(8)
 	if err != nil {
 		return err
 	}
 	shard, moves, size := binary.LittleEndian.Uint16(b), binary.LittleEndian.Uint16(b[2:]), binary.LittleEndian.Uint32(b[4:])
-	if shard < 1 || int(shard) > m.shards || size > holdfast.SpecBytesMax {
+	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
 		return damaged("shard %d, %d bytes", shard, size)
 	}
 	if b, err = in.take(int(size)); err != nil {
@@ -198,7 +198,7 @@ func (m *Machine) restoreOne(in *checksumReader) error {
 	if _, twice := m.byName[spec.Name]; twice && spec.Stage != command.StageDeleted {
 		return damaged("%q stands twice", spec.Name)
 	}
-	m.add(Assignment{Event: holdfast.EventID(len(m.assigned) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, Moves: moves}, int(size))
+	m.add(Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: holdfast.ShardID(shard), Spec: &spec, MoveCount: moves}, int(size))
 	return nil
 }
 
@@ -208,8 +208,8 @@ func (m *Machine) restoreKeys(in *checksumReader) error {
 		return err
 	}
 	count := binary.LittleEndian.Uint32(b)
-	if count > holdfast.KeysMax {
-		return damaged("%d keys, at most %d", count, holdfast.KeysMax)
+	if count > holdfast.FrontendKeysMax {
+		return damaged("%d keys, at most %d", count, holdfast.FrontendKeysMax)
 	}
 	for range count {
 		if b, err = in.take(4); err != nil {
@@ -226,7 +226,7 @@ func (m *Machine) restoreKeys(in *checksumReader) error {
 		if err != nil {
 			return err
 		}
-		if n := len(m.keys); n > 0 && byPublic(m.keys[n-1], key) >= 0 {
+		if n := len(m.keys); n > 0 && compareKeys(m.keys[n-1], key) >= 0 {
 			return damaged("key %s stands in the wrong place", key.ID())
 		}
 		m.keys = append(m.keys, key)

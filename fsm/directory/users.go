@@ -14,7 +14,7 @@ import (
 // putUser adds, changes or removes a user.
 func (m *Machine) putUser(u holdfast.User) command.Result {
 	users := slices.Clone(m.users) // copy, because views still read the old slice
-	at, found := slices.BinarySearchFunc(users, u, byUser)
+	at, found := slices.BinarySearchFunc(users, u, compareUsers)
 	switch {
 	case found && u.Role == holdfast.NoRole:
 		users = slices.Delete(users, at, at+1)
@@ -36,7 +36,7 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	at, found := slices.BinarySearchFunc(m.users, c.User, byUser)
+	at, found := slices.BinarySearchFunc(m.users, c.User, compareUsers)
 	if !found {
 		return nil
 	}
@@ -51,8 +51,8 @@ func (m *Machine) Audit() []*auditlog.Record {
 	return latest.Records()
 }
 
-// byUser orders users by organization and mail address.
-func byUser(a, b holdfast.User) int {
+// compareUsers orders users by organization and mail address.
+func compareUsers(a, b holdfast.User) int {
 	return cmp.Or(cmp.Compare(a.Organization, b.Organization), cmp.Compare(a.Mail, b.Mail))
 }
 
@@ -68,7 +68,7 @@ func (m *Machine) checkUsers(broken func(rule, format string, args ...any)) {
 		if _, err := command.DecodeUser(command.AppendUser(nil, u)); err != nil || u.Role == holdfast.NoRole {
 			broken(ruleUsers, "user %+v: %v", u, err)
 		}
-		if i > 0 && byUser(m.users[i-1], u) >= 0 {
+		if i > 0 && compareUsers(m.users[i-1], u) >= 0 {
 			broken(ruleUsers, "%s of %s is out of order or appears twice", u.Mail, u.Organization)
 		}
 	}
@@ -104,7 +104,7 @@ func (m *Machine) restoreUsers(in *checksumReader) error {
 		if err != nil {
 			return err
 		}
-		if n := len(m.users); u.Role == holdfast.NoRole || n > 0 && byUser(m.users[n-1], u) >= 0 {
+		if n := len(m.users); u.Role == holdfast.NoRole || n > 0 && compareUsers(m.users[n-1], u) >= 0 {
 			return damaged("user %s of %s stands in the wrong place", u.Mail, u.Organization)
 		}
 		m.users = append(m.users, u)

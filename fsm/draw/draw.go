@@ -54,7 +54,7 @@ func Leaf(event holdfast.EventID, key holdfast.QueueKey) Hash {
 	return sha256.Sum256(append(b, key[:]...))
 }
 
-func node(left, right *Hash) Hash {
+func innerNode(left, right *Hash) Hash {
 	b := append(make([]byte, 0, 65), tagNode)
 	b = append(b, left[:]...)
 	return sha256.Sum256(append(b, right[:]...))
@@ -67,7 +67,7 @@ func Root(leaves []Hash) Hash {
 	}
 	k := leftSubtreeSize(len(leaves))
 	left, right := Root(leaves[:k]), Root(leaves[k:])
-	return node(&left, &right)
+	return innerNode(&left, &right)
 }
 
 // Path returns the Merkle proof for leaves[index]: the sibling hashes from that leaf up to the root.
@@ -85,9 +85,9 @@ func Path(leaves []Hash, index int) []Hash {
 // leftSubtreeSize returns the number of leaves in the left subtree of n leaves: the largest power of two below n.
 func leftSubtreeSize(n int) int { return 1 << (bits.Len(uint(n-1)) - 1) }
 
-// Includes verifies a Merkle proof. It reports whether path proves that leaf is at the given index in the tree with
+// VerifyPath verifies a Merkle proof. It reports whether path proves that leaf is at the given index in the tree with
 // this root. count is the tree's number of leaves.
-func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
+func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	if index >= count {
 		return false
 	}
@@ -98,12 +98,12 @@ func Includes(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 			return false // the root is reached, but the path has hashes left
 		}
 		if at&1 == 1 || at == last {
-			is = node(&path[i], &is)
+			is = innerNode(&path[i], &is)
 			for at&1 == 0 && at != 0 { // skip the levels on which the rightmost node has no sibling
 				at, last = at>>1, last>>1
 			}
 		} else {
-			is = node(&is, &path[i])
+			is = innerNode(&is, &path[i])
 		}
 		at, last = at>>1, last>>1
 	}
@@ -117,13 +117,13 @@ type JoinBatch struct {
 	Root  Hash
 }
 
-// Start returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
-func Start(event holdfast.EventID) Hash {
+// EmptyChain returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
+func EmptyChain(event holdfast.EventID) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoBatches}, uint32(event)))
 }
 
-// Extend adds a batch to the hash chain, and returns the chain's new value.
-func Extend(chain Hash, batch *JoinBatch) Hash {
+// ExtendChain adds a batch to the hash chain, and returns the chain's new value.
+func ExtendChain(chain Hash, batch *JoinBatch) Hash {
 	b := append(make([]byte, 0, 80), tagBatch)
 	b = append(b, chain[:]...)
 	b = binary.BigEndian.AppendUint32(b, uint32(batch.Base))
@@ -172,9 +172,9 @@ func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfas
 	return holdfast.QueuePosition(position)
 }
 
-// Signed returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the round
+// SignedMessage returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the round
 // number.
-func Signed(round uint64, previous *[64]byte) Hash {
+func SignedMessage(round uint64, previous *[64]byte) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint64(append(make([]byte, 0, 72), previous[:]...), round))
 }
 
@@ -188,7 +188,7 @@ func ValidRound(b *holdfast.Beacon, r *holdfast.BeaconRound) bool {
 	case b.Kind != holdfast.BeaconChain:
 		return false
 	}
-	message := Signed(r.Round, &r.Previous)
+	message := SignedMessage(r.Round, &r.Previous)
 	return ed25519.Verify(b.PublicKey[:], message[:], r.Signature[:])
 }
 

@@ -56,7 +56,7 @@ func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
 	}
 	start := sum([]byte{2, 0, 0, 0, 7})
 	chain := sum([]byte{3}, start[:], []byte{0, 0, 1, 0}, []byte{0, 0, 0, 2}, root[:])
-	if draw.Start(event) != start || draw.Extend(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
+	if draw.EmptyChain(event) != start || draw.ExtendChain(start, &draw.JoinBatch{Base: 256, Count: 2, Root: root}) != chain {
 		t.Error("the chain hash differs")
 	}
 	secret := holdfast.QueueSecret{9, 31: 8}
@@ -95,10 +95,10 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 		step := max(1, n/40)
 		for i := 0; i < n; i += step {
 			path := draw.Path(all, i)
-			if len(path) > holdfast.PathMax {
+			if len(path) > holdfast.MerklePathMax {
 				t.Fatalf("a path of %d hashes", len(path))
 			}
-			if !draw.Includes(root, uint32(n), uint32(i), all[i], path) {
+			if !draw.VerifyPath(root, uint32(n), uint32(i), all[i], path) {
 				t.Fatalf("leaf %d of %d was not found", i, n)
 			}
 			for _, wrong := range []struct {
@@ -109,14 +109,14 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 				{n, (i + 1) % n, all[i], path}, {n, i, draw.Leaf(event+1, key(i)), path}, {n, i, all[i], append(slices.Clone(path), root)},
 				{n, n, all[i], path}, {n, i, root, nil},
 			} {
-				if n > 1 && draw.Includes(root, uint32(wrong.count), uint32(wrong.index), wrong.leaf, wrong.path) {
+				if n > 1 && draw.VerifyPath(root, uint32(wrong.count), uint32(wrong.index), wrong.leaf, wrong.path) {
 					t.Fatalf("leaf %d of %d: %+v was accepted", i, n, wrong)
 				}
 			}
 			for at := range path {
 				bent := slices.Clone(path)
 				bent[at][0] ^= 1
-				if draw.Includes(root, uint32(n), uint32(i), all[i], bent) || draw.Includes(root, uint32(n), uint32(i), all[i], path[:at]) {
+				if draw.VerifyPath(root, uint32(n), uint32(i), all[i], bent) || draw.VerifyPath(root, uint32(n), uint32(i), all[i], path[:at]) {
 					t.Fatalf("leaf %d of %d was accepted with a wrong path", i, n)
 				}
 			}
@@ -134,7 +134,7 @@ func TestANodeIsNoLeaf(t *testing.T) {
 	}
 	for n := range uint32(5) {
 		for i := range uint32(2) {
-			if n != 2 && draw.Includes(draw.Root(all), n, i, above, []draw.Hash{draw.Root(all[2:])}) {
+			if n != 2 && draw.VerifyPath(draw.Root(all), n, i, above, []draw.Hash{draw.Root(all[2:])}) {
 				t.Errorf("an inner node was accepted as leaf %d of %d", i, n)
 			}
 		}
@@ -197,25 +197,25 @@ func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]d
 	t.Helper()
 	secret := holdfast.QueueSecret(sha256.Sum256([]byte("secret")))
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), OpenedMs: 1000, DrawMs: 5000, FrozenMs: 5100, Drawn: true, DrawnMs: 9000,
-		Secret: draw.Revealed(secret), Chain: draw.Start(event)}
+		Secret: draw.RevealedSecret(secret), Chain: draw.EmptyChain(event)}
 	var people []entry
 	var paths [][]draw.Hash
 	for _, n := range sizes {
 		block := leaves(keys(len(people), n))
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(len(people)), Count: uint32(n), Root: draw.Root(block)}
-		r.Batches, r.Chain = append(r.Batches, h), draw.Extend(r.Chain, &h)
+		r.Batches, r.Chain = append(r.Batches, h), draw.ExtendChain(r.Chain, &h)
 		for i := range n {
 			people = append(people, entry{Number: holdfast.QueueNumber(len(people)), Key: key(len(people))})
 			paths = append(paths, draw.Path(block, i))
 		}
 	}
-	r.Cohort = uint32(len(people))
+	r.Participants = uint32(len(people))
 	if beacon {
 		r.Beacon, r.FallbackMs = chainOf(t), 600
 		r.Round = signed(draw.RoundFor(&r.Beacon, r.FrozenMs))
 		r.DrawnMs = r.Beacon.RoundTimeMs(r.Round.Round)
 	}
-	r.Seed = draw.Seed(secret, r.Chain, r.Cohort, r.Round)
+	r.Seed = draw.Seed(secret, r.Chain, r.Participants, r.Round)
 	return r, people, paths
 }
 
@@ -227,7 +227,7 @@ func chainOf(testing.TB) holdfast.Beacon {
 
 func signed(round uint64) *holdfast.BeaconRound {
 	r := &holdfast.BeaconRound{Round: round, Previous: [64]byte{byte(round)}}
-	message := draw.Signed(round, &r.Previous)
+	message := draw.SignedMessage(round, &r.Previous)
 	r.Signature = [64]byte(ed25519.Sign(beaconKey, message[:]))
 	return r
 }
@@ -244,7 +244,7 @@ func TestADrawIsVerifiedFromItsRecordAlone(t *testing.T) {
 		must(t, draw.Verify(&back))
 		for i, p := range people {
 			got, err := draw.VerifyEntry(&back, p.Number, p.Key, paths[i])
-			if want := draw.Position(r.Seed, r.Cohort, p.Number, p.Key); err != nil || got != want {
+			if want := draw.Position(r.Seed, r.Participants, p.Number, p.Key); err != nil || got != want {
 				t.Fatalf("entry %d has position %d, want %d: %v", i, want, got, err)
 			}
 		}
@@ -272,21 +272,24 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 	}{
 		"another format": {"format", func(r *draw.Record) { r.Format++ }},
 		"another event":  {"chain", func(r *draw.Record) { r.Event++ }},
-		"another secret": {"secret", func(r *draw.Record) { r.Secret = draw.Revealed(other) }},
+		"another secret": {"secret", func(r *draw.Record) { r.Secret = draw.RevealedSecret(other) }},
 		"another secret, with a matching seed": {"secret", func(r *draw.Record) {
-			r.Secret = draw.Revealed(other)
-			r.Seed = draw.Seed(other, r.Chain, r.Cohort, r.Round)
+			r.Secret = draw.RevealedSecret(other)
+			r.Seed = draw.Seed(other, r.Chain, r.Participants, r.Round)
 		}},
-		"another seed":                                {"seed", func(r *draw.Record) { r.Seed[0]++ }},
-		"a batch removed":                             {"cohort", func(r *draw.Record) { r.Batches = r.Batches[:2] }},
-		"a batch removed, with a smaller cohort":      {"chain", func(r *draw.Record) { r.Batches, r.Cohort = r.Batches[:2], 4 }},
-		"a batch added":                               {"chain", func(r *draw.Record) { r.Batches = append(r.Batches, draw.JoinBatch{Base: 21, Count: 1}); r.Cohort++ }},
+		"another seed":                           {"seed", func(r *draw.Record) { r.Seed[0]++ }},
+		"a batch removed":                        {"cohort", func(r *draw.Record) { r.Batches = r.Batches[:2] }},
+		"a batch removed, with a smaller cohort": {"chain", func(r *draw.Record) { r.Batches, r.Participants = r.Batches[:2], 4 }},
+		"a batch added": {"chain", func(r *draw.Record) {
+			r.Batches = append(r.Batches, draw.JoinBatch{Base: 21, Count: 1})
+			r.Participants++
+		}},
 		"two batches swapped":                         {"headers", func(r *draw.Record) { r.Batches[0], r.Batches[2] = r.Batches[2], r.Batches[0] }},
 		"two batches swapped, with corrected numbers": {"chain", func(r *draw.Record) { r.Batches[0].Root, r.Batches[2].Root = r.Batches[2].Root, r.Batches[0].Root }},
 		"another person in a batch":                   {"chain", func(r *draw.Record) { r.Batches[1].Root = draw.Leaf(event, key(99)) }},
 		"a batch larger than the maximum":             {"headers", func(r *draw.Record) { r.Batches[2].Count = holdfast.JoinBatchEntriesMax + 1 }},
 		"an empty batch":                              {"headers", func(r *draw.Record) { r.Batches[1].Count = 0 }},
-		"another cohort size":                         {"cohort", func(r *draw.Record) { r.Cohort++ }},
+		"another cohort size":                         {"cohort", func(r *draw.Record) { r.Participants++ }},
 		"frozen before the cut-off":                   {"frozen_ms", func(r *draw.Record) { r.FrozenMs = r.DrawMs - 1 }},
 		"not frozen":                                  {"frozen_ms", func(r *draw.Record) { r.FrozenMs = 0 }},
 		"frozen before the queue was opened":          {"frozen_ms", func(r *draw.Record) { r.OpenedMs = r.FrozenMs + 1 }},
@@ -307,7 +310,7 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 		r, _, _ := drawn(t, []int{3, 1, 17}, true)
 		must(t, draw.Verify(r))
 		c.forge(r)
-		var f *draw.Fault
+		var f *draw.RecordError
 		if err := draw.Verify(r); !errors.As(err, &f) || f.Field != c.field {
 			t.Errorf("%s: %v, want an error for field %s", name, err, c.field)
 		}
@@ -319,7 +322,7 @@ func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	round := r.Round.Round
 	r.Round, r.Fallback = nil, true
 	r.DrawnMs = r.Beacon.RoundTimeMs(round) + int64(r.FallbackMs)
-	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Cohort, nil)
+	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, nil)
 	must(t, draw.Verify(r))
 	text, _ := json.Marshal(r)
 	if !bytes.Contains(text, []byte(`"fallback":true`)) {
@@ -379,7 +382,7 @@ func TestTheJSONFormIsPinned(t *testing.T) {
 		Places []vector     `json:"places"`
 	}{Record: r}
 	for i, p := range people {
-		v := vector{Number: p.Number, Key: hex.EncodeToString(p.Key[:]), Position: draw.Position(r.Seed, r.Cohort, p.Number, p.Key), Path: []string{}}
+		v := vector{Number: p.Number, Key: hex.EncodeToString(p.Key[:]), Position: draw.Position(r.Seed, r.Participants, p.Number, p.Key), Path: []string{}}
 		for _, h := range paths[i] {
 			v.Path = append(v.Path, hex.EncodeToString(h[:]))
 		}
@@ -449,7 +452,7 @@ func FuzzIncludes(f *testing.F) {
 				changed = changed || b != 0
 			}
 		}
-		if draw.Includes(draw.Root(all), uint32(n), uint32(i), all[i], path) == changed {
+		if draw.VerifyPath(draw.Root(all), uint32(n), uint32(i), all[i], path) == changed {
 			t.Fatalf("leaf %d of %d with a changed path: %t", i, n, changed)
 		}
 	})
@@ -459,7 +462,7 @@ func BenchmarkIncludes(b *testing.B) {
 	all := leaves(keys(0, 1000))
 	root, path := draw.Root(all), draw.Path(all, 500)
 	for b.Loop() {
-		if !draw.Includes(root, 1000, 500, all[500], path) {
+		if !draw.VerifyPath(root, 1000, 500, all[500], path) {
 			b.Fatal("not found")
 		}
 	}

@@ -21,12 +21,12 @@ const QuicknetChain = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600
 const quicknetKey = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c8c4b450b6a0a6c3ac6a5776a2d106451" +
 	"0d1fec758c921cc22b0e17e63aaf4bcb5ed66304de9cf809bd274ca73bab4af5a6e9c76a4bc09e76eae8991ef5ece45a"
 
-// SignatureBytes is the length of a quicknet signature. The array BeaconRound.Signature is longer, and is padded with
+// QuicknetSignatureBytes is the length of a quicknet signature. The array BeaconRound.Signature is longer, and is padded with
 // zeros.
-const SignatureBytes = 48
+const QuicknetSignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
-	if r.Previous != [64]byte{} || [64 - SignatureBytes]byte(r.Signature[SignatureBytes:]) != [64 - SignatureBytes]byte{} {
+	if r.Previous != [64]byte{} || [64 - QuicknetSignatureBytes]byte(r.Signature[QuicknetSignatureBytes:]) != [64 - QuicknetSignatureBytes]byte{} {
 		// Quicknet does not use these bytes, but they go into the seed. Require zeros, so that they cannot be used to
 		// steer the draw.
 		return false
@@ -37,5 +37,5 @@ func validQuicknetRound(r *holdfast.BeaconRound) bool {
 		panic("draw: the public key of quicknet is not valid")
 	}
 	message := sha256.Sum256(binary.BigEndian.AppendUint64(nil, r.Round))
-	return bls.Verify(&key, message[:], r.Signature[:SignatureBytes])
+	return bls.Verify(&key, message[:], r.Signature[:QuicknetSignatureBytes])
 }

@@ -86,7 +86,7 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000)
 	round := quicknetRound(t, 1000, quicknetRounds[1000])
 	r := &draw.Record{Format: draw.Format, Event: event, Commitment: draw.Commitment(event, secret), Beacon: holdfast.Quicknet(), FallbackMs: 600_000, OpenedMs: at - 1000,
-		FrozenMs: at, Chain: draw.Start(event), Drawn: true, DrawnMs: at + 2000, Secret: draw.Revealed(secret), Round: round}
+		FrozenMs: at, Chain: draw.EmptyChain(event), Drawn: true, DrawnMs: at + 2000, Secret: draw.RevealedSecret(secret), Round: round}
 	r.Seed = draw.Seed(secret, r.Chain, 0, round)
 	must(t, draw.Verify(r))
 	text, err := r.MarshalJSON()

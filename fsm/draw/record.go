@@ -26,91 +26,91 @@ type Record struct {
 	OpenedMs   int64           // when the queue opened and Commitment was published
 
 	// These fields describe the visitors who take part in the draw.
-	FrozenMs int64       // when the list of participants was closed; 0 while it is open
-	Cohort   uint32      // number of participants
-	Chain    Hash        // running hash over all elements of Batches
-	Batches  []JoinBatch // those of the participants, in order of arrival
+	FrozenMs     int64       // when the list of participants was closed; 0 while it is open
+	Participants uint32      // number of participants
+	Chain        Hash        // running hash over all elements of Batches
+	Batches      []JoinBatch // those of the participants, in order of arrival
 
 	// These fields are set when the draw is made.
 	Drawn    bool
 	DrawnMs  int64
-	Secret   Revealed
+	Secret   RevealedSecret
 	Round    *holdfast.BeaconRound // the beacon's random value that went into Seed, or nil
 	Fallback bool                  // the beacon round was missing, and the draw proceeded without it
 	Seed     Hash
 }
 
-// Revealed is the secret of a draw once it has been made public.
-type Revealed [32]byte
+// RevealedSecret is the secret of a draw once it has been made public.
+type RevealedSecret [32]byte
 
 // Format is the current version of the Record format.
 const Format = 1
 
-// Fault is the error returned for a record that fails verification. Field names the invalid field.
-type Fault struct {
+// RecordError is the error returned for a record that fails verification. Field names the invalid field.
+type RecordError struct {
 	Field   string
 	Message string
 }
 
-func (f *Fault) Error() string { return "draw: " + f.Field + ": " + f.Message }
+func (f *RecordError) Error() string { return "draw: " + f.Field + ": " + f.Message }
 
-func fault(field, format string, args ...any) error {
-	return &Fault{field, fmt.Sprintf(format, args...)}
+func recordError(field, format string, args ...any) error {
+	return &RecordError{field, fmt.Sprintf(format, args...)}
 }
 
 // Verify checks that a draw was not manipulated. It returns nil if the revealed secret matches the hash published in
 // advance (Commitment), and the seed was correctly computed from the secret, the participants and the beacon's value.
 func Verify(r *Record) error {
 	if r.Format != Format {
-		return fault("format", "%d, this program knows %d", r.Format, Format)
+		return recordError("format", "%d, this program knows %d", r.Format, Format)
 	}
-	if err := verifyCohort(r); err != nil {
+	if err := verifyParticipants(r); err != nil {
 		return err
 	}
 	if !r.Drawn {
-		return fault("drawn", "the queue is not drawn yet")
+		return recordError("drawn", "the queue is not drawn yet")
 	}
 	if r.DrawnMs < r.FrozenMs {
-		return fault("drawn_ms", "drawn before it was frozen")
+		return recordError("drawn_ms", "drawn before it was frozen")
 	}
 	secret := holdfast.QueueSecret(r.Secret)
 	if Commitment(r.Event, secret) != r.Commitment {
-		return fault("secret", "it is not what was committed to")
+		return recordError("secret", "it is not what was committed to")
 	}
 	if err := verifyRound(r); err != nil {
 		return err
 	}
-	if Seed(secret, r.Chain, r.Cohort, r.Round) != r.Seed {
-		return fault("seed", "another follows from secret, batches and round")
+	if Seed(secret, r.Chain, r.Participants, r.Round) != r.Seed {
+		return recordError("seed", "another follows from secret, batches and round")
 	}
 	return nil
 }
 
-// verifyCohort checks the record's list of participants: it was frozen at a valid time, and its hash chain matches the
+// verifyParticipants checks the record's list of participants: it was frozen at a valid time, and its hash chain matches the
 // batches.
-func verifyCohort(r *Record) error {
+func verifyParticipants(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
-		return fault("frozen_ms", "the queue is not frozen yet")
+		return recordError("frozen_ms", "the queue is not frozen yet")
 	case r.FrozenMs < r.DrawMs:
-		return fault("frozen_ms", "frozen before the cut-off")
+		return recordError("frozen_ms", "frozen before the cut-off")
 	case r.FrozenMs < r.OpenedMs:
-		return fault("frozen_ms", "frozen before it was opened")
+		return recordError("frozen_ms", "frozen before it was opened")
 	}
-	chain, next := Start(r.Event), uint64(0)
+	chain, next := EmptyChain(r.Event), uint64(0)
 	for i := range r.Batches {
 		h := &r.Batches[i]
 		if uint64(h.Base) != next || h.Count == 0 || h.Count > holdfast.JoinBatchEntriesMax {
-			return fault("headers", "batch %d has %d places from %d, expected from %d", i, h.Count, h.Base, next)
+			return recordError("headers", "batch %d has %d places from %d, expected from %d", i, h.Count, h.Base, next)
 		}
 		next += uint64(h.Count)
-		chain = Extend(chain, h)
+		chain = ExtendChain(chain, h)
 	}
-	if next != uint64(r.Cohort) {
-		return fault("cohort", "%d places in the batches, and %d took part", next, r.Cohort)
+	if next != uint64(r.Participants) {
+		return recordError("cohort", "%d places in the batches, and %d took part", next, r.Participants)
 	}
 	if chain != r.Chain {
-		return fault("chain", "another follows from the batches")
+		return recordError("chain", "another follows from the batches")
 	}
 	return nil
 }
@@ -118,32 +118,32 @@ func verifyCohort(r *Record) error {
 func verifyRound(r *Record) error {
 	if r.Beacon.Kind == holdfast.BeaconNone {
 		if r.Round != nil || r.Fallback {
-			return fault("round", "there is no beacon, and a round")
+			return recordError("round", "there is no beacon, and a round")
 		}
 		return nil
 	}
 	if beaconNames[r.Beacon.Kind] == "" || r.Beacon.PeriodMs == 0 {
-		return fault("beacon", "a beacon of kind %d with a round every %d ms", r.Beacon.Kind, r.Beacon.PeriodMs)
+		return recordError("beacon", "a beacon of kind %d with a round every %d ms", r.Beacon.Kind, r.Beacon.PeriodMs)
 	}
 	if quicknet := holdfast.Quicknet(); r.Beacon.Kind == quicknet.Kind && (r.Beacon.GenesisMs != quicknet.GenesisMs || r.Beacon.PeriodMs != quicknet.PeriodMs) {
-		return fault("beacon", "quicknet has other times")
+		return recordError("beacon", "quicknet has other times")
 	}
 	want := RoundFor(&r.Beacon, r.FrozenMs)
 	switch {
 	case r.Fallback:
 		if r.Round != nil {
-			return fault("fallback", "the round was done without, and is there")
+			return recordError("fallback", "the round was done without, and is there")
 		}
 		if r.DrawnMs < r.Beacon.RoundTimeMs(want)+int64(r.FallbackMs) {
-			return fault("fallback", "the round was done without too early")
+			return recordError("fallback", "the round was done without too early")
 		}
 		return nil
 	case r.Round == nil:
-		return fault("round", "it is missing")
+		return recordError("round", "it is missing")
 	case r.Round.Round != want:
-		return fault("round", "it is %d, and %d follows from the freeze", r.Round.Round, want)
+		return recordError("round", "it is %d, and %d follows from the freeze", r.Round.Round, want)
 	case !ValidRound(&r.Beacon, r.Round):
-		return fault("round", "the beacon's holder did not sign it")
+		return recordError("round", "the beacon's holder did not sign it")
 	}
 	return nil
 }
@@ -154,16 +154,16 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 	// Find the first batch that starts after number. The entry must be in the batch before it.
 	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
 	if after == 0 {
-		return 0, fault("place", "%d is in no batch", number)
+		return 0, recordError("place", "%d is in no batch", number)
 	}
 	h := &r.Batches[after-1]
-	if !Includes(h.Root, h.Count, uint32(number-h.Base), Leaf(r.Event, key), path) {
-		return 0, fault("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
+	if !VerifyPath(h.Root, h.Count, uint32(number-h.Base), Leaf(r.Event, key), path) {
+		return 0, recordError("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
 	}
 	if !r.Drawn {
-		return 0, fault("drawn", "the queue is not drawn yet")
+		return 0, recordError("drawn", "the queue is not drawn yet")
 	}
-	return Position(r.Seed, r.Cohort, number, key), nil
+	return Position(r.Seed, r.Participants, number, key), nil
 }
 
 // The following types define how a Record is encoded as JSON.
@@ -213,7 +213,7 @@ type roundJSON struct {
 // MarshalJSON encodes the record as JSON, with hashes, keys and signatures in hex.
 func (r *Record) MarshalJSON() ([]byte, error) {
 	j := recordJSON{Format: r.Format, Event: uint32(r.Event), Commitment: hex.EncodeToString(r.Commitment[:]), OpenedMs: r.OpenedMs, DrawMs: r.DrawMs,
-		FrozenMs: r.FrozenMs, Cohort: r.Cohort, Chain: hex.EncodeToString(r.Chain[:]), Batches: make([]batchJSON, 0, len(r.Batches)), Drawn: r.Drawn}
+		FrozenMs: r.FrozenMs, Cohort: r.Participants, Chain: hex.EncodeToString(r.Chain[:]), Batches: make([]batchJSON, 0, len(r.Batches)), Drawn: r.Drawn}
 	if b := &r.Beacon; b.Kind != holdfast.BeaconNone {
 		j.Beacon = &beaconJSON{Kind: beaconNames[b.Kind], GenesisMs: b.GenesisMs, PeriodMs: b.PeriodMs, Round: b.Round, FallbackMs: r.FallbackMs}
 		if b.Kind == holdfast.BeaconChain {
@@ -230,7 +230,7 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 			j.Round = &roundJSON{r.Round.Round, hex.EncodeToString(r.Round.Previous[:]), hex.EncodeToString(r.Round.Signature[:])}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
 				// Match the format that drand publishes: no previous signature, and no zero padding.
-				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*SignatureBytes]
+				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*QuicknetSignatureBytes]
 			}
 		}
 	}
@@ -244,12 +244,12 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		return err
 	}
 	read := hexReader{}
-	*r = Record{Format: j.Format, Event: holdfast.EventID(j.Event), OpenedMs: j.OpenedMs, DrawMs: j.DrawMs, FrozenMs: j.FrozenMs, Cohort: j.Cohort,
+	*r = Record{Format: j.Format, Event: holdfast.EventID(j.Event), OpenedMs: j.OpenedMs, DrawMs: j.DrawMs, FrozenMs: j.FrozenMs, Participants: j.Cohort,
 		Drawn: j.Drawn, DrawnMs: j.DrawnMs, Fallback: j.Fallback}
 	read.into("commitment", j.Commitment, r.Commitment[:])
 	read.into("chain", j.Chain, r.Chain[:])
 	if len(j.Batches) > holdfast.JoinBatchesMax {
-		return fault("headers", "%d, at most %d", len(j.Batches), holdfast.JoinBatchesMax)
+		return recordError("headers", "%d, at most %d", len(j.Batches), holdfast.JoinBatchesMax)
 	}
 	for _, h := range j.Batches {
 		batch := JoinBatch{Base: holdfast.QueueNumber(h.Base), Count: h.Count}
@@ -266,7 +266,7 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		case "quicknet":
 			r.Beacon.Kind = holdfast.BeaconQuicknet
 		default:
-			return fault("beacon", "%q is not a kind of beacon that this program knows", j.Beacon.Kind)
+			return recordError("beacon", "%q is not a kind of beacon that this program knows", j.Beacon.Kind)
 		}
 	}
 	if j.Drawn {
@@ -275,7 +275,7 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 		if j.Round != nil {
 			r.Round = &holdfast.BeaconRound{Round: j.Round.Round}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
-				read.into("round.signature", j.Round.Signature, r.Round.Signature[:SignatureBytes])
+				read.into("round.signature", j.Round.Signature, r.Round.Signature[:QuicknetSignatureBytes])
 			} else {
 				read.into("round.previous", j.Round.Previous, r.Round.Previous[:])
 				read.into("round.signature", j.Round.Signature, r.Round.Signature[:])
@@ -291,7 +291,7 @@ type hexReader struct{ err error }
 func (h *hexReader) into(field, text string, to []byte) {
 	b, err := hex.DecodeString(text)
 	if h.err == nil && (err != nil || len(b) != len(to)) {
-		h.err = fault(field, "%q is not %d bytes in hex", text, len(to))
+		h.err = recordError(field, "%q is not %d bytes in hex", text, len(to))
 		return
 	}
 	copy(to, b)

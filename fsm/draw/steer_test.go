@@ -42,10 +42,10 @@ func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 // lastJoiner returns the hash over everyone who joined, for a queue of 1,000 visitors of whom the last has key k. The
 // seed of the draw depends on this hash.
 func lastJoiner(k holdfast.QueueKey) draw.Hash {
-	chain := draw.Start(event)
+	chain := draw.EmptyChain(event)
 	first := draw.JoinBatch{Count: 999, Root: draw.Hash{1}}
 	last := draw.JoinBatch{Base: 999, Count: 1, Root: draw.Leaf(event, k)}
-	return draw.Extend(draw.Extend(chain, &first), &last)
+	return draw.ExtendChain(draw.ExtendChain(chain, &first), &last)
 }
 
 // TestSecretHolderCanSteerDrawWithoutBeacon confirms a documented limit: without a beacon, a person
@@ -125,12 +125,12 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 		forged.Batches = append([]draw.JoinBatch{}, honest.Batches...)
 		drop(&forged)
 		// The operator recomputes everything else, so that the record is consistent.
-		forged.Chain, forged.Cohort = draw.Start(event), 0
+		forged.Chain, forged.Participants = draw.EmptyChain(event), 0
 		for i := range forged.Batches {
-			forged.Chain = draw.Extend(forged.Chain, &forged.Batches[i])
-			forged.Cohort += forged.Batches[i].Count
+			forged.Chain = draw.ExtendChain(forged.Chain, &forged.Batches[i])
+			forged.Participants += forged.Batches[i].Count
 		}
-		forged.Seed = draw.Seed(holdfast.QueueSecret(forged.Secret), forged.Chain, forged.Cohort, nil)
+		forged.Seed = draw.Seed(holdfast.QueueSecret(forged.Secret), forged.Chain, forged.Participants, nil)
 		if err := draw.Verify(&forged); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

@@ -47,7 +47,7 @@ type modelUnit struct {
 func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	spec := c.Spec
 	switch {
-	case e == nil && (c.Event == 0 || c.Expect != 0):
+	case e == nil && (c.Event == 0 || c.ExpectedVersion != 0):
 		return holdfast.EventUnknown
 	case e == nil && len(m.events) == holdfast.EventsPerShardMax:
 		return holdfast.EventsFull
@@ -58,7 +58,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 		m.events[c.Event] = e
 	case bytes.Equal(spec.Append(nil), e.spec.Append(nil)):
 		return holdfast.OK
-	case c.Expect != e.version:
+	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	case !compatible(&e.spec, &spec) || e.queue != nil && !m.keepsDrawRules(e, &spec) || len(e.codes) > 0 && !keepsIndexes(&e.spec, &spec):
 		return holdfast.EventConflict

@@ -241,7 +241,7 @@ func (m *model) expireHolds() {
 		})
 		for _, h := range due {
 			if h.state == holdfast.HoldPaying {
-				h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.GraceMax)
+				h.state, h.deadline = holdfast.HoldClosing, h.deadline.Add(holdfast.PaymentGracePeriod)
 				m.earliestDeadline = min(m.earliestDeadline, h.deadline)
 				continue
 			}

@@ -111,7 +111,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		r = command.Result{Outcome: request.outcome, Repeated: true}
 	case id.ValidUntil() < m.clock:
 		return command.Result{Outcome: holdfast.CommandExpired}
-	case id.ValidUntil() > m.clock.Add(holdfast.ValidityMax):
+	case id.ValidUntil() > m.clock.Add(holdfast.CommandValidityMax):
 		return command.Result{Outcome: holdfast.CommandIDInFuture}
 	case found && before.encoded != packed:
 		return command.Result{Outcome: holdfast.CommandReused}
@@ -124,7 +124,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		// Make waitlist offers only after fillResult, because the result must show the state before them.
 		defer m.offerWaitlist()
 		m.dedupTable[id] = modelOutcome{packed, r.Outcome}
-		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.Keyed() {
+		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.CanHaveKey() {
 			m.requests[key] = modelRequest{id, contents, r.Outcome}
 		}
 	}

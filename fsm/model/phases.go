@@ -30,10 +30,10 @@ func joinTimeMs(p command.Phase) int64 {
 	if !p.WaitingRoom {
 		return p.Opens.UnixMs
 	}
-	if p.JoinMs == 0 {
+	if p.JoinLeadMs == 0 {
 		return p.Opens.UnixMs - 30*60*1000
 	}
-	return p.Opens.UnixMs - int64(p.JoinMs)
+	return p.Opens.UnixMs - int64(p.JoinLeadMs)
 }
 
 // currentPhase returns the phase that is open or comes next; nil if there is none.
@@ -85,7 +85,7 @@ func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 func sameDrawRules(a, b *command.QueueRules) bool {
 	x, y := *a, *b
 	for _, l := range []*command.QueueRules{&x, &y} {
-		*l = command.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Who: l.Who}
+		*l = command.QueueRules{Enabled: l.Enabled, OpensMs: l.OpensMs, DrawMs: l.DrawMs, Beacon: l.Beacon, FallbackMs: l.FallbackMs, Identity: l.Identity}
 	}
 	return x == y
 }

@@ -114,7 +114,7 @@ func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) ho
 	return outcomeOfState[e.units[u].state]
 }
 
-var outcomeOfState = [holdfast.SeatStates]holdfast.Outcome{
+var outcomeOfState = [holdfast.SeatStateCount]holdfast.Outcome{
 	holdfast.Free: holdfast.OK, holdfast.Held: holdfast.SeatHeld, holdfast.Paying: holdfast.SeatInPayment,
 	holdfast.Sold: holdfast.SeatSold, holdfast.Blocked: holdfast.SeatRestricted,
 }

@@ -391,11 +391,11 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 		b := command.BeginEntry(nil)
 		for _, c := range cmds {
 			serial++
-			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.ValidityMax), [10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)))
+			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.CommandValidityMax), [10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)))
 			c.Head().Event = 1
 			b = c.Append(b)
 		}
-		out := command.Output{Answer: true}
+		out := command.Output{WantResults: true}
 		m.Apply(m.Index()+1, command.FinishEntry(b, 500_000, 0, len(cmds)), &out)
 		var r command.Result
 		for rest := out.Results; len(rest) > 0; {
@@ -431,17 +431,17 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(&command.JoinBatch{Count: 1}, &command.AdvanceQueue{Count: 1})
 	first := command.Proof{Key: key(0), Path: draw.Path(three, 0)}
 	do(&command.StartSession{Proof: first}, &command.Hold{Buyer: key(0).Buyer(), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}})
-	cmds = []command.Command{&command.JoinWaitlist{Proof: command.Proof{Number: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1}}
+	cmds = []command.Command{&command.JoinWaitlist{Proof: command.Proof{QueueNumber: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1}}
 	// Join the waitlist in reverse queue order, so that each visitor is inserted near the front of the waitlist.
 	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- {
-		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{Number: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
+		cmds = append(cmds, &command.JoinWaitlist{Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: key(i)}, Count: 1})
 	}
 	do(cmds...)
 	queue, _ := m.Queue(1)
 	if queue.Issued != holdfast.JoinBatchesMax+2 || queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.QueueFull] != 1 || refused[holdfast.WaitlistFull] != 0 {
 		t.Errorf("%d queue entries, %d on the waitlist, %v", queue.Issued, queue.Waitlist, refused)
 	}
-	last := command.Proof{Number: 2, Key: key(2), Path: draw.Path(three, 2)}
+	last := command.Proof{QueueNumber: 2, Key: key(2), Path: draw.Path(three, 2)}
 	do(&command.JoinWaitlist{Proof: last, Count: 1})
 	do(&command.LeaveWaitlist{Buyer: key(5).Buyer()}, &command.JoinWaitlist{Proof: last, Count: 1})
 	if queue, _ = m.Queue(1); queue.Waitlist != holdfast.WaitlistMax || refused[holdfast.WaitlistFull] != 1 {

@@ -80,7 +80,7 @@ func drawPhases(t *rapid.T, s *command.EventSpec) {
 		p := command.Phase{Name: fmt.Sprint(i), Audience: one(t, "audience", command.ForEveryone, command.ForEveryone, command.ForCodes),
 			SeatsPerOrder: one[uint8](t, "per order", 0, 0, 3), SeatsPerPerson: one[uint16](t, "per person", 0, 0, 5)}
 		if p.WaitingRoom = s.Queue.Enabled && often(t, "waiting room", 1, 2); p.WaitingRoom {
-			p.JoinMs = 200
+			p.JoinLeadMs = 200
 		}
 		p.Opens.UnixMs = at + int64(200+300*between(t, "opens", 0, 3))
 		if at = p.Opens.UnixMs + int64(200+400*between(t, "closes", 0, 3)); often(t, "closes", 2, 3) {
@@ -110,7 +110,7 @@ func fitPhases(s *command.EventSpec, phases []command.Phase) {
 			p.Allocations = nil
 		}
 		if !s.Queue.Enabled {
-			p.WaitingRoom, p.JoinMs = false, 0
+			p.WaitingRoom, p.JoinLeadMs = false, 0
 		}
 	}
 }
@@ -253,7 +253,7 @@ func (d *driver) command(t *rapid.T) command.Command {
 	}
 	c := d.newCommand(t)
 	c.Append(nil) // encoding sets c.Head().Kind, which the next line needs
-	if kind := c.Head().Kind; (kind.Keyed() || kind.Prepares()) && often(t, "keyed", 1, 4) {
+	if kind := c.Head().Kind; (kind.CanHaveKey() || kind.IsPreparatory()) && often(t, "keyed", 1, 4) {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: byte(uniform(30).Draw(t, "key"))}
 		d.lastKeyed = c
 	}
@@ -261,7 +261,7 @@ func (d *driver) command(t *rapid.T) command.Command {
 	case len(d.past) > 0 && often(t, "reuse", 1, 20):
 		c.Head().ID = d.past[len(d.past)-1-uniform(min(len(d.past), 20)).Draw(t, "back")].Head().ID
 	case often(t, "validity", 1, 8):
-		far := d.model.clock.Add(holdfast.ValidityMax)
+		far := d.model.clock.Add(holdfast.CommandValidityMax)
 		c.Head().ID = d.headerUntil(0, one(t, "valid until",
 			0, max(d.model.clock, 1000)-1000, d.model.clock, d.model.clock+1000, d.model.clock.Add(1_000_000_000), far-1000, far, far+1000, 1<<57,
 		)).ID
@@ -417,11 +417,11 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	}
 	e := d.model.events[h.Event]
 	if e == nil {
-		return &command.PutEvent{Header: h, Expect: one[uint32](t, "expect", 0, 0, 0, 1), Spec: drawSpec(t)}
+		return &command.PutEvent{Header: h, ExpectedVersion: one[uint32](t, "expect", 0, 0, 0, 1), Spec: drawSpec(t)}
 	}
-	c := &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
+	c := &command.PutEvent{Header: h, ExpectedVersion: e.version, Spec: copied(&e.spec)}
 	if often(t, "other version", 1, 6) {
-		c.Expect = between[uint32](t, "expect", 0, 3)
+		c.ExpectedVersion = between[uint32](t, "expect", 0, 3)
 	}
 	s := &c.Spec
 	at := uniform(len(s.Sections)).Draw(t, "changed section")
@@ -461,7 +461,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 		if s.Queue = drawQueueRules(t); e.spec.Queue.Enabled && often(t, "the same draw", 3, 4) {
 			fresh := s.Queue.WithDefaults()
 			s.Queue = e.spec.Queue
-			s.Queue.CeilingMax, s.Queue.RateMax, s.Queue.IdleMs, s.Queue.CallMs = fresh.CeilingMax, fresh.RateMax, fresh.IdleMs, fresh.CallMs
+			s.Queue.Ceiling, s.Queue.RatePerSecond, s.Queue.IdleMs, s.Queue.CallMs = fresh.Ceiling, fresh.RatePerSecond, fresh.IdleMs, fresh.CallMs
 		}
 		fitPhases(s, s.Phases)
 	case "phases":
@@ -471,7 +471,7 @@ func (d *driver) put(t *rapid.T, h command.Header) *command.PutEvent {
 	}
 	// The random change may have made the event too large. If so, send the unchanged spec instead.
 	if s.Validate() != nil {
-		return &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
+		return &command.PutEvent{Header: h, ExpectedVersion: e.version, Spec: copied(&e.spec)}
 	}
 	return c
 }

@@ -71,7 +71,7 @@ func (d *driver) largeCommand(t *rapid.T, e *modelEvent) command.Command {
 		buyer, hold := d.hold(t, &h.Event)
 		return &command.Release{Header: h, Buyer: buyer, Hold: hold, CoolDown: rapid.Bool().Draw(t, "cool-down")}
 	case "put":
-		c := &command.PutEvent{Header: h, Expect: e.version, Spec: copied(&e.spec)}
+		c := &command.PutEvent{Header: h, ExpectedVersion: e.version, Spec: copied(&e.spec)}
 		if rapid.Bool().Draw(t, "places") {
 			c.Spec.Sections[2].Capacity += between[uint32](t, "more", 1, 5000)
 		} else {

@@ -32,9 +32,9 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 		return last
 	}
 	l = command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		CeilingMax: one[uint32](t, "ceiling", 0, 1, 3, 100), RateMax: one[uint32](t, "rate", 0, 0, 1, 10),
+		Ceiling: one[uint32](t, "ceiling", 0, 1, 3, 100), RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
 		SessionMs: one[uint32](t, "session", 0, 1500, 60_000), IdleMs: one[uint32](t, "idle", 0, 700, 20_000),
-		CallMs: one[uint32](t, "call", 0, 600, 30_000), OfferMs: one[uint32](t, "offer", 0, 900, 30_000), Who: one(t, "who", command.Anonymous, command.ByLink)}
+		CallMs: one[uint32](t, "call", 0, 600, 30_000), OfferMs: one[uint32](t, "offer", 0, 900, 30_000), Identity: one(t, "who", command.Anonymous, command.ByLink)}
 	if often(t, "beacon", 1, 3) {
 		l.Beacon = chainOf(one[uint32](t, "period", 100, 900))
 		l.FallbackMs = one[uint32](t, "fallback", 0, 1, 500)
@@ -77,7 +77,7 @@ func (d *driver) joinBatch(t *rapid.T, id holdfast.EventID) command.Command {
 
 // proof returns the proof of a random queue entry. Occasionally the proof is invalid.
 func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
-	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), Number: holdfast.QueueNumber(uniform(20).Draw(t, "number"))}
+	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), QueueNumber: holdfast.QueueNumber(uniform(20).Draw(t, "number"))}
 	e := d.model.events[id]
 	if e == nil || e.queue == nil {
 		return p
@@ -92,7 +92,7 @@ func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 		case "key":
 			p.Key = keyOf("nobody")
 		case "number":
-			p.Number++
+			p.QueueNumber++
 		case "path":
 			p.Path = append(slices.Clone(p.Path), [32]byte{1})
 		}
@@ -104,7 +104,7 @@ func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 func proofsOf(m *model, e *modelEvent) (proofs []command.Proof) {
 	for _, enter := range e.queue.joinBatches {
 		for i, key := range m.keysByRoot[enter.root] {
-			proofs = append(proofs, command.Proof{Number: holdfast.QueueNumber(enter.base) + holdfast.QueueNumber(i), Key: key, Path: pathIn(e.id, m.keysByRoot[enter.root], i)})
+			proofs = append(proofs, command.Proof{QueueNumber: holdfast.QueueNumber(enter.base) + holdfast.QueueNumber(i), Key: key, Path: pathIn(e.id, m.keysByRoot[enter.root], i)})
 		}
 	}
 	return proofs
@@ -193,15 +193,15 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 		t.Fatalf("%s issued %d queue entries, but the counts by state add up to %d", e.id, got.Issued, sum)
 	}
 	for _, p := range proofsOf(d.model, e) {
-		entry, ok := m.QueueEntry(e.id, p.Number, p.Key, p.Path)
+		entry, ok := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
 		if want := fsm.QueueEntryView(d.model.entryView(e, &p)); !ok || entry != want {
-			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.Number, e.id, ok, entry, want)
+			t.Fatalf("queue entry %d of %s: %t\n got %+v\nwant %+v", p.QueueNumber, e.id, ok, entry, want)
 		}
 		v := e.queue.visitors[p.Key.Buyer()]
 		visitor, ok := m.Visitor(e.id, p.Key.Buyer())
 		if ok != (v != nil) || ok && (visitor.State != entry.State || visitor.Units != uint32(d.model.ticketCount(e, p.Key.Buyer())) || visitor.Waitlist != (v.waitlistRequest != nil) ||
 			len(visitor.Holds) != len(d.model.unsoldHolds(e, p.Key.Buyer()))) {
-			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.Number, e.id, ok, visitor)
+			t.Fatalf("the visitor of queue entry %d of %s: %t, %+v", p.QueueNumber, e.id, ok, visitor)
 		}
 	}
 	d.observeRecord(t, m, e)
@@ -216,7 +216,7 @@ func (d *driver) observeRecord(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 		t.Fatalf("%s has a draw record: %t, %+v", e.id, ok, r)
 	}
 	if !r.Drawn {
-		if r.Secret != (draw.Revealed{}) || r.Seed != [32]byte{} {
+		if r.Secret != (draw.RevealedSecret{}) || r.Seed != [32]byte{} {
 			t.Fatalf("%s publishes its secret before the draw", e.id)
 		}
 		return

@@ -238,7 +238,7 @@ func (d *driver) pack(step uint32, wall int64, cmds ...command.Command) []byte {
 
 // applyTo applies an entry and decodes the results.
 func (d *driver) applyTo(t *rapid.T, m *fsm.Machine, index uint64, entry []byte) (results []command.Result) {
-	d.out.Answer = true
+	d.out.WantResults = true
 	m.Apply(index, entry, &d.out)
 	for rest := d.out.Results; len(rest) > 0; {
 		var r command.Result

@@ -61,7 +61,7 @@ type modelJoinBatch struct {
 func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
 	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
-			return command.JoinedEntry{Number: holdfast.QueueNumber(b.base + uint32(i)), Index: uint16(i), Path: pathIn(e.id, b.listed, i)}, true
+			return command.JoinedEntry{QueueNumber: holdfast.QueueNumber(b.base + uint32(i)), Index: uint16(i), Path: pathIn(e.id, b.listed, i)}, true
 		}
 	}
 	return command.JoinedEntry{}, false
@@ -95,7 +95,7 @@ func (m *model) validProof(e *modelEvent, p *command.Proof) bool {
 		return false
 	}
 	for _, batch := range e.queue.joinBatches {
-		if n := uint32(p.Number) - batch.base; uint32(p.Number) >= batch.base && n < batch.count {
+		if n := uint32(p.QueueNumber) - batch.base; uint32(p.QueueNumber) >= batch.base && n < batch.count {
 			tree := m.keysByRoot[batch.root]
 			return int(n) < len(tree) && tree[n] == p.Key && slices.Equal(p.Path, pathIn(e.id, tree, int(n)))
 		}
@@ -166,7 +166,7 @@ func (e *modelEvent) checkQueueOpen() holdfast.Outcome {
 	switch {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case q == nil || q.state == holdfast.QueueClosed:
+	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -204,7 +204,7 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 func (m *model) applySchedule(e *modelEvent) {
 	m.changePhase(e)
 	rules, q := e.queueSpec(), e.queue
-	if q != nil && q.state == holdfast.QueueClosed && rules.OpensMs <= m.wallMs {
+	if q != nil && q.state == holdfast.QueueUnopened && rules.OpensMs <= m.wallMs {
 		q.state, q.changed = holdfast.QueueOpen, true
 	}
 	if q != nil && q.state == holdfast.QueueOpen && rules.DrawMs > 0 && rules.DrawMs <= m.wallMs {
@@ -251,10 +251,10 @@ func (m *model) updateTurnClock(e *modelEvent) {
 
 // chain returns the hash over all join batches that take part in the draw.
 func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
-	chain := draw.Start(event)
+	chain := draw.EmptyChain(event)
 	for _, batch := range q.joinBatches {
 		if !q.frozen || batch.base < q.cohortSize {
-			chain = draw.Extend(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root})
+			chain = draw.ExtendChain(chain, &draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root})
 		}
 	}
 	return chain
@@ -315,7 +315,7 @@ func (m *model) setQueue(e *modelEvent, c *command.SetQueue) holdfast.Outcome {
 		return holdfast.OK
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
-	case freeze && q.state == holdfast.QueueClosed:
+	case freeze && q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case freeze && (e.queueSpec().DrawMs > 0 || q.state == holdfast.QueueDrawn):
 		return holdfast.QueueConflict
@@ -347,7 +347,7 @@ func (e *modelEvent) checkQueueDrawn() holdfast.Outcome {
 	switch q := e.queue; {
 	case e.sale == holdfast.SaleClosed:
 		return holdfast.EventClosed
-	case q == nil || q.state == holdfast.QueueClosed:
+	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case !q.drawn && q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded

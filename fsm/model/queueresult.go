@@ -34,7 +34,7 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	addEntry := func(p *command.Proof) {
 		if e != nil && m.validProof(e, p) {
 			v := m.entryView(e, p)
-			r.QueueNumber, r.Position, r.CalledUpTo, r.Session = v.Number, v.Position, v.CalledUpTo, v.Until
+			r.QueueNumber, r.Position, r.CalledUpTo, r.SessionDeadline = v.Number, v.Position, v.CalledUpTo, v.Until
 		}
 	}
 	noEntry := r.Outcome == holdfast.EventUnknown || r.Outcome == holdfast.QueueNotOpen || r.Outcome == holdfast.QueueProofInvalid
@@ -46,11 +46,11 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		if r.Outcome == holdfast.BeaconPending && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
 			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(rules.FallbackMs)
-			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), command.TimeMsMax))
+			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), command.DurationMsMax))
 		}
 	case *command.JoinBatch:
 		if e != nil && r.Outcome == holdfast.QueueNotOpen && e.queueSpec().OpensMs > m.wallMs {
-			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, command.TimeMsMax))
+			r.RetryAfterMs = uint32(min(e.queueSpec().OpensMs-m.wallMs, command.DurationMsMax))
 		}
 		if e != nil && r.Outcome == holdfast.OK && e.queue != nil {
 			m.fillJoined(e, c, r)
@@ -98,7 +98,7 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 // entryView returns the expected view of a queue entry.
 func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 	q := e.queue
-	out := modelEntry{Number: p.Number, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
+	out := modelEntry{Number: p.QueueNumber, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
 	v := q.visitors[p.Key.Buyer()]
 	switch {
 	case v != nil:
@@ -119,7 +119,7 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 			}
 		}
 	case out.Drawn:
-		out.Position = draw.Position(q.seed, q.cohortSize, p.Number, p.Key)
+		out.Position = draw.Position(q.seed, q.cohortSize, p.QueueNumber, p.Key)
 		out.State, out.Until = m.turnState(e, out.Position)
 	}
 	if out.Drawn && out.Position > out.CalledUpTo {

@@ -29,7 +29,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	case v != nil && (v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft):
 		return holdfast.QueueEntryUsed
 	}
-	position := draw.Position(q.seed, q.cohortSize, c.Number, c.Key)
+	position := draw.Position(q.seed, q.cohortSize, c.QueueNumber, c.Key)
 	if v != nil {
 		position = v.position
 	}
@@ -74,8 +74,8 @@ func (m *model) requireSession(e *modelEvent, buyer holdfast.BuyerID) bool {
 	return true
 }
 
-func (e *modelEvent) ceiling() uint32 { return cmp.Or(e.queue.ceiling, e.queueRules().CeilingMax) }
-func (e *modelEvent) rate() uint32    { return cmp.Or(e.queue.rate, e.queueRules().RateMax) }
+func (e *modelEvent) ceiling() uint32 { return cmp.Or(e.queue.ceiling, e.queueRules().Ceiling) }
+func (e *modelEvent) rate() uint32    { return cmp.Or(e.queue.rate, e.queueRules().RatePerSecond) }
 
 func (q *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 	for _, v := range q.visitors {
@@ -118,9 +118,9 @@ func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
 	q := e.queue
 	v := q.visitors[p.Key.Buyer()]
 	if v == nil {
-		v = &modelVisitor{number: p.Number}
+		v = &modelVisitor{number: p.QueueNumber}
 		if q.drawn {
-			v.position = draw.Position(q.seed, q.cohortSize, p.Number, p.Key)
+			v.position = draw.Position(q.seed, q.cohortSize, p.QueueNumber, p.Key)
 		}
 		q.visitors[p.Key.Buyer()], q.changed = v, true
 	}
@@ -158,7 +158,7 @@ func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 	q := e.queue
 	begun := v.sessionEnd - min(v.sessionEnd, holdfast.Clock(e.queueRules().SessionMs)*1000)
-	took := min(begun.Until(m.clock)/time.Millisecond, command.TimeMsMax)
+	took := min(begun.Until(m.clock)/time.Millisecond, command.DurationMsMax)
 	if q.sessionMeanMs == 0 {
 		q.sessionMeanMs = int64(took)
 	} else {
@@ -256,7 +256,7 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	switch {
 	case e.sale != holdfast.SaleOpen:
 		return e.saleRefusal()
-	case q == nil || q.state == holdfast.QueueClosed:
+	case q == nil || q.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
@@ -315,7 +315,7 @@ func (m *model) recentlyCalled(e *modelEvent) (n uint32) {
 // session ceiling, the rate limit, and the number of buyers that the free seats can serve.
 func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 	q := e.queue
-	var public [holdfast.SeatStates]uint32
+	var public [holdfast.SeatStateCount]uint32
 	all := int64(0)
 	for _, u := range e.units {
 		if u.allocation == holdfast.Public {
@@ -345,7 +345,7 @@ func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 
 func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcome {
 	q := e.queue
-	if q == nil || q.state == holdfast.QueueClosed {
+	if q == nil || q.state == holdfast.QueueUnopened {
 		return holdfast.QueueNotOpen
 	}
 	if !m.validProof(e, &c.Proof) {

@@ -71,7 +71,7 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		c = s.sell(h, args)
 	case "put":
 		need(1)
-		c = &command.PutEvent{Header: h, Expect: uint32(number(s.t, args[0])), Spec: s.spec(below)}
+		c = &command.PutEvent{Header: h, ExpectedVersion: uint32(number(s.t, args[0])), Spec: s.spec(below)}
 	case "open":
 		c = &command.SetSale{Header: h, State: holdfast.SaleOpen}
 	case "pause":
@@ -393,7 +393,7 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 		case "per-person":
 			p.SeatsPerPerson = uint16(number(s.t, value))
 		case "waiting-room":
-			p.WaitingRoom, p.JoinMs = true, uint32(duration(s.t, value).Milliseconds())
+			p.WaitingRoom, p.JoinLeadMs = true, uint32(duration(s.t, value).Milliseconds())
 		default:
 			s.t.Fatalf("unknown property %q of a phase", arg)
 		}

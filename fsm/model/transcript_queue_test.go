@@ -55,7 +55,7 @@ func (s *transcript) proof(name string) command.Proof {
 		as = owner
 	}
 	if t, ok := s.tickets[as]; ok {
-		p.Number, p.Path = t.base()+holdfast.QueueNumber(t.at), pathIn(1, t.tree, t.at)
+		p.QueueNumber, p.Path = t.base()+holdfast.QueueNumber(t.at), pathIn(1, t.tree, t.at)
 	}
 	return p
 }
@@ -142,7 +142,7 @@ func chainOf(periodMs uint32) holdfast.Beacon {
 
 func beaconRound(round uint64) holdfast.BeaconRound {
 	r := holdfast.BeaconRound{Round: round, Previous: [64]byte{byte(round)}}
-	message := draw.Signed(round, &r.Previous)
+	message := draw.SignedMessage(round, &r.Previous)
 	r.Signature = [64]byte(ed25519.Sign(beaconKey, message[:]))
 	return r
 }
@@ -173,11 +173,11 @@ func (s *transcript) queueRules(args []string) command.QueueRules {
 		case "fallback":
 			l.FallbackMs = ms()
 		case "ceiling":
-			l.CeilingMax = uint32(number(s.t, value))
+			l.Ceiling = uint32(number(s.t, value))
 		case "rate":
-			l.RateMax = uint32(number(s.t, value))
+			l.RatePerSecond = uint32(number(s.t, value))
 		case "who":
-			l.Who = command.Identity(number(s.t, value))
+			l.Identity = command.Identity(number(s.t, value))
 		case "beacon":
 			l.Beacon = chainOf(ms())
 		default:
@@ -225,7 +225,7 @@ func (s *transcript) showQueue() string {
 
 func (s *transcript) showQueueEntry(name string) string {
 	p := s.proof(name)
-	v, ok := s.machine.QueueEntry(1, p.Number, p.Key, p.Path)
+	v, ok := s.machine.QueueEntry(1, p.QueueNumber, p.Key, p.Path)
 	if !ok {
 		return "  no such place\n"
 	}
@@ -260,11 +260,11 @@ func (s *transcript) showRecord() string {
 		return "  " + err.Error() + "\n"
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "  proves the order of %d entries in %d headers\n", r.Cohort, len(r.Batches))
+	fmt.Fprintf(&b, "  proves the order of %d entries in %d headers\n", r.Participants, len(r.Batches))
 	for _, name := range slices.Sorted(maps.Keys(s.tickets)) {
 		p := s.proof(name)
-		if position, err := draw.VerifyEntry(r, p.Number, p.Key, p.Path); err == nil {
-			fmt.Fprintf(&b, "  %s has entry %d at position %d\n", name, p.Number, position)
+		if position, err := draw.VerifyEntry(r, p.QueueNumber, p.Key, p.Path); err == nil {
+			fmt.Fprintf(&b, "  %s has entry %d at position %d\n", name, p.QueueNumber, position)
 		}
 	}
 	return b.String()

@@ -184,7 +184,7 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 		answers, lines = append(answers, answer{label: label, command: c}), lines[n:]
 		b = c.Append(b)
 	}
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	s.machine.Apply(s.machine.Index()+1, command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
 	s.model.beginEntry(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
 	rest := out.Results
@@ -265,11 +265,11 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 	if r.RemainingLimit != 0 {
 		fmt.Fprintf(&b, ", %d more allowed", r.RemainingLimit)
 	}
-	if r.QueueNumber != 0 || r.Position != 0 || r.CalledUpTo != 0 || r.Session != 0 {
+	if r.QueueNumber != 0 || r.Position != 0 || r.CalledUpTo != 0 || r.SessionDeadline != 0 {
 		fmt.Fprintf(&b, ", entry %d at position %d, called up to %d", r.QueueNumber, r.Position, r.CalledUpTo)
 	}
-	if r.Session != 0 {
-		fmt.Fprintf(&b, ", until %s", at(r.Session))
+	if r.SessionDeadline != 0 {
+		fmt.Fprintf(&b, ", until %s", at(r.SessionDeadline))
 	}
 	if r.Version != 0 {
 		fmt.Fprintf(&b, ", %s of shard %s at version %d", r.Event, r.Shard, r.Version)

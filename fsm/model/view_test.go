@@ -83,7 +83,7 @@ func (m *model) called(e *modelEvent) (n uint32) {
 // queueView returns the expected view of the queue.
 func (m *model) queueView(e *modelEvent) fsm.QueueView {
 	rules, q := e.queueRules(), e.queue
-	v := fsm.QueueView{Ceiling: rules.CeilingMax, Rate: rules.RateMax,
+	v := fsm.QueueView{Ceiling: rules.Ceiling, Rate: rules.RatePerSecond,
 		Units: e.counts(func(u holdfast.SeatIndex) bool { return e.units[u].allocation == holdfast.Public })}
 	if q == nil {
 		return v
@@ -100,7 +100,7 @@ func (m *model) queueView(e *modelEvent) fsm.QueueView {
 	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
 	v.Sessions, v.Browsing, v.Called, v.Waitlist = q.count(holdfast.EntryAdmitted), m.browsing(e), m.called(e), uint32(len(q.waitlist()))
 	v.Ceiling, v.Rate = e.ceiling(), e.rate()
-	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStates) {
+	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		v.Counts[s] = q.count(s)
 	}
 	left := q.issued - uint32(len(q.visitors))

@@ -140,7 +140,7 @@ type Heat = byte
 
 // FirstSold is the Heat of the units that sold first. HeatLevels is the number of Heat values.
 const (
-	FirstSold  Heat = holdfast.SeatStates
+	FirstSold  Heat = holdfast.SeatStateCount
 	HeatLevels      = FirstSold + 5
 )
 

@@ -70,7 +70,7 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 	// For each release scope, want lists the accessible seats that a regular buyer gets once the ordinary stalls seats
 	// are sold.
 	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
-		command.ReleaseHouse: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
+		command.ReleaseVenue: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
 	} {
 		inv := newInventory(t, accessibleVenue(release))
 		for _, u := range []holdfast.SeatIndex{0, 1, 2, 3} {
@@ -101,7 +101,7 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 		inv := newInventory(t, accessibleVenue(release))
 		mostlySold := rapid.Bool().Draw(t, "mostly sold")
 		for u := range holdfast.SeatIndex(inv.Len()) {
-			state := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "state"))
+			state := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStateCount-1).Draw(t, "state"))
 			if mostlySold && !slices.Contains(accessibleUnits, u) && rapid.IntRange(0, 20).Draw(t, "unsold") > 0 {
 				state = holdfast.Sold
 			}
@@ -120,7 +120,7 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 			}
 			for u := range holdfast.SeatIndex(inv.Len()) {
 				// Seats 0 to 9 share one section and tier, and the remaining seats share another.
-				inScope := release == command.ReleaseHouse || (u < 10) == (got < 10)
+				inScope := release == command.ReleaseVenue || (u < 10) == (got < 10)
 				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold || release == command.ReleaseNever {
 					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s", release, got, u, inv.State(u))
 				}

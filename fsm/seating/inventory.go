@@ -12,7 +12,7 @@ import (
 )
 
 // Counts has the number of units in each state, indexed by holdfast.SeatState.
-type Counts [holdfast.SeatStates]uint32
+type Counts [holdfast.SeatStateCount]uint32
 
 // Inventory holds the state of every unit of one event, in a copy-on-write array with 8 bytes per unit. The counters
 // and the index of free units are derived from that array. All state changes go through Transition, which keeps them in
@@ -53,7 +53,7 @@ const (
 )
 
 // Compile-time check: every state fits into stateBits.
-const _ = uint(stateMask + 1 - holdfast.SeatStates)
+const _ = uint(stateMask + 1 - holdfast.SeatStateCount)
 
 // pack combines a unit's state and its owner. Free and blocked units have no owner.
 func pack(s holdfast.SeatState, owner uint32) uint32 {
@@ -64,7 +64,7 @@ func pack(s holdfast.SeatState, owner uint32) uint32 {
 }
 
 // allowedTransitions[from] is a bit set of the states that a unit may enter from that state.
-var allowedTransitions = [holdfast.SeatStates]uint8{
+var allowedTransitions = [holdfast.SeatStateCount]uint8{
 	holdfast.Free:    1<<holdfast.Held | 1<<holdfast.Blocked,
 	holdfast.Held:    1<<holdfast.Free | 1<<holdfast.Paying | 1<<holdfast.Sold,
 	holdfast.Paying:  1<<holdfast.Free | 1<<holdfast.Held | 1<<holdfast.Sold,
@@ -101,7 +101,7 @@ func (inv *Inventory) recomputeFor(g *geometry) {
 		counts := &inv.zoneCounts[g.segments[s].zone]
 		for u := g.segments[s].first; u < g.segmentEnd(uint32(s)); u++ {
 			state := inv.State(holdfast.SeatIndex(u))
-			invariant.Require(state < holdfast.SeatStates, "a unit has an unknown state")
+			invariant.Require(state < holdfast.SeatStateCount, "a unit has an unknown state")
 			counts[state]++
 			if state == holdfast.Free {
 				inv.free.set(u)
@@ -332,7 +332,7 @@ func (inv *Inventory) Check() (problems []string) {
 		seg := inv.geometry.segments[s]
 		for u := seg.first; u < inv.geometry.segmentEnd(uint32(s)); u++ {
 			state := inv.State(holdfast.SeatIndex(u))
-			if state >= holdfast.SeatStates {
+			if state >= holdfast.SeatStateCount {
 				report("unit %d has the unknown state %d", u, state)
 				continue
 			}

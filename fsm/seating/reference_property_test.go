@@ -52,7 +52,7 @@ func changeRandomStates(t *rapid.T, inv *Inventory, h *referenceInventory) {
 	from := rapid.IntRange(0, len(h.units)-1).Draw(t, "move from")
 	to := min(len(h.units), from+rapid.IntRange(1, max(60, len(h.units))).Draw(t, "move"))
 	dense := rapid.IntRange(1, 4).Draw(t, "one in")
-	goal := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStates-1).Draw(t, "into"))
+	goal := holdfast.SeatState(rapid.IntRange(0, holdfast.SeatStateCount-1).Draw(t, "into"))
 	for u := from; u < to; u++ {
 		if s := h.state[u]; allowedTransitions[s]>>goal&1 != 0 && (u*7+from)%dense == 0 {
 			inv.Transition(holdfast.SeatIndex(u), s, goal, ownerIn(s, goal))

@@ -83,8 +83,8 @@ func (sim *simulation) openSale() {
 			{Name: "floor", Capacity: uint32(p.Seats+1) / 2}},
 		Rules: command.Rules{HoldTTLMs: ms(p.HoldTTL), PayWindowMs: ms(p.PayWindow), SkipCoolDown: true, ManyOpenHolds: p.ManyHolds,
 			SeatsPerBuyer: uint16(p.SeatsPerBuyer)},
-		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, LeastMinor: 50,
-			KeepFees: p.KeepFees, PayAgainMs: ms(p.PayAgainWindow), AtOnceMs: ms(p.PayWindow)}}
+		PaymentRules: command.PaymentRules{Mode: holdfast.ModeTest, Account: accountID, FeePerUnitMinor: 150, TaxBps: 1900, TaxIncluded: true, MinimumTotalMinor: 50,
+			KeepFees: p.KeepFees, PayAgainMs: ms(p.PayAgainWindow), AutoCaptureWindowMs: ms(p.PayWindow)}}
 	done := false
 	sim.spawn(newRandom(p.Seed, 6), func(co *coroutine) {
 		for _, cmd := range []command.Command{&command.PutEvent{Spec: spec}, &command.SetSale{State: holdfast.SaleOpen}} {

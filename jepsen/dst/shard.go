@@ -270,7 +270,7 @@ func (s *shard) apply(e *entry) {
 	s.buffer = append(command.BeginEntry(s.buffer), e.encoded...)
 	s.buffer = command.FinishEntry(s.buffer, e.clockStep, e.wallMs, e.count)
 	s.index++
-	s.output.Answer = true
+	s.output.WantResults = true
 	s.machine.Apply(s.index, s.buffer, &s.output)
 	sim.counts.Entries++
 	sim.counts.Commands += e.count
@@ -369,7 +369,7 @@ func (s *shard) answerEarly(e *entry) {
 	if err != nil {
 		return
 	}
-	out := command.Output{Answer: true}
+	out := command.Output{WantResults: true}
 	m.Apply(s.index+1, command.FinishEntry(append(command.BeginEntry(nil), e.encoded...), e.clockStep, e.wallMs, e.count), &out)
 	for i, t := range e.tries {
 		if t.isWaiting() {

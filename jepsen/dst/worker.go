@@ -261,7 +261,7 @@ func (sc *settlementClient) ReportUnmatchedPayment(_ context.Context, req client
 }
 
 func (sc *settlementClient) ReportRefunds(_ context.Context, req client.RefundReport) error {
-	_, err := sc.submit(&command.ReportRefunds{Payment: req.Payment, Refunded: req.Refunded, RecordedMinor: req.RecordedMinor, Code: req.Code[:min(len(req.Code), command.CodeBytesMax)]})
+	_, err := sc.submit(&command.ReportRefunds{Payment: req.Payment, Refunded: req.Refunded, RecordedMinor: req.RecordedMinor, ErrorCode: req.Code[:min(len(req.Code), command.ErrorCodeBytesMax)]})
 	return err
 }
 
@@ -283,6 +283,6 @@ func (sc *settlementClient) ReportDispute(_ context.Context, req client.DisputeR
 }
 
 func (sc *settlementClient) ReportEffect(_ context.Context, req client.EffectReport) error {
-	_, err := sc.submit(&command.AckEffect{Effect: req.Effect, Result: req.Result, Payment: req.Payment, Amount: req.Amount, Code: req.Code[:min(len(req.Code), command.CodeBytesMax)]})
+	_, err := sc.submit(&command.AckEffect{Effect: req.Effect, Result: req.Result, Payment: req.Payment, Amount: req.Amount, ErrorCode: req.Code[:min(len(req.Code), command.ErrorCodeBytesMax)]})
 	return err
 }

@@ -74,7 +74,7 @@ const (
 func (sim *simulation) adminHeader(clock holdfast.Clock, n uint16) command.Header {
 	var random [10]byte
 	binary.BigEndian.PutUint16(random[8:], n)
-	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.ValidityMax-time.Second), random), Event: sim.event}
+	return command.Header{ID: holdfast.NewCommandID(clock.Add(holdfast.CommandValidityMax-time.Second), random), Event: sim.event}
 }
 
 // submit sends a command to each member in turn until the leader accepts it.

@@ -336,7 +336,7 @@ var (
 // this one uses zeros in its place.
 func signRound(round uint64) []byte {
 	var previous [64]byte
-	message := draw.Signed(round, &previous)
+	message := draw.SignedMessage(round, &previous)
 	return ed25519.Sign(beaconKey, message[:])
 }
 

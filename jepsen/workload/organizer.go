@@ -143,7 +143,7 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 	spec.Title = fmt.Sprintf("at %v by %d", lc.now(), lc.number)
 	spec.Tiers = slices.Clone(spec.Tiers)
 	spec.Tiers[0].PriceMinor = prices[lc.random.IntN(len(prices))]
-	spec.Rules.HoldTTLMs = command.TimeMsMax - uint32(lc.random.IntN(3))*60_000
+	spec.Rules.HoldTTLMs = command.DurationMsMax - uint32(lc.random.IntN(3))*60_000
 	units := holdfast.SeatIndex(spec.Units())
 	var grown []history.UnitBlock
 	add := func(n int, section holdfast.SectionIndex) {
@@ -160,9 +160,9 @@ func (c *organizerLoad) putEvent(lc *loadClient) {
 		spec.Sections[hill].Capacity += 5
 		add(5, hill)
 	}
-	var change command.Command = &command.PutEvent{Expect: e.Version, Spec: spec}
+	var change command.Command = &command.PutEvent{ExpectedVersion: e.Version, Spec: spec}
 	if lc.random.IntN(2) == 0 {
-		change = &command.CorrectEvent{Expect: e.Version, Spec: spec}
+		change = &command.CorrectEvent{ExpectedVersion: e.Version, Spec: spec}
 	}
 	recorded := &history.EventChange{Version: e.Version, Price: spec.Tiers[0].PriceMinor,
 		HoldTTL: milliseconds(spec.Rules.HoldTTLMs), Added: grown}

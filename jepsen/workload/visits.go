@@ -58,7 +58,7 @@ const (
 	payWindow = 5 * time.Second
 	// settleTimeout is how long to wait, after the last visit, for all holds to end and all payments to settle. It
 	// allows for slowCard, which takes 20 s to authorise.
-	settleTimeout = payWindow + holdfast.GraceMax + 40*time.Second
+	settleTimeout = payWindow + holdfast.PaymentGracePeriod + 40*time.Second
 	// admitTimeout bounds the wait of a visitor who joins after all faults were healed.
 	admitTimeout = 2 * time.Minute
 	// visitorsMax is the number of concurrent visitors when Env.Intensity is 1.
@@ -85,7 +85,7 @@ type visitLoad struct {
 // is called for each visitor who is admitted.
 func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, onAdmitted func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
-	rules := command.QueueRules{Enabled: true, CeilingMax: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
+	rules := command.QueueRules{Enabled: true, Ceiling: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
 	load := &visitLoad{http: &http.Client{Transport: e.Shop.Transport, Timeout: 10 * time.Second}, disputed: map[holdfast.OrderID]bool{}}
 	if load.http.Transport == nil {
 		load.http.Transport = &http.Transport{MaxIdleConnsPerHost: 2 * visitorsMax}
@@ -362,7 +362,7 @@ func (load *visitLoad) drawRecord(ctx context.Context) (*history.Draw, error) {
 		return nil, err
 	}
 	hash := func(b [32]byte) string { return hex.EncodeToString(b[:]) }
-	d := &history.Draw{Event: r.Event, PublishedCommitment: load.commitment, Commitment: hash(r.Commitment), Secret: hash(r.Secret), Chain: hash(r.Chain), Seed: hash(r.Seed), Cohort: r.Cohort}
+	d := &history.Draw{Event: r.Event, PublishedCommitment: load.commitment, Commitment: hash(r.Commitment), Secret: hash(r.Secret), Chain: hash(r.Chain), Seed: hash(r.Seed), Cohort: r.Participants}
 	if r.Round != nil {
 		d.Beacon = load.beacon.Signature(r.Round.Round)
 	}

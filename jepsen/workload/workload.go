@@ -175,7 +175,7 @@ func rows(n int) (all []command.Row) {
 
 // rulesWithoutExpiry returns event rules with such long deadlines that no hold expires during the run.
 func rulesWithoutExpiry() command.Rules {
-	return command.Rules{HoldTTLMs: command.TimeMsMax, PayWindowMs: command.TimeMsMax, SkipCoolDown: true}
+	return command.Rules{HoldTTLMs: command.DurationMsMax, PayWindowMs: command.DurationMsMax, SkipCoolDown: true}
 }
 
 // loadClient is one client of an eventLoad.

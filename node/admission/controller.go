@@ -294,13 +294,13 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 		return 0, holdfast.LimitedByPause
 	case f.Waiting <= 0:
 		m.Carry = 0
-		return 0, holdfast.LimitedByQueue
+		return 0, holdfast.LimitedByEmptyQueue
 	case f.FreeUnits <= 0:
 		m.Carry = 0
 		return 0, holdfast.LimitedByStock
 	case f.Utilization >= utilizationSaturated && m.Utilization >= utilizationSaturated:
 		m.Carry = 0
-		return 0, holdfast.LimitedBySaturated
+		return 0, holdfast.LimitedByOverload
 	}
 	browsing := float64(f.Browsing) + e.ExpectedArrivals
 	allowed, why := math.Inf(1), holdfast.LimitedByTarget
@@ -314,7 +314,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	bound((replaced+(m.Target-browsing)/fillSeconds)*dt/e.ShowUpRate, holdfast.LimitedByTarget)
 	// Limit how fast the number of browsing visitors grows. The limit is higher if visitors finish browsing quickly.
 	slew := max(slewShare, m.BrowsingEndRate/float64(f.Browsing+1))
-	bound((replaced+slew*m.Target)*dt/e.ShowUpRate, holdfast.LimitedBySlew)
+	bound((replaced+slew*m.Target)*dt/e.ShowUpRate, holdfast.LimitedByRampUp)
 	headroom := float64(f.Ceiling) - float64(f.Sessions) - e.ExpectedArrivals
 	bound(min(headroom, (m.SessionEndRate+headroom/headroomSeconds)*dt)/e.ShowUpRate, holdfast.LimitedByCeiling)
 	bound((stockLimit(f, e)-browsing)/e.ShowUpRate, holdfast.LimitedByStock)
@@ -331,7 +331,7 @@ func (m *Controller) limitCalls(f *Inputs, e Estimates, dt float64) (int, holdfa
 	count := int(m.Carry)
 	m.Carry -= float64(count)
 	if count >= f.Waiting {
-		count, why, m.Carry = f.Waiting, holdfast.LimitedByQueue, 0
+		count, why, m.Carry = f.Waiting, holdfast.LimitedByEmptyQueue, 0
 	}
 	return count, why
 }

@@ -78,8 +78,8 @@ func TestAdmissionCountAndLimitingFactor(t *testing.T) {
 	}{
 		{"a queue in the middle of a sale", func(*Inputs) {}, holdfast.LimitedByTarget, 1, 120},
 		{"the organizer paused", func(f *Inputs) { f.Paused = true }, holdfast.LimitedByPause, 0, 0},
-		{"no visitor waits", func(f *Inputs) { f.Waiting = 0 }, holdfast.LimitedByQueue, 0, 0},
-		{"two wait", func(f *Inputs) { f.Waiting, f.Browsing = 2, 0 }, holdfast.LimitedByQueue, 2, 2},
+		{"no visitor waits", func(f *Inputs) { f.Waiting = 0 }, holdfast.LimitedByEmptyQueue, 0, 0},
+		{"two wait", func(f *Inputs) { f.Waiting, f.Browsing = 2, 0 }, holdfast.LimitedByEmptyQueue, 2, 2},
 		{"nothing is free", func(f *Inputs) { f.FreeUnits = 0 }, holdfast.LimitedByStock, 0, 0},
 		{"enough visitors look for the remaining stock", func(f *Inputs) { f.FreeUnits = 100 }, holdfast.LimitedByStock, 0, 0},
 		{"the ceiling is reached", func(f *Inputs) { f.Sessions = 2000; f.Browsing = 250 }, holdfast.LimitedByCeiling, 0, 0},
@@ -114,7 +114,7 @@ func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 	if called := pace(&m, &f, 20); called != 0 || m.Target > 0.7*target {
 		t.Errorf("%d visitors were called, and the target went from %.0f to %.0f", called, target, m.Target)
 	}
-	if _, why := m.Step(f, time.Second); why != holdfast.LimitedBySaturated {
+	if _, why := m.Step(f, time.Second); why != holdfast.LimitedByOverload {
 		t.Errorf("admission is limited by %s, want saturation", why)
 	}
 	f.Utilization = 0.1

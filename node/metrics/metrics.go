@@ -184,7 +184,7 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 		for _, e := range slices.Backward(m.Events()) {
 			q, _ := m.Queue(e.ID)
 			if e.Sale == holdfast.SaleOpen || e.Sale == holdfast.SalePaused || e.Sale != holdfast.SaleClosed &&
-				q.State != holdfast.QueueClosed {
+				q.State != holdfast.QueueUnopened {
 				events = append(events, event{e, q})
 			}
 		}
@@ -206,7 +206,7 @@ func (out scrape) event(e event) {
 	for state, n := range e.Total {
 		out.add(seats, float64(n), name, holdfast.SeatState(state).String())
 	}
-	if e.queue.State == holdfast.QueueClosed {
+	if e.queue.State == holdfast.QueueUnopened {
 		return
 	}
 	for state, n := range e.queue.Counts {

@@ -55,7 +55,7 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 			return nil, nil, err
 		}
 		// Version Previous knows the field for idempotency keys, but not in commands that only prepare a request.
-		if previousSchema.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).Prepares()) {
+		if previousSchema.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).IsPreparatory()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)

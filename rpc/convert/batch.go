@@ -29,10 +29,10 @@ func CheckBatch(d *command.Decoder, b *api.Batch) (summary BatchSummary, err err
 			return summary, err
 		}
 		kind := command.KindOf(cmd)
-		summary.AllPriority = summary.AllPriority && kind.Priority()
+		summary.AllPriority = summary.AllPriority && kind.HasPriority()
 		summary.AllFromBuyers = summary.AllFromBuyers && access.IsBuyerCommand(cmd)
 		summary.AnyAudited = summary.AnyAudited || command.Audited(cmd)
-		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.Directory() != toDirectory && kind != command.KindHashState {
+		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory && kind != command.KindHashState {
 			return summary, &holdfast.Error{Kind: holdfast.Invalid, Op: "submit", Field: "shard", Shard: holdfast.ShardID(b.GetShard()),
 				Message: fmt.Sprintf("shard %d does not execute %s commands", b.GetShard(), kind)}
 		}

@@ -68,7 +68,7 @@ func FindQueueEntry(m *fsm.Machine, req *api.QueueEntryRequest) (*api.QueueEntry
 	if len(req.GetKey()) != len(holdfast.QueueKey{}) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "key", Message: "must have 32 bytes"}
 	}
-	if len(req.GetPath()) > holdfast.PathMax {
+	if len(req.GetPath()) > holdfast.MerklePathMax {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Field: "path", Message: "is longer than the longest possible path"}
 	}
 	path := make([][32]byte, len(req.GetPath()))

@@ -179,9 +179,9 @@ func FindProgress(view *fsm.StateView, id holdfast.EventID) (*api.EventProgress,
 }
 
 // Progress converts an event's refund and email counts to the API message.
-func Progress(p holdfast.Progress) *api.EventProgress {
-	return &api.EventProgress{Orders: p.Orders, Waiting: p.Waiting, Refunded: p.Refunded,
+func Progress(p holdfast.RefundProgress) *api.EventProgress {
+	return &api.EventProgress{Orders: p.Orders, Waiting: p.Unprocessed, Refunded: p.Refunded,
 		RefundsPending: p.RefundsPending, RefundsAtBank: p.RefundsAtBank, RefundsFailed: p.RefundsFailed,
-		Disputed: p.Disputed, Outside: p.Outside, MailsPending: p.MailsPending,
+		Disputed: p.Disputed, Outside: p.PaidElsewhere, MailsPending: p.MailsPending,
 		MailsFailed: p.MailsFailed, RefundedMinor: p.RefundedMinor}
 }

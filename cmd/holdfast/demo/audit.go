@@ -120,7 +120,7 @@ func (r *auditReport) check(name string, ok bool, format string, args ...any) {
 // auditSale runs all consistency checks on the evidence. It does no I/O, so tests can feed it corrupted evidence.
 func auditSale(e evidence) auditReport {
 	r := auditReport{Capacity: e.event.Spec.Units(), Orders: len(e.orders)}
-	states := [holdfast.SeatStates]int{}
+	states := [holdfast.SeatStateCount]int{}
 	for _, s := range e.seats {
 		states[s]++
 	}

@@ -222,7 +222,7 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
 		if !spec.Queue.Enabled {
-			spec.Queue = command.QueueRules{Enabled: true, CeilingMax: demoCeiling}
+			spec.Queue = command.QueueRules{Enabled: true, Ceiling: demoCeiling}
 		}
 		return spec, nil
 	}
@@ -233,7 +233,7 @@ func (f demoFlags) spec() (command.EventSpec, error) {
 	}
 	spec.Rules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
 	spec.Rules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
-	spec.Queue = command.QueueRules{Enabled: true, CeilingMax: uint32(max(demoCeiling, f.buyers/5*4)), RateMax: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
+	spec.Queue = command.QueueRules{Enabled: true, Ceiling: uint32(max(demoCeiling, f.buyers/5*4)), RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
 		SessionMs: uint32(demoSession / time.Millisecond), IdleMs: uint32(demoIdle / time.Millisecond), CallMs: uint32(demoTurn / time.Millisecond)}
 	return spec, nil
 }

@@ -75,7 +75,7 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
 	// Allow some slack, because the hold clock stops during elections.
 	const slack = 5 * time.Second
-	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.GraceMax+slack)), func() (string, error) {
+	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)), func() (string, error) {
 		e, err := s.client.Event(ctx, s.event.EventRef)
 		return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err, wrongIf(e.Total.Held+e.Total.Paying > 0))
 	})

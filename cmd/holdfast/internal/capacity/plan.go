@@ -141,8 +141,8 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 		have, need float64
 	}{
 		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
-		{"queue.ceiling", float64(s.Queue.CeilingMax), admitsPerS * s.ShoppingTime.Seconds()},
-		{"queue.rate", float64(s.Queue.RateMax), admitsPerS},
+		{"queue.ceiling", float64(s.Queue.Ceiling), admitsPerS * s.ShoppingTime.Seconds()},
+		{"queue.rate", float64(s.Queue.RatePerSecond), admitsPerS},
 	} {
 		if limit.have == 0 { // 0 means unlimited
 			continue

@@ -18,7 +18,7 @@ func tour() (Sale, Costs) {
 	c.Bare.Request = 0.05
 	return Sale{Tickets: 48_000, Dates: 50, Visitors: 14_000_000, TicketsPerOrder: 2.5, ArriveWithin: 700 * time.Second,
 		SellWithin: 24_000 * time.Second, ShoppingTime: 4 * time.Minute, ProviderLimit: 100, Cores: 4, CDN: true,
-		Queue: command.QueueRules{Enabled: true, CeilingMax: 2000, CallMs: 160_000}}, c
+		Queue: command.QueueRules{Enabled: true, Ceiling: 2000, CallMs: 160_000}}, c
 }
 
 func TestPlanOfATour(t *testing.T) {
@@ -39,8 +39,8 @@ func TestPlanOfATour(t *testing.T) {
 func TestPlanWarnsOfLimits(t *testing.T) {
 	for want, change := range map[string]func(*Sale){
 		"no waiting room":  func(s *Sale) { s.Queue = command.QueueRules{} },
-		"queue.ceiling is": func(s *Sale) { s.Queue.CeilingMax = 239 },
-		"queue.rate is":    func(s *Sale) { s.Queue.RateMax, s.SellWithin = 1, time.Hour },
+		"queue.ceiling is": func(s *Sale) { s.Queue.Ceiling = 239 },
+		"queue.rate is":    func(s *Sale) { s.Queue.RatePerSecond, s.SellWithin = 1, time.Hour },
 		"would be full":    func(s *Sale) { s.ArriveWithin = 24 * time.Hour },
 		"need 16 cores":    func(s *Sale) { s.SellWithin = 10 * time.Minute },
 	} {

@@ -104,7 +104,7 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 // awaitConfirmation polls until the payment succeeds or fails. It returns `ongoing` if the buyer may try another card.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
-	for deadline := hold.earliestExpiry.Add(holdfast.GraceMax + patience); ; {
+	for deadline := hold.earliestExpiry.Add(holdfast.PaymentGracePeriod + patience); ; {
 		var confirmation visitor.Confirmation
 		err := b.request(ctx, func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err })
 		if err != nil {

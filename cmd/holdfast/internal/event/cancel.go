@@ -90,10 +90,10 @@ func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *clien
 
 func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *client.Event, wait bool) error {
 	p, err := c.Progress(cmd.Context(), e.EventRef)
-	for last := (holdfast.Progress{}); wait && err == nil && !p.Done(); p, err = c.Progress(cmd.Context(), e.EventRef) {
+	for last := (holdfast.RefundProgress{}); wait && err == nil && !p.Done(); p, err = c.Progress(cmd.Context(), e.EventRef) {
 		if p != last {
 			a.Progress("%d of %d orders begun; %d refunds and %d mails are being sent",
-				p.Orders-p.Waiting, p.Orders, p.RefundsPending, p.MailsPending)
+				p.Orders-p.Unprocessed, p.Orders, p.RefundsPending, p.MailsPending)
 		}
 		last = p
 		timing.Sleep(cmd.Context(), time.Second)
@@ -115,16 +115,16 @@ func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *client.Even
 }
 
 type progressOutput struct {
-	holdfast.Progress
+	holdfast.RefundProgress
 	Currency holdfast.Currency `json:"currency"`
 }
 
 func (o progressOutput) rows(yield func([]any, error) bool) {
 	for _, row := range [][]any{
-		{"orders", int(o.Orders)}, {"not begun", int(o.Waiting)}, {"refunds being sent", int(o.RefundsPending)},
+		{"orders", int(o.Orders)}, {"not begun", int(o.Unprocessed)}, {"refunds being sent", int(o.RefundsPending)},
 		{"refunds at the bank", int(o.RefundsAtBank)}, {"refunded", int(o.Refunded)},
 		{"refunds failed", int(o.RefundsFailed)}, {"waiting for a dispute", int(o.Disputed)},
-		{"not paid through the provider", int(o.Outside)},
+		{"not paid through the provider", int(o.PaidElsewhere)},
 		{"mails being sent", int(o.MailsPending)}, {"mails refused", int(o.MailsFailed)},
 		{"refunded in " + string(o.Currency), holdfast.Money{AmountMinor: o.RefundedMinor, Currency: o.Currency}},
 	} {

@@ -62,7 +62,7 @@ type watchPrinter struct {
 	app *app
 	// states holds the current state of each seat. It is empty if the stream did not start with a full snapshot.
 	states      []holdfast.SeatState
-	counts      [holdfast.SeatStates]int
+	counts      [holdfast.SeatStateCount]int
 	changed     int // changed seats since the last printed line
 	lastPrintAt time.Time
 }
@@ -83,7 +83,7 @@ type seatChange struct {
 
 func (w *watchPrinter) print(c client.Changes) error {
 	if c.Full {
-		w.states, w.counts = c.States, [holdfast.SeatStates]int{}
+		w.states, w.counts = c.States, [holdfast.SeatStateCount]int{}
 		for _, s := range c.States {
 			w.counts[s]++
 		}

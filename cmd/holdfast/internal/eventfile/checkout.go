@@ -52,13 +52,13 @@ func (f *reader) readCheckout(in *checkoutFile) {
 	}
 	c := &f.spec.PaymentRules
 	*c = command.PaymentRules{Mode: holdfast.ModeTest, Account: in.Account, FeeName: in.Fees.Name, FeeBps: uint16(in.Fees.Percent), KeepFees: in.Fees.Keep,
-		PayAgainMs: uint32(in.PayAgain), AtOnceMs: uint32(in.AtOnce), Invoices: in.Invoices, Notify: in.Notify}
+		PayAgainMs: uint32(in.PayAgain), AutoCaptureWindowMs: uint32(in.AtOnce), AllowInvoices: in.Invoices, Notify: in.Notify}
 	if in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
 	}
 	c.FeePerUnitMinor = f.optionalPrice(in.Fees.PerSeat, "checkout.fees.per_seat")
 	c.FeePerOrderMinor = f.optionalPrice(in.Fees.PerOrder, "checkout.fees.per_order")
-	c.LeastMinor = f.optionalPrice(in.Least, "checkout.least")
+	c.MinimumTotalMinor = f.optionalPrice(in.Least, "checkout.least")
 	if in.Tax != nil {
 		c.TaxBps, c.TaxIncluded = uint16(in.Tax.Percent), in.Tax.Included
 	}
@@ -93,8 +93,8 @@ func formatCheckout(s *command.EventSpec) *checkoutFile {
 		return nil
 	}
 	price := func(minor int64) string { return formatOptionalPrice(minor, s.Currency) }
-	out := &checkoutFile{Mode: c.Mode.String(), Account: c.Account, Least: price(c.LeastMinor), PayAgain: duration(c.PayAgainMs), AtOnce: duration(c.AtOnceMs),
-		Invoices: c.Invoices, Notify: c.Notify, Fees: feesFile{Name: c.FeeName, PerSeat: price(c.FeePerUnitMinor), PerOrder: price(c.FeePerOrderMinor), Percent: percent(c.FeeBps), Keep: c.KeepFees}}
+	out := &checkoutFile{Mode: c.Mode.String(), Account: c.Account, Least: price(c.MinimumTotalMinor), PayAgain: duration(c.PayAgainMs), AtOnce: duration(c.AutoCaptureWindowMs),
+		Invoices: c.AllowInvoices, Notify: c.Notify, Fees: feesFile{Name: c.FeeName, PerSeat: price(c.FeePerUnitMinor), PerOrder: price(c.FeePerOrderMinor), Percent: percent(c.FeeBps), Keep: c.KeepFees}}
 	if c.TaxBps != 0 || c.TaxIncluded {
 		out.Tax = &taxFile{Percent: percent(c.TaxBps), Included: c.TaxIncluded}
 	}

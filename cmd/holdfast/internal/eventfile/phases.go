@@ -60,7 +60,7 @@ func (f *reader) readPhases(in []phaseFile) {
 	for i := range in {
 		p, field := &in[i], fmt.Sprintf("phases[%d]", i)
 		out := command.Phase{Name: p.Name, Opens: f.time(p.Opens, field+".opens"), Closes: f.time(p.Closes, field+".closes"),
-			SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson, WaitingRoom: p.WaitingRoom, JoinMs: uint32(p.JoinBefore)}
+			SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson, WaitingRoom: p.WaitingRoom, JoinLeadMs: uint32(p.JoinBefore)}
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, &out, field+".audience")
 		for _, name := range p.Allocations {
@@ -114,7 +114,7 @@ func formatPhases(s *command.EventSpec) (out []phaseFile) {
 	for i := range s.Phases {
 		p := &s.Phases[i]
 		file := phaseFile{Name: p.Name, Opens: formatTime(p.Opens), Closes: formatTime(p.Closes), SeatsPerOrder: p.SeatsPerOrder, SeatsPerPerson: p.SeatsPerPerson,
-			WaitingRoom: p.WaitingRoom, JoinBefore: duration(p.JoinMs)}
+			WaitingRoom: p.WaitingRoom, JoinBefore: duration(p.JoinLeadMs)}
 		if p.Audience == command.ForCodes {
 			file.Audience = audience{audienceCodes}
 		}

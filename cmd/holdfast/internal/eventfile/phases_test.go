@@ -36,7 +36,7 @@ func TestPhasesInAFile(t *testing.T) {
 	}
 	want := []command.Phase{
 		{Name: "Members' presale", Opens: command.LocalTime{UnixMs: utc("2027-01-12T09:00:00Z"), Local: "2027-01-12 10:00"}, Closes: command.LocalTime{UnixMs: utc("2027-01-14T21:00:00Z"), Local: "2027-01-14 22:00"},
-			Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 4, SeatsPerPerson: 6, WaitingRoom: true, JoinMs: 3_600_000},
+			Audience: command.ForCodes, Allocations: []holdfast.AllocationIndex{0, 1}, SeatsPerOrder: 4, SeatsPerPerson: 6, WaitingRoom: true, JoinLeadMs: 3_600_000},
 		{Name: "General sale", Opens: command.LocalTime{UnixMs: utc("2027-01-15T09:00:00Z"), Local: "2027-01-15 10:00"}, WaitingRoom: true},
 	}
 	if !reflect.DeepEqual(spec.Phases, want) {

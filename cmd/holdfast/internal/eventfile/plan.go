@@ -23,7 +23,7 @@ type accessibleFile struct {
 	Release string `yaml:"release"`
 }
 
-var releaseScopes = []string{command.ReleaseHouse: "house", command.ReleaseSection: "section", command.ReleaseTier: "tier", command.ReleaseNever: "never"}
+var releaseScopes = []string{command.ReleaseVenue: "house", command.ReleaseSection: "section", command.ReleaseTier: "tier", command.ReleaseNever: "never"}
 
 const accessibleName = "accessible"
 
@@ -211,7 +211,7 @@ func accessibleSpans(s *command.EventSpec) (spans []command.Span) {
 // formatAccessible returns the event file's "accessible" block, which says when unsold wheelchair spaces go on general
 // sale. It returns nil if the event uses the default.
 func formatAccessible(a command.Accessible) *accessibleFile {
-	if a.Release == command.ReleaseHouse {
+	if a.Release == command.ReleaseVenue {
 		return nil
 	}
 	return &accessibleFile{Release: releaseScopes[a.Release]}

@@ -46,9 +46,9 @@ func (f *reader) readQueue(in *queueFile) {
 		return
 	}
 	q := &f.spec.Queue
-	*q = command.QueueRules{Enabled: true, CeilingMax: in.Ceiling, RateMax: in.Rate,
+	*q = command.QueueRules{Enabled: true, Ceiling: in.Ceiling, RatePerSecond: in.Rate,
 		SessionMs: uint32(in.Session), IdleMs: uint32(in.Idle), CallMs: uint32(in.Call), OfferMs: uint32(in.Offer), WorkBits: in.WorkBits,
-		Who: command.Identity(max(slices.Index(identities, in.Identity), 0)), Challenge: command.Challenge(max(slices.Index(challenges, in.Challenge), 0))}
+		Identity: command.Identity(max(slices.Index(identities, in.Identity), 0)), Challenge: command.Challenge(max(slices.Index(challenges, in.Challenge), 0))}
 	opens, draw, sale := f.time(in.Opens, "queue.opens"), f.time(in.Draw, "queue.draw"), f.time(in.Sale, "queue.sale")
 	q.OpensMs, q.DrawMs, q.SaleMs = opens.UnixMs, draw.UnixMs, sale.UnixMs
 	z := &f.spec.TimeZone
@@ -67,10 +67,10 @@ func formatQueue(q *command.QueueRules, z *command.TimeZone) *queueFile {
 		return nil
 	}
 	out := &queueFile{Opens: formatTime(command.LocalTime{UnixMs: q.OpensMs, Local: z.QueueOpens}),
-		Draw: formatTime(command.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw}), Sale: formatTime(command.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale}), Ceiling: q.CeilingMax, Rate: q.RateMax,
+		Draw: formatTime(command.LocalTime{UnixMs: q.DrawMs, Local: z.QueueDraw}), Sale: formatTime(command.LocalTime{UnixMs: q.SaleMs, Local: z.QueueSale}), Ceiling: q.Ceiling, Rate: q.RatePerSecond,
 		Session: duration(q.SessionMs), Idle: duration(q.IdleMs), Call: duration(q.CallMs), Offer: duration(q.OfferMs), WorkBits: q.WorkBits}
-	if q.Who != command.Anonymous {
-		out.Identity = identities[q.Who]
+	if q.Identity != command.Anonymous {
+		out.Identity = identities[q.Identity]
 	}
 	if q.Challenge != command.ChallengeNone {
 		out.Challenge = challenges[q.Challenge]

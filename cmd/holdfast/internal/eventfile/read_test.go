@@ -289,11 +289,11 @@ func randomQueue(t *rapid.T) command.QueueRules {
 		at += rapid.Int64Range(1_800_000_000_000, 1_900_000_000_000).Draw(t, name+" at")
 		return at
 	}
-	span := rapid.Uint32Range(0, command.TimeMsMax)
+	span := rapid.Uint32Range(0, command.DurationMsMax)
 	l := command.QueueRules{Enabled: true, OpensMs: instant("opens"), DrawMs: instant("draw"), SaleMs: instant("sale"),
-		CeilingMax: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RateMax: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
+		Ceiling: rapid.Uint32Max(command.CeilingMax).Draw(t, "ceiling"), RatePerSecond: rapid.Uint32Max(command.RateMax).Draw(t, "rate"),
 		SessionMs: span.Draw(t, "session"), IdleMs: span.Draw(t, "idle"), CallMs: span.Draw(t, "call"), OfferMs: span.Draw(t, "offer"),
-		Who: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
+		Identity: command.Identity(rapid.Uint8Max(3).Draw(t, "who")), Challenge: command.Challenge(rapid.Uint8Max(2).Draw(t, "challenge"))}
 	if l.Challenge == command.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, command.WorkBitsMax).Draw(t, "bits")
 	}

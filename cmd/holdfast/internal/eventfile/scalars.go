@@ -22,7 +22,7 @@ const noDuration duration = math.MaxUint32
 
 func parseDuration(text string) (duration, error) {
 	d, err := time.ParseDuration(text)
-	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > command.TimeMsMax*time.Millisecond {
+	if err != nil || d < time.Millisecond || d%time.Millisecond != 0 || d > command.DurationMsMax*time.Millisecond {
 		return 0, fmt.Errorf("%q is not a time like 5m or 90s, between 1ms and 24h", text)
 	}
 	return duration(d / time.Millisecond), nil
