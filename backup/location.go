@@ -16,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/holdfast-db/holdfast"
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
 // Location stores backups in a folder or a bucket. File names are slash-separated relative paths. A Location is safe
@@ -78,27 +79,13 @@ func invalid(field, format string, args ...any) error {
 // folder is a Location in a file system.
 type folder string
 
-const incompleteSuffix = ".part" // marks incomplete files
-
 func (f folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
 
-func (f folder) Put(_ context.Context, name string, content io.Reader) (err error) {
-	path := f.path(name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+func (f folder) Put(_ context.Context, name string, content io.Reader) error {
+	if err := atomicfile.MkdirAll(filepath.Dir(f.path(name)), 0o700); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path+incompleteSuffix, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(file, content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err = errors.Join(err, file.Close()); err != nil {
-		return errors.Join(err, os.Remove(path+incompleteSuffix))
-	}
-	return os.Rename(path+incompleteSuffix, path)
+	return atomicfile.Write(f.path(name), 0o600, content)
 }
 
 func (f folder) Get(_ context.Context, name string, offset int64) (io.ReadCloser, error) {
@@ -114,7 +101,7 @@ func (f folder) Get(_ context.Context, name string, offset int64) (io.ReadCloser
 
 func (f folder) List(_ context.Context, prefix string) (names []string, err error) {
 	err = filepath.WalkDir(string(f), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.HasSuffix(path, incompleteSuffix) {
+		if err != nil || entry.IsDir() || strings.HasSuffix(path, atomicfile.TempSuffix) {
 			return err
 		}
 		name, err := filepath.Rel(string(f), path)

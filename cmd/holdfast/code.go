@@ -134,7 +134,7 @@ func writeCodes(name string, codes []string) error {
 		return err
 	}
 	_, err = file.WriteString(strings.Join(codes, "\n") + "\n")
-	return errors.Join(err, file.Close())
+	return errors.Join(err, file.Sync(), file.Close())
 }
 
 type codeCountOutput struct {

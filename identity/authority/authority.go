@@ -30,6 +30,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/identity"
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
 const (
@@ -173,10 +174,10 @@ func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 			return err
 		}
 	}
-	if err := replaceFile(filepath.Join(a.dir, keyFile), 0o600, keys.Bytes()); err != nil {
+	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
 		return err
 	}
-	if err := replaceFile(filepath.Join(a.dir, identity.CAFile), 0o644, certs.Bytes()); err != nil {
+	if err := atomicfile.Write(filepath.Join(a.dir, identity.CAFile), 0o644, bytes.NewReader(certs.Bytes())); err != nil {
 		return err
 	}
 	return a.writeRevoked(revoked)
@@ -333,7 +334,7 @@ func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 			return err
 		}
 	}
-	return replaceFile(filepath.Join(a.dir, identity.RevokedFile), 0o644, lists.Bytes())
+	return atomicfile.Write(filepath.Join(a.dir, identity.RevokedFile), 0o644, bytes.NewReader(lists.Bytes()))
 }
 
 func (a *Authority) issuedPath(serial *big.Int) string {

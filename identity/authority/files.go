@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/x509"
@@ -8,7 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
+
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
 // readPEM calls read with the content of each PEM block in a file. It returns an error if the file has no blocks.
@@ -62,7 +64,7 @@ func writeKey(path string, key *ecdsa.PrivateKey) error {
 }
 
 func writePEM(path string, mode os.FileMode, kind string, der []byte) error {
-	return replaceFile(path, mode, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+	return atomicfile.Write(path, mode, bytes.NewReader(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 }
 
 func copyFile(from, to string) error {
@@ -70,25 +72,5 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return replaceFile(to, 0o644, text)
-}
-
-// replaceFile writes a file under a temporary name and renames it, so that readers never see half of it.
-func replaceFile(path string, mode os.FileMode, text []byte) error {
-	temporary, err := os.CreateTemp(filepath.Dir(path), ".new-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temporary.Name())
-	_, err = temporary.Write(text)
-	if err == nil {
-		err = temporary.Chmod(mode)
-	}
-	if closeErr := temporary.Close(); err == nil {
-		err = closeErr
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(temporary.Name(), path)
+	return atomicfile.Write(to, 0o644, bytes.NewReader(text))
 }
