@@ -1,7 +1,9 @@
 package backup_test
 
 import (
+	"context"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -359,5 +361,35 @@ func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// pausedLocation calls beforeManifest when all files of a backup are stored, except its manifest.
+type pausedLocation struct {
+	backup.Location
+	beforeManifest func()
+}
+
+func (p pausedLocation) Put(ctx context.Context, name string, content io.Reader) error {
+	if strings.HasSuffix(name, ".json") {
+		p.beforeManifest()
+	}
+	return p.Location.Put(ctx, name, content)
+}
+
+func TestBackupKeepsTheFilesOfOneThatIsStillRunning(t *testing.T) {
+	dir, options := t.TempDir(), backup.Options{Recipient: newKey(t).Recipient()}
+	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
+	defer s.stop()
+	to, err := backup.Open(filepath.Join(dir, "backups"))
+	must(t, err)
+	slow, err := backup.Create(t.Context(), s.Client, pausedLocation{to, func() {
+		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ
+		_, err := backup.Create(t.Context(), s.Client, to, options)
+		must(t, err)
+	}}, options)
+	must(t, err)
+	if files, err := to.List(t.Context(), "backups/"+slow.Name); len(files) != len(slow.Files)+1 {
+		t.Errorf("the slow backup has %q, %v; want %d shards and the manifest", files, err, len(slow.Files))
 	}
 }

@@ -220,14 +220,14 @@ func UpdateErased(ctx context.Context, c *client.Client, to Location) error {
 	return nil
 }
 
-// deleteOld deletes incomplete backups, and backups and personal-data keys that exceed the retention set in Options.
+// abandonedAfter is the age from which a backup without a manifest is deleted. A younger one may still be running.
+const abandonedAfter = 24 * time.Hour
+
+// deleteOld deletes abandoned backups, and backups and personal-data keys that exceed the retention set in Options.
 func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) error {
 	complete, err := List(ctx, to)
 	if err != nil {
 		return err
-	}
-	if opts.KeepCount > 0 && len(complete) > opts.KeepCount {
-		complete = complete[len(complete)-opts.KeepCount:]
 	}
 	files, err := to.List(ctx, "")
 	if err != nil {
@@ -237,7 +237,11 @@ func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) er
 		old := false
 		if rest, ok := strings.CutPrefix(name, backupsDir); ok {
 			backup, _, _ := strings.Cut(rest, "/")
-			old = !slices.ContainsFunc(complete, func(m Manifest) bool { return m.Name == backup })
+			if i := slices.IndexFunc(complete, func(m Manifest) bool { return m.Name == backup }); i >= 0 {
+				old = opts.KeepCount > 0 && i < len(complete)-opts.KeepCount
+			} else if began, err := timeOf(backup); err == nil {
+				old = now.Sub(began) > abandonedAfter
+			}
 		} else if strings.HasPrefix(name, personKeysDir) {
 			made, err := timeOf(name)
 			old = err == nil && now.Sub(made) > cmp.Or(opts.PersonalRetention, PersonalRetentionDefault)
