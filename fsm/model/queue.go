@@ -33,7 +33,6 @@ type modelQueue struct {
 	ceiling, rate                uint32 // an operator's limits on sessions and calls per second; 0: use the rules
 	turnClockStopped             bool   // turns do not expire, because the queue or the sale is not running
 	stoppedAt                    holdfast.Clock
-	closedMs                     int64
 	requeuedTurns, waitlistJoins uint32 // counts of missed turns and of waitlist joins
 	offers                       uint64 // waitlist offers made so far
 	visitors                     map[holdfast.BuyerID]*modelVisitor
@@ -222,9 +221,6 @@ func (m *model) freeze(e *modelEvent) {
 
 func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 	e.sale = to
-	if e.queue != nil && to == holdfast.SaleClosed {
-		e.queue.closedMs = m.wallMs
-	}
 	m.updateTurnClock(e)
 	e.waitlistCheckDue = true
 	e.revision++

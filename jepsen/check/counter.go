@@ -15,7 +15,7 @@ import (
 // linearizable counters. It needs neither the Raft log nor seat numbers. It does nothing if holds can expire, because
 // an expiry changes a counter without a recorded operation; Replay covers that case.
 func Counters(h *history.History) (found []Violation) {
-	if h.HoldTTL < expiringTTLMax {
+	if h.HoldTTL <= expiringTTLMax {
 		return nil
 	}
 	for _, p := range counterParts(h) {

@@ -129,7 +129,7 @@ type claimsReport struct {
 }
 
 func (o claimsReport) Table(w io.Writer) {
-	console.Row(w, "OPS/S", "CLAIMS/S", "HOLD P50", "HOLD P99", "DOUBLE SELLS", "LOST SELLS", "ERRORS", "SYNCS", "COMMANDS/ENTRY", "PLAIN RAFT OPS/S", "RATIO")
+	console.Row(w, "OPS/S", "SOLD/S", "HOLD P50", "HOLD P99", "DOUBLE SELLS", "LOST SELLS", "ERRORS", "SYNCS", "COMMANDS/ENTRY", "PLAIN RAFT OPS/S", "RATIO")
 	ceiling, ratio := "-", "-"
 	if o.CeilingOps > 0 {
 		ceiling, ratio = fmt.Sprintf("%.0f", o.CeilingOps), fmt.Sprintf("%.2f", o.CeilingRatio)
