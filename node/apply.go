@@ -21,29 +21,34 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// machine is the interface of the state machines of shards and of the directory.
+// This file applies committed log entries to a shard's state machine. It also computes state hashes, and halts the
+// shard if the state machine panics.
+
+// machine is the interface that both kinds of state machine share: that of a sales shard (package fsm) and that of the
+// directory (package fsm/directory).
 type machine interface {
 	Apply(index uint64, entry []byte, out *command.Output)
-	Index() uint64
-	Clock() holdfast.Clock
-	HasTimers() bool
-	NextScheduledMs() int64
-	HashRequested() bool
+	Index() uint64          // log index of the last applied entry
+	Clock() holdfast.Clock  // the hold clock
+	HasTimers() bool        // something, such as a hold, is waiting to expire
+	NextScheduledMs() int64 // Unix time of the next scheduled change, such as the opening of a sale; 0: none
+	HashRequested() bool    // the last entry asked for a hash of the state; see stateHashes
 
-	changes() []fsm.Change // changes made by the last Apply
+	changes() []fsm.Change // what the last Apply changed, for watchers
 	stateView() stateView
-	dedupUsage() tableUsage
+	dedupUsage() tableUsage // how full the deduplication table is
 }
 
-// stateView is a consistent read-only view of a machine at one index.
+// stateView is a read-only, copy-on-write view of a machine at one log index. It stays unchanged while later entries
+// are applied, and must be released after use.
 type stateView interface {
 	Index() uint64
-	Digest() [32]byte
-	WriteTo(w io.Writer) (int64, error)
+	Digest() [32]byte                   // hash of the whole state
+	WriteTo(w io.Writer) (int64, error) // writes the state as a snapshot
 	Release()
 }
 
-// machineKind creates and restores the state machine of a shard.
+// machineKind holds the functions that differ between the two kinds of state machine.
 type machineKind struct {
 	newMachine func() machine
 	restore    func(io.Reader) (machine, error)
@@ -77,6 +82,7 @@ func directoryMachineKind(shards int) machineKind {
 	}
 }
 
+// salesMachine and directoryMachine adapt the two state machines to the machine interface.
 type salesMachine struct{ *fsm.Machine }
 
 func (m salesMachine) changes() []fsm.Change { return m.Changes() }
@@ -93,8 +99,8 @@ func (m directoryMachine) stateView() stateView   { return m.StateView() }
 func (m directoryMachine) NextScheduledMs() int64 { return 0 }
 func (m directoryMachine) dedupUsage() tableUsage { return tableUsage{} }
 
-// applier implements raft.FSM: it applies committed log entries to this node's replica of a shard. Only the Raft
-// library's apply goroutine modifies it.
+// applier implements raft.FSM: it applies committed log entries to this node's replica of a shard. Raft calls its
+// methods from a single goroutine, the apply goroutine.
 type applier struct {
 	shard               holdfast.ShardID
 	machineKind         machineKind
@@ -103,151 +109,152 @@ type applier struct {
 	tally               *tally.Shard
 	archive             *archive.Archive
 	snapshotStore       raft.SnapshotStore
-	feed                *changeFeed
+	feed                *changeFeed // passes changes to watchers
 	stateHashes         stateHashes
 	snapshotSchedule    snapshotSchedule
-	onApplied           func()             // called after each batch of entries; must not block
-	shouldThrottle      func() bool        // reports whether the writing of snapshots may be rate-limited
-	onHalt              func(*haltCause)   // called once, on Raft's apply goroutine, if the shard halts
+	onApplied           func()             // called at the end of ApplyBatch and Restore; must not block
+	shouldThrottle      func() bool        // reports whether to slow down the writing of a snapshot
+	onHalt              func(*haltCause)   // called once, on the apply goroutine, if the shard halts
 	onSnapshotInstalled func(index uint64) // called after a snapshot from the leader was installed
 
-	// mu guards machine and term. It is released after each entry, so that readers need not wait for a whole batch.
+	// mu guards machine and term. ApplyBatch releases it after each entry, so that readers can run in between.
 	mu      sync.RWMutex
 	machine machine
-	term    uint64 // term of the last entry
+	term    uint64 // term of the last applied entry
 
-	progress applyProgress // signals each change of the machine's index
+	progress applyProgress // wakes goroutines that wait for more entries to be applied
 
 	haltErr atomic.Pointer[holdfast.Error] // why the shard was halted; nil while it is running
-	// raftStarted is set once Raft has started. Until then, Restore calls neither onHalt nor onRestore.
+	// raftStarted is set once Raft has started. Until then, Restore calls neither onHalt nor onSnapshotInstalled.
 	raftStarted atomic.Bool
 
-	output       command.Output // used by the applying goroutine only
-	nilResponses []any          // ApplyBatch returns this slice of nils; the real results go through answerEntry
+	output       command.Output // results of the current entry; used only by the apply goroutine
+	nilResponses []any          // what ApplyBatch returns to Raft; the real results go through answerEntry
 }
 
 var _ raft.BatchingFSM = (*applier)(nil)
 
 // Apply is required by raft.FSM. Raft never calls it, because applier also implements ApplyBatch.
-func (r *applier) Apply(l *raft.Log) any { return r.ApplyBatch([]*raft.Log{l})[0] }
+func (a *applier) Apply(l *raft.Log) any { return a.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies committed log entries. If this node proposed an entry, it sends the results directly to the
-// waiting callers, in log order, instead of returning them through the Raft library.
-func (r *applier) ApplyBatch(logs []*raft.Log) []any {
+// ApplyBatch applies committed log entries. (Raft chose the name; it has nothing to do with our type Batch.) If this
+// node proposed an entry, the results go directly to the waiting callers, and Raft gets only a nil response.
+func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	for _, l := range logs {
 		switch {
-		case l.Type != raft.LogCommand:
-		case r.haltErr.Load() == nil:
-			r.apply(l)
-		default:
-			if e := r.proposer.takeInFlight(l.Data); e != nil {
-				r.proposer.failEntry(e, raft.ErrRaftShutdown)
+		case l.Type != raft.LogCommand: // skip Raft's own entries, such as membership changes
+		case a.haltErr.Load() == nil:
+			a.apply(l)
+		default: // the shard has halted: discard the entry
+			if e := a.proposer.takeInFlight(l.Data); e != nil {
+				a.proposer.failEntry(e, raft.ErrRaftShutdown)
 			}
 		}
 	}
-	r.progress.notify()
-	r.onApplied()
-	for len(r.nilResponses) < len(logs) {
-		r.nilResponses = append(r.nilResponses, nil)
+	a.progress.notify()
+	a.onApplied()
+	for len(a.nilResponses) < len(logs) {
+		a.nilResponses = append(a.nilResponses, nil)
 	}
-	return r.nilResponses[:len(logs)]
+	return a.nilResponses[:len(logs)]
 }
 
-func (r *applier) apply(l *raft.Log) {
-	e := r.proposer.takeInFlight(l.Data)
-	// Only the proposing node has waiting callers, so other nodes skip the results.
-	r.output.WantResults = e != nil && e.commandCount > 0
+// apply runs one entry through the state machine, archives it, and answers the callers that wait for it.
+func (a *applier) apply(l *raft.Log) {
+	e := a.proposer.takeInFlight(l.Data) // nil unless this node proposed the entry
+	// Results are needed only if callers are waiting for them on this node.
+	a.output.WantResults = e != nil && e.commandCount > 0
 	var queuedAt time.Duration
 	if e != nil {
-		queuedAt, e.committedAt = e.queuedAt, r.proposer.clock.Monotonic()
+		queuedAt, e.committedAt = e.queuedAt, a.proposer.clock.Monotonic()
 	}
-	at, halt := r.applyToMachine(l)
+	position, halt := a.applyToMachine(l)
 	if halt != nil {
 		if e != nil {
-			r.proposer.failEntry(e, raft.ErrLeadershipLost)
+			a.proposer.failEntry(e, raft.ErrLeadershipLost) // reports an unknown outcome
 		}
-		r.onHalt(halt)
+		a.onHalt(halt)
 		return
 	}
-	if err := r.archive.Append(l.Index, l.Term, l.Data); err != nil {
-		// Logging is enough here: on a write error, disk.FailStop stops the whole node.
-		r.log.Error("could not archive an entry", "error", err)
+	if err := a.archive.Append(l.Index, l.Term, l.Data); err != nil {
+		// Logging is enough here, because package storage stops the whole node after any write error.
+		a.log.Error("could not archive an entry", "error", err)
 	}
-	r.snapshotSchedule.recordEntry(command.CountOf(l.Data), len(l.Data))
+	a.snapshotSchedule.recordEntry(command.CountOf(l.Data), len(l.Data))
 	if e != nil {
-		r.proposer.answerEntry(e, at, &r.output)
+		a.proposer.answerEntry(e, position, &a.output)
 	}
-	if r.output.WantResults {
-		r.tally.RecordAnswers(l.Data, &r.output, r.proposer.clock.Monotonic()-queuedAt)
-		tally.LogCommands(r.log, at, l.Data, &r.output)
+	if a.output.WantResults {
+		a.tally.RecordAnswers(l.Data, &a.output, a.proposer.clock.Monotonic()-queuedAt)
+		tally.LogCommands(a.log, position, l.Data, &a.output)
 	}
 }
 
 // applyToMachine applies one entry. If the state machine panics, it returns the reason for halting the shard.
-func (r *applier) applyToMachine(l *raft.Log) (at holdfast.LogPosition, halt *haltCause) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, halt *haltCause) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	defer func() {
 		if cause := recover(); cause != nil {
 			halt = &haltCause{index: l.Index, term: l.Term, entry: l.Data, reason: cause, stack: debug.Stack()}
 			// Mark the shard as halted before the lock is released, so that no reader sees the broken state.
-			r.haltErr.Store(halt.toError(r.shard))
+			a.haltErr.Store(halt.toError(a.shard))
 		}
 	}()
-	r.output.Reset()
+	a.output.Reset()
 	if faultinject.Active(faultinject.SnapshotShort) {
-		savePreviousView(r)
+		savePreviousView(a)
 	}
-	r.machine.Apply(l.Index, l.Data, &r.output)
-	if got, want := len(r.output.Ends), command.CountOf(l.Data); r.output.WantResults && got != want {
+	a.machine.Apply(l.Index, l.Data, &a.output)
+	if got, want := len(a.output.Ends), command.CountOf(l.Data); a.output.WantResults && got != want {
 		panic(fmt.Sprintf("%d results for %d commands", got, want))
 	}
-	r.term = l.Term
-	r.proposer.clusterVersion.Raise(command.RulesOf(l.Data))
-	r.feed.add(r.machine.changes())
-	if r.machine.HashRequested() {
-		r.stateHashes.compute(l.Index, r.machine.stateView())
+	a.term = l.Term
+	a.proposer.clusterVersion.Raise(command.RulesOf(l.Data)) // adopt the cluster version that the entry's leader used
+	a.feed.add(a.machine.changes())
+	if a.machine.HashRequested() {
+		a.stateHashes.compute(l.Index, a.machine.stateView())
 	}
-	r.proposer.cacheMachineState(r.machine.HasTimers(), r.machine.NextScheduledMs(), r.machine.dedupUsage())
-	return r.logPosition(), nil
+	a.proposer.cacheMachineState(a.machine.HasTimers(), a.machine.NextScheduledMs(), a.machine.dedupUsage())
+	return a.logPosition(), nil
 }
 
-// logPosition returns the position of the last applied entry. The caller must hold r.mu.
-func (r *applier) logPosition() holdfast.LogPosition {
-	return holdfast.LogPosition{Shard: r.shard, Term: r.term, Index: r.machine.Index(), Clock: r.machine.Clock()}
+// logPosition returns the position of the last applied entry. The caller must hold a.mu.
+func (a *applier) logPosition() holdfast.LogPosition {
+	return holdfast.LogPosition{Shard: a.shard, Term: a.term, Index: a.machine.Index(), Clock: a.machine.Clock()}
 }
 
-// withMachine calls the given function with the state machine. It holds a read lock, so no entry is applied during the call.
-// It returns the log position of the state that the function saw.
-func (r *applier) withMachine(read func(machine)) (holdfast.LogPosition, error) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	if err := r.haltErr.Load(); err != nil {
+// withMachine calls read with the state machine. It holds a read lock, so no entry is applied during the call. It
+// returns the log position of the state that read saw, or an error if the shard has halted.
+func (a *applier) withMachine(read func(machine)) (holdfast.LogPosition, error) {
+	a.mu.RLock()
+	defer a.mu.RUnlock()
+	if err := a.haltErr.Load(); err != nil {
 		return holdfast.LogPosition{}, err
 	}
-	read(r.machine)
-	return r.logPosition(), nil
+	read(a.machine)
+	return a.logPosition(), nil
 }
 
-// withMachineExclusive is like view but takes the write lock. Use it to create a stateView, which must not happen concurrently
-// with other reads.
-func (r *applier) withMachineExclusive(do func(machine)) (holdfast.LogPosition, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.haltErr.Load(); err != nil {
+// withMachineExclusive is like withMachine but takes the write lock. Creating a stateView requires this, because it
+// modifies the copy-on-write bookkeeping of the machine.
+func (a *applier) withMachineExclusive(do func(machine)) (holdfast.LogPosition, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err := a.haltErr.Load(); err != nil {
 		return holdfast.LogPosition{}, err
 	}
-	do(r.machine)
-	return r.logPosition(), nil
+	do(a.machine)
+	return a.logPosition(), nil
 }
 
 // applyProgress signals that entries were applied. It costs nothing while no goroutine waits.
 type applyProgress struct {
 	mu     sync.Mutex
-	signal chan struct{}
+	signal chan struct{} // closed by notify; nil while no goroutine waits
 }
 
-// changed returns a channel that is closed after the next batch of entries.
+// changed returns a channel that is closed when more entries have been applied.
 func (p *applyProgress) changed() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -270,7 +277,7 @@ func (p *applyProgress) notify() {
 const stateHashesMax = 16
 
 // stateHashes stores the results of the most recent HashState commands. Each such command makes all replicas hash their
-// state, so that they can be compared.
+// state, so that the replicas can be compared.
 type stateHashes struct {
 	mu        sync.Mutex
 	hashes    []*stateHash    // ordered by index
@@ -285,29 +292,30 @@ type stateHash struct {
 
 // compute hashes the given state in a new goroutine. If too many hashes are still being computed, it skips this one,
 // and the client has to send another HashState command.
-func (m *stateHashes) compute(index uint64, view stateView) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.hashes) == stateHashesMax {
-		if !isClosed(m.hashes[0].done) {
+func (s *stateHashes) compute(index uint64, view stateView) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.hashes) == stateHashesMax {
+		if !isClosed(s.hashes[0].done) {
 			view.Release()
 			return
 		}
-		m.hashes = slices.Delete(m.hashes, 0, 1)
+		s.hashes = slices.Delete(s.hashes, 0, 1)
 	}
 	hash := &stateHash{index: index, done: make(chan struct{})}
-	m.hashes = append(m.hashes, hash)
-	m.computing.Go(func() {
+	s.hashes = append(s.hashes, hash)
+	s.computing.Go(func() {
 		defer close(hash.done)
 		defer view.Release()
 		hash.sum = view.Digest()
 	})
 }
 
-func (m *stateHashes) at(index uint64) *stateHash {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, hash := range m.hashes {
+// at returns the hash for a log index, or nil if there is none. The hash may not be finished yet.
+func (s *stateHashes) at(index uint64) *stateHash {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, hash := range s.hashes {
 		if hash.index == index {
 			return hash
 		}
@@ -320,20 +328,20 @@ func (m *stateHashes) at(index uint64) *stateHash {
 // refuses its requests. It applies no more entries and takes no snapshot, so a restart with a fixed binary retries the
 // same entry. See docs/operations.md.
 //
-// The Raft library cannot be told to stop delivering entries, and blocking it would leave pending Raft calls hanging.
-// ApplyBatch therefore discards further entries, and Raft is shut down once those calls have returned.
+// Stopping Raft takes a moment, and it keeps delivering entries meanwhile. Blocking in ApplyBatch would leave Raft
+// calls hanging, so ApplyBatch discards those entries instead.
 
-// haltCause is why a shard was halted.
+// haltCause describes the failure that halted a shard.
 type haltCause struct {
 	index, term uint64
 	entry       []byte // the entry that caused the halt; nil if the cause was a failed snapshot restore
-	reason      any
+	reason      any    // the panic value, or the error of the restore
 	stack       []byte
 }
 
-func (p *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
+func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 	return &holdfast.Error{Kind: holdfast.Halted, Shard: shard,
-		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, p.index, p.reason)}
+		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it", shard, c.index, c.reason)}
 }
 
 // haltReportDir is the folder in which halt reports are saved.
@@ -345,19 +353,20 @@ const haltReportDir = "halted"
 // applier, because only fault-injection builds use it.
 var previousViews sync.Map
 
-// savePreviousView stores the current state in previousViews before an entry is applied. The caller must hold r.mu.
-func savePreviousView(r *applier) {
-	if old, ok := previousViews.Swap(r, r.machine.stateView()); ok {
+// savePreviousView stores the current state in previousViews before an entry is applied. The caller must hold a.mu.
+func savePreviousView(a *applier) {
+	if old, ok := previousViews.Swap(a, a.machine.stateView()); ok {
 		old.(stateView).Release()
 	}
 }
 
-// swapForPreviousView releases the given view and returns the one that savePreviousView stored, if there is one.
-func swapForPreviousView(r *applier, after stateView) stateView {
-	before, ok := previousViews.LoadAndDelete(r)
+// swapForPreviousView returns the view that savePreviousView stored, and releases current. If no view is stored, it
+// returns current.
+func swapForPreviousView(a *applier, current stateView) stateView {
+	previous, ok := previousViews.LoadAndDelete(a)
 	if !ok {
-		return after
+		return current
 	}
-	after.Release()
-	return before.(stateView)
+	current.Release()
+	return previous.(stateView)
 }

@@ -16,7 +16,7 @@ type Batch struct {
 	// Priority is true if every command releases seats or completes a payment. Part of the leader's command queue is
 	// reserved for such batches, and a node with a nearly full disk still accepts them. See command.Kind.Priority.
 	Priority bool
-	// Author identifies the sender of the commands and is recorded in the log entry. It is empty for buyers.
+	// Author identifies the organizer or operator who sent the commands, for the audit log. It is empty for buyers.
 	Author string
 	// Deadline is when the caller stops waiting. A batch that is still queued then is not executed. The zero value
 	// means no deadline.
@@ -31,7 +31,8 @@ type Reply struct {
 	LogPosition holdfast.LogPosition
 	// Results are encoded, one for each command, in order. The receiver owns them.
 	Results []byte
-	// ReplicateTime is the time until a majority had the entry on disk. Apply is the time from then until this reply.
+	// ReplicateTime is the time from packing the entry until it was committed. ApplyTime is the time from then until
+	// this reply.
 	ReplicateTime, ApplyTime time.Duration
 	// Err is nil or a *holdfast.Error. With an error there are no results. Kind Unknown means that the commands may
 	// have been executed, or may still be; every other kind means that they were not executed.
@@ -44,8 +45,7 @@ const (
 	// measured throughput. Beyond that, it is better for callers to retry later than to wait.
 	queueCommandsMax = 1 << 17
 	queueBytesMax    = 16 << 20
-	// One quarter (1/reservedShare) of the queue is reserved for priority batches, so that a flood of new holds cannot
-	// block payments.
+	// One quarter of the queue is reserved for priority batches, so that a flood of new holds cannot block payments.
 	queueReserveDivisor = 4
 )
 
@@ -81,8 +81,9 @@ func (q *batchQueue) push(b Batch) {
 	q.commandCount += b.Count
 }
 
-// takeBatches dequeues the batches for the next log entry: at least one, and as many as the limits allow. It appends them
-// to the first slice, appends batches whose deadline has passed to the second, and returns both.
+// takeBatches dequeues as many batches as fit into one log entry, and appends them to taken. The first batch is taken
+// even if it exceeds the limits. Batches whose deadline has passed are appended to expired instead. Both slices are
+// returned.
 func (q *batchQueue) takeBatches(limits entryLimits, now time.Time, taken, expired []Batch) (_, _ []Batch) {
 	bytes, commands := 0, 0
 	for q.len() > 0 {
@@ -123,10 +124,10 @@ func (q *batchQueue) drain() []Batch {
 type entryLimits struct {
 	inFlightMax int // maximum number of entries in flight: packed and not yet applied
 	bytesMax    int // maximum size of an entry's commands; a larger batch gets an entry of its own
-	commandsMax int
+	commandsMax int // maximum number of commands in an entry
 }
 
 // defaultLimits allows two log entries in flight, so that the leader can write one while the followers write the other.
 // An entry of 512 KiB has room for 9,500 single-seat holds and takes 7 ms to apply. Lower limits reduce throughput, and
-// higher ones only add latency; see BenchmarkDepth.
+// higher ones only add latency; see BenchmarkEntryLimits.
 var defaultLimits = entryLimits{inFlightMax: 2, bytesMax: 512 << 10, commandsMax: 16 << 10}

@@ -18,43 +18,44 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// This file creates or joins a cluster. A new node starts the Raft groups of all shards with no configuration (list of
-// members); in that state, a group accepts any leader that contacts it under the node's id. Until the node belongs to a
-// cluster, it periodically calls nextBootstrapStep, which applies these rules:
+// This file creates or joins a cluster. A new node starts the Raft groups of all shards without a configuration (Raft's
+// list of members). Such a group waits for a leader to contact it. Until the node belongs to a cluster, it periodically
+// calls nextBootstrapStep, which applies these rules:
 //
-//   - If a peer has a cluster, the node belongs to that cluster. Either it is one of the founders, or the leader of each
-//     group adds it as a learner.
-//   - If all expected members have answered, none has a cluster, and all expect the same members, then the first of them
-//     by address creates the cluster. It saves the cluster and the founders, and then writes the configuration into each
-//     empty group. After a crash in between it continues, because node.json contains the founders.
+//   - If a peer belongs to a cluster, the node joins that cluster. Unless the node is one of the initial members, the
+//     founders, the leader of each group then adds it as a learner.
+//   - If all expected members have answered, none belongs to a cluster, and all list the same peers, the member with
+//     the lowest address creates the cluster. It saves the cluster id and the founders in node.json, and then writes
+//     the configuration into each group. If it crashes in between, it resumes from node.json.
 //
-// Only one member writes the configuration, although the Raft library allows all of them to. If a member lost its data
-// at that moment, two members could write configurations with different ids, which Raft would treat as the same entry.
+// The Raft library would allow every founder to write the configuration, but here only one does. Suppose that a founder
+// lost its disk during the bootstrap and came back with a new id. Two members could then write different configurations
+// at the same log index and term, and Raft would take them for the same entry.
 
 // runBootstrap is the goroutine that finds a cluster or creates one.
 func (n *Node) runBootstrap(ctx context.Context) {
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll / 4)
 	defer ticker.Stop()
 	for n.storage.Identity().Cluster == "" {
-		d := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
-		if skew := n.peers.ClockSkewError(); skew != nil && d.Founders != nil {
-			// Do not create the cluster while this node's clock is wrong. Only this node would have the initial Raft
-			// configuration, but a node with a wrong clock refuses to lead, so the cluster would have no leader.
-			d = bootstrapStep{WaitReason: skew.Error()}
+		step := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
+		if skew := n.peers.ClockSkewError(); skew != nil && step.Founders != nil {
+			// Do not create the cluster while this node's clock is wrong. At first only the creator has the Raft
+			// configuration, so only it can be elected, and a node with a wrong clock refuses to lead.
+			step = bootstrapStep{WaitReason: skew.Error()}
 		}
 		n.mu.Lock()
-		n.bootstrapWaitReason = d.WaitReason
+		n.bootstrapWaitReason = step.WaitReason
 		n.mu.Unlock()
-		if d.Cluster != "" {
-			n.clusterVersion.Raise(min(d.ClusterVersion, n.clusterVersionMax))
+		if step.Cluster != "" {
+			n.clusterVersion.Raise(min(step.ClusterVersion, n.clusterVersionMax))
 			if err := n.storage.UpdateIdentity(func(id *storage.Identity) {
 				id.ClusterVersion = n.clusterVersion.Get()
-				id.Cluster, id.RestoreEpoch, id.Founders = d.Cluster, d.RestoreEpoch, d.Founders
+				id.Cluster, id.RestoreEpoch, id.Founders = step.Cluster, step.RestoreEpoch, step.Founders
 			}); err != nil {
 				n.diskFailed(err)
 				return
 			}
-			n.log.Info("joined a cluster", "cluster", d.Cluster, "founder", len(d.Founders) > 0)
+			n.log.Info("joined a cluster", "cluster", step.Cluster, "founder", len(step.Founders) > 0)
 			break
 		}
 		select {
@@ -71,16 +72,16 @@ type bootstrapStep struct {
 	Cluster        string                // if not empty: the id of the node's cluster, to be saved
 	RestoreEpoch   holdfast.RestoreEpoch // changes whenever the cluster is restored from a backup
 	ClusterVersion uint8                 // cluster version; for a new cluster, the newest that all founders support
-	Founders       []storage.Member      // if not empty: the first configuration, to be saved and written into every group
+	Founders       []storage.Member      // the initial members; set only if this node creates the cluster
 	WaitReason     string                // if Cluster is empty: what the node is waiting for
 }
 
-// nextBootstrapStep picks the node's next bootstrap step from the members' answers; all[0] is this node. It is a pure
-// function, so that tests can check that all members agree.
+// nextBootstrapStep decides what the node does next, given the latest answers of the members; all[0] is this node. It
+// is a pure function, so that tests can check that all members agree.
 func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	self := all[0].PeerInfo
-	if d, found := findCluster(self, all[1:]); found {
-		return d
+	if step, found := findCluster(self, all[1:]); found {
+		return step
 	}
 	if self.BootstrapExpect == 0 {
 		return bootstrapStep{WaitReason: "for a peer that belongs to a cluster"}
@@ -116,28 +117,29 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, ClusterVersion: version}
 }
 
-// findCluster returns the cluster of the peers, if they have one.
-func findCluster(self transport.PeerInfo, others []transport.Peer) (d bootstrapStep, found bool) {
+// findCluster returns the step that joins the peers' cluster, or that says why the node cannot join it. found is false
+// if no peer belongs to a cluster.
+func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstrapStep, found bool) {
 	for _, peer := range others {
 		switch {
 		case !peer.HasAnswered || peer.Cluster == "":
 			continue
 		case peer.Shards != self.Shards:
 			return bootstrapStep{WaitReason: fmt.Sprintf("to be started with %d shards, as %s", peer.Shards, peer.Address)}, true
-		case d.Cluster != "" && d.Cluster != peer.Cluster:
-			return bootstrapStep{WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", d.Cluster, peer.Cluster)}, true
+		case step.Cluster != "" && step.Cluster != peer.Cluster:
+			return bootstrapStep{WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s", step.Cluster, peer.Cluster)}, true
 		}
-		if peer.RestoreEpoch > d.RestoreEpoch {
+		if peer.RestoreEpoch > step.RestoreEpoch {
 			// This peer knows of a more recent restore from backup. A restore can lower the cluster version, so the
-			// versions reported by the previous peers are out of date.
-			d.ClusterVersion = 0
+			// versions collected so far are out of date.
+			step.ClusterVersion = 0
 		}
-		if peer.RestoreEpoch >= d.RestoreEpoch {
-			d.ClusterVersion = max(d.ClusterVersion, peer.ClusterVersion)
+		if peer.RestoreEpoch >= step.RestoreEpoch {
+			step.ClusterVersion = max(step.ClusterVersion, peer.ClusterVersion)
 		}
-		d.Cluster, d.RestoreEpoch = peer.Cluster, max(d.RestoreEpoch, peer.RestoreEpoch)
+		step.Cluster, step.RestoreEpoch = peer.Cluster, max(step.RestoreEpoch, peer.RestoreEpoch)
 	}
-	return d, d.Cluster != ""
+	return step, step.Cluster != ""
 }
 
 // bootstrapGroups writes the first Raft configuration into the initial groups, if this member created the cluster.
@@ -174,32 +176,33 @@ func (n *Node) watchForAddedShards(ctx context.Context) {
 	}
 }
 
-// openAddedShards opens every shard that is listed in the directory (shard 0) but not yet open on this node. If the directory
-// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. All
-// initial members can safely do so, because they read the same list. The shard's leader adds any other members later.
+// openAddedShards opens every shard that the directory lists but that is not yet open on this node. If the directory
+// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. Here
+// all initial members can safely do so, because they read the same list from the directory. The shard's leader adds any
+// other members later.
 func (n *Node) openAddedShards(ctx context.Context) error {
-	// first collects the initial members of each shard, indexed by shard id.
-	dir, first := n.shards()[holdfast.Directory].currentGroup(), [][]command.ShardMember(nil)
+	dir := n.shards()[holdfast.Directory].currentGroup()
 	if dir == nil {
 		return nil
 	}
+	var initialMembers [][]command.ShardMember // indexed by shard id
 	if _, err := dir.applier.withMachine(func(m machine) {
 		for id := range holdfast.ShardID(m.(directoryMachine).Shards() + 1) {
-			first = append(first, m.(directoryMachine).InitialMembers(id))
+			initialMembers = append(initialMembers, m.(directoryMachine).InitialMembers(id))
 		}
 	}); err != nil {
 		return nil // the directory has halted on this node, so the list of shards cannot be read
 	}
-	for _, s := range n.addShards(len(first) - 1) {
+	for _, s := range n.addShards(len(initialMembers) - 1) {
 		n.log.Info("opening an added shard", "shard", uint32(s.id))
 		if err := s.open(); err != nil {
 			return fmt.Errorf("the added shard %d could not be opened: %w", s.id, err)
 		}
 		n.goroutines.Go(func() { s.supervise(ctx) })
 	}
-	own := n.storage.Identity().ID
-	for id, members := range first {
-		if slices.ContainsFunc(members, func(m command.ShardMember) bool { return m.ID == own }) {
+	ownID := n.storage.Identity().ID
+	for id, members := range initialMembers {
+		if slices.ContainsFunc(members, func(m command.ShardMember) bool { return m.ID == ownID }) {
 			n.bootstrapGroup(ctx, n.shards()[id], members)
 		}
 	}
@@ -212,11 +215,11 @@ func (n *Node) bootstrapGroup(ctx context.Context, s *shard, members []command.S
 	if g == nil || len(g.servers()) > 0 {
 		return
 	}
-	var first raft.Configuration
+	var configuration raft.Configuration
 	for _, m := range members {
-		first.Servers = append(first.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
+		configuration.Servers = append(configuration.Servers, raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)})
 	}
-	if err := g.awaitFuture(ctx, g.raft.BootstrapCluster(first)); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+	if err := g.awaitFuture(ctx, g.raft.BootstrapCluster(configuration)); err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
 		n.log.Error("could not write the first configuration of the group", "shard", uint32(s.id), "error", err)
 	}
 }

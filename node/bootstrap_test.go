@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// peerInfos returns the peer info of the members of a future cluster, with the addresses a:1, b:1, …
+// peerInfos returns the peer info of n members that have no cluster yet, with the addresses a:1, b:1, …
 func peerInfos(n int) []transport.Peer {
 	var all []transport.Peer
 	var addresses []string

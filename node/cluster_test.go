@@ -25,11 +25,11 @@ type cluster struct {
 	t      testing.TB
 	net    *sim.Network
 	disks  []*sim.Disk
-	nodes  []*node.Node // an element is nil while that node is stopped
-	config node.Config  // shared by all nodes
-	tune   func(*node.Node)
-	zones  []string // zone of each member
-	random uint64   // used to generate ids
+	nodes  []*node.Node     // an element is nil while that node is stopped
+	config node.Config      // shared by all nodes
+	tune   func(*node.Node) // if not nil, called on each node before it is opened
+	zones  []string         // zone of each member
+	random uint64           // used to generate ids
 }
 
 // inCluster starts a cluster, waits until it is ready, and runs test against it in virtual time (testing/synctest).
@@ -60,7 +60,7 @@ func newNodes(t testing.TB, members int, config node.Config) *cluster {
 // name returns the name of node i, which is also its host on the simulated network.
 func name(i int) string { return fmt.Sprintf("n%d", i+1) }
 
-// configOf returns the configuration of node i on a host of the simulated network.
+// configOf returns the configuration for running node i on the given host of the simulated network.
 func (c *cluster) configOf(i int, host string) node.Config {
 	cfg := c.config
 	cfg.Name, cfg.RaftAddress, cfg.ClientAddress = name(i), host+":7000", host+":8000"
@@ -239,7 +239,7 @@ func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd pack
 	return r[0]
 }
 
-// id returns a new command ID for a shard. The ID expires almost as late as the shard allows.
+// id returns a new command ID for a shard. Its expiry time is close to the latest that the shard accepts.
 func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	clock := holdfast.Clock(0)
 	for _, n := range c.nodes {
@@ -262,7 +262,7 @@ func (c *cluster) header(shard holdfast.ShardID, event holdfast.EventID) command
 	return command.Header{ID: c.id(shard), Event: event}
 }
 
-// event creates an event with numbered seats in rows of 100, waits until its shard has it, and opens its sale.
+// event creates an event with numbered seats in rows of 100, waits until it exists on its shard, and opens its sale.
 func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
 	spec := command.EventSpec{
@@ -278,7 +278,7 @@ func (c *cluster) event(name string, seats int, rules command.Rules) (holdfast.E
 	return event, shard
 }
 
-// create creates an event and waits until its shard has it.
+// create creates an event and waits until it exists on its shard.
 func (c *cluster) create(spec command.EventSpec) (holdfast.EventID, holdfast.ShardID) {
 	c.t.Helper()
 	assign := &command.AssignEvent{Header: c.header(holdfast.Directory, 0), Spec: spec}

@@ -15,9 +15,11 @@ import (
 
 // This file waits for proposed log entries to commit or fail, and sends the results to the waiting callers.
 
-// takeInFlight removes and returns the in-flight entry that was proposed with data; the caller must then answer its
-// batches. Raft hands the proposer's own slice back, so comparing addresses is enough. For data that came from another
-// leader or from disk, it returns nil.
+// takeInFlight finds the in-flight entry whose encoding is data, removes it from p.inFlight and returns it. The caller
+// must then answer its batches. The result is nil if data came from another leader or from disk.
+//
+// When Raft applies an entry that this node proposed, it passes the original slice, not a copy. Comparing the addresses
+// of the first bytes is therefore enough.
 func (p *proposer) takeInFlight(data []byte) *entry {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -42,50 +44,53 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// cacheMachineState caches facts about the state machine after each entry.
-// nextScheduledMs is the Unix time of the next scheduled change, or 0 if there is none. dedupUsage says how full the
-// table of recent command ids is.
+// cacheMachineState gives the proposer the facts that it needs about the state machine, so that it never has to lock
+// the machine. The applier calls it after each entry.
 func (p *proposer) cacheMachineState(timerRunning bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.timerRunning, p.nextScheduledMs, p.dedupUsage = timerRunning, nextScheduledMs, dedupUsage
 }
 
-// answerEntry answers the batches and reads that wait for an applied entry. out is reused for the next entry, so the
-// results are copied once, and each batch gets a subslice of the copy.
-func (p *proposer) answerEntry(e *entry, at holdfast.LogPosition, out *command.Output) {
+// answerEntry answers the batches and reads that wait for an applied entry. If the entry is the barrier, this leader
+// starts serving.
+func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
 	p.mu.Lock()
 	if e.isBarrier && p.leading && e.leaderEpoch == p.leaderEpoch {
-		p.serving, p.term = true, at.Term
+		p.serving, p.term = true, position.Term
 		p.stopwatch.Start(now)
 	}
 	p.commitStats.recordApplied(now, e)
 	p.mu.Unlock()
-	p.notify() // wake the proposer, which now has room for another entry in flight
-	if e.answered {
+	p.notify()      // there is room for another entry in flight now
+	if e.answered { // setDiskStalled has already sent an error
 		return
 	}
 	if faultinject.Active(faultinject.EarlyAck) {
-		lastAnswerClocks.Store(p, at.Clock)
+		lastAnswerClocks.Store(p, position.Clock)
 	}
+	// The applier reuses out for the next entry, so copy the results. Each batch gets its own part of the copy.
+	// out.Ends[i] is the offset at which the result of command i ends.
 	results := append([]byte(nil), out.Results...)
-	from, slot := uint32(0), 0
+	start, commandsSoFar := uint32(0), 0
 	for i := range e.batches {
 		b := &e.batches[i]
-		at.Slot = uint32(slot)
-		slot += b.Count
-		to := out.Ends[slot-1]
-		b.Done(Reply{LogPosition: at, Results: results[from:to:to], ReplicateTime: e.committedAt - e.packedAt, ApplyTime: now - e.committedAt})
-		from = to
+		position.Slot = uint32(commandsSoFar) // index of the batch's first command within the entry
+		commandsSoFar += b.Count
+		end := out.Ends[commandsSoFar-1]
+		b.Done(Reply{LogPosition: position, Results: results[start:end:end],
+			ReplicateTime: e.committedAt - e.packedAt, ApplyTime: now - e.committedAt})
+		start = end
 	}
 	for _, c := range e.reads {
 		c <- nil
 	}
 }
 
-// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. The wait cannot be
-// cancelled, because Raft futures have no timeout. See group.stop for how shutdown deals with that.
+// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. It answers only the failed
+// entries; the applier answers the committed ones. A Raft future cannot be cancelled, which is why proposer.close waits
+// for this goroutine with a timeout.
 func (p *proposer) awaitCommits() {
 	defer close(p.commitsDone)
 	for e := range p.proposed {
@@ -93,15 +98,15 @@ func (p *proposer) awaitCommits() {
 			p.failIfInFlight(e, err)
 		} else {
 			p.mu.Lock()
-			p.transferRefusalsSince = 0
+			p.transferRefusalsSince = 0 // Raft accepts entries again
 			p.mu.Unlock()
 		}
 		p.recycle(e)
 	}
 }
 
-// failIfInFlight removes a failed entry from p.inFlight and sends its callers an error. If the entry has already been
-// removed, for example by takeInFlight, its callers get their answer from there.
+// failIfInFlight removes a failed entry from p.inFlight and sends its callers an error. It does nothing if the entry is
+// no longer in flight, because the code that removed the entry also answers its callers.
 func (p *proposer) failIfInFlight(e *entry, err error) {
 	p.mu.Lock()
 	i := slices.Index(p.inFlight, e)
@@ -120,7 +125,7 @@ func (p *proposer) failIfInFlight(e *entry, err error) {
 	}
 }
 
-// failEntry answers the callers of an entry with an error. The entry must no longer be in inFlight.
+// failEntry answers the callers of an entry with an error. The entry must no longer be in p.inFlight.
 func (p *proposer) failEntry(e *entry, err error) {
 	failure := p.classifyRaftError(err)
 	if !e.answered {
@@ -128,7 +133,7 @@ func (p *proposer) failEntry(e *entry, err error) {
 	}
 }
 
-// recycle keeps the slices of an entry for reuse.
+// recycle clears a finished entry and keeps it for newEntry to reuse.
 func (p *proposer) recycle(e *entry) {
 	clear(e.batches)
 	clear(e.reads)
@@ -138,8 +143,9 @@ func (p *proposer) recycle(e *entry) {
 	p.mu.Unlock()
 }
 
-// classifyRaftError decides what a Raft error means for the commands of an entry. Unless the entry was certainly
-// refused, its commands may have been executed.
+// classifyRaftError converts Raft's error for an entry into the error for its callers. Two errors prove that the entry
+// never reached the log, so the callers are told that nothing was attempted. After any other error, the outcome of the
+// commands is unknown.
 func (p *proposer) classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):
@@ -157,13 +163,13 @@ func (p *proposer) classifyRaftError(err error) error {
 
 // backOff delays the next proposal after Raft has refused an entry. If a leadership transfer was the reason, it also
 // records when the refusals began.
-func (p *proposer) backOff(transfer bool) {
+func (p *proposer) backOff(dueToTransfer bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	p.backOffUntil = now + p.tickInterval/4
-	if transfer && p.transferRefusalsSince == 0 {
-		p.transferRefusalsSince = max(now, 1)
+	if dueToTransfer && p.transferRefusalsSince == 0 {
+		p.transferRefusalsSince = max(now, 1) // at least 1, because 0 means "no refusals"
 	}
 }
 
@@ -186,18 +192,20 @@ func (p *proposer) refuseAll(err error) {
 		p.stopErr = err
 	}
 	p.leading, p.serving = false, false
-	batches, readers := p.queue.drain(), p.pendingReads
+	batches, reads := p.queue.drain(), p.pendingReads
 	p.pendingReads = nil
 	p.mu.Unlock()
-	answerWithError(batches, readers, err)
+	answerWithError(batches, reads, err)
 }
 
-// setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving: it
-// refuses its queued batches, and answers those already proposed with an error of kind Unknown. The result is true if
-// the node stopped leading because of this call. See also resumeLeadership.
+// setDiskStalled records whether a write to the Raft log is hanging. When a stall begins, a leader stops serving. Its
+// queued batches are refused. Those already in flight get an error of kind Unknown, because they may still commit.
+// wasLeading reports whether a stall began while this node was the leader.
+//
+// The end of a stall does not make the node serve again; resumeLeadership does.
 func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	var batches []Batch
-	var readers []chan error
+	var reads []chan error
 	var unanswered []entry
 	p.mu.Lock()
 	p.diskStalled = stalled
@@ -205,24 +213,25 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 		wasLeading = p.leading
 		p.fencedByDiskStall, p.barrierProposed, p.serving = true, false, false
 		p.leaderEpoch++
-		batches, readers, p.pendingReads = p.queue.drain(), p.pendingReads, nil
+		batches, reads, p.pendingReads = p.queue.drain(), p.pendingReads, nil
 		for _, e := range p.inFlight {
 			// Collect the unanswered entries to fail them below. Clone their slices, because recycle reuses them.
 			if !e.answered {
-				e.answered, unanswered = true, append(unanswered, entry{batches: slices.Clone(e.batches), reads: slices.Clone(e.reads)})
+				e.answered = true
+				unanswered = append(unanswered, entry{batches: slices.Clone(e.batches), reads: slices.Clone(e.reads)})
 			}
 		}
 	}
 	p.mu.Unlock()
 	p.notify()
-	answerWithError(batches, readers, p.diskStallError())
+	answerWithError(batches, reads, p.diskStallError())
 	for i := range unanswered {
 		p.failEntry(&unanswered[i], raft.ErrLeadershipLost)
 	}
 	return wasLeading
 }
 
-// failAllInFlight answers all entries in flight after Raft has stopped.
+// failAllInFlight fails all entries that are still in flight after Raft has stopped.
 func (p *proposer) failAllInFlight() {
 	p.mu.Lock()
 	entries := p.inFlight
@@ -242,30 +251,33 @@ func (p *proposer) close(timeout time.Duration) {
 	}
 }
 
-// termCheckedLogStore wraps Raft's log store to keep holds from expiring early. Each entry advances the hold clock by
-// the time that the leader measured since its previous entry. If the node loses and regains leadership before Raft
-// stores the entry, another leader may already have counted that time. So when an entry is stored in a different term
-// from the one it was built in, the wrapper sets its elapsed time to zero.
+// termCheckedLogStore wraps Raft's log store to keep holds from expiring early.
+//
+// An entry's clock delta is the time that this leader measured since its previous entry. Between packing an entry and
+// storing it, the node could lose leadership and win it back. Another leader may then have added the same time to the
+// hold clock already. The wrapper detects this case by the changed term, and sets the delta to zero.
 type termCheckedLogStore struct {
 	raft.LogStore
 	proposer *proposer
 }
 
-func (f termCheckedLogStore) StoreLogs(logs []*raft.Log) error {
+func (s termCheckedLogStore) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if l.Type == raft.LogCommand {
-			f.proposer.zeroDeltaIfTermChanged(l)
+			s.proposer.zeroDeltaIfTermChanged(l)
 		}
 	}
-	return f.LogStore.StoreLogs(logs)
+	return s.LogStore.StoreLogs(logs)
 }
 
+// zeroDeltaIfTermChanged sets the clock delta in l.Data to zero if this node packed l in an earlier term.
 func (p *proposer) zeroDeltaIfTermChanged(l *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range p.inFlight {
 		if len(e.data) > 0 && &e.data[0] == &l.Data[0] && holdclock.ValidDelta(e.clockDelta, e.term, l.Term) != e.clockDelta {
 			e.clockDelta = holdclock.ValidDelta(e.clockDelta, e.term, l.Term)
+			// Rewrite the header and the checksum in place.
 			command.FinishEntry(l.Data[:len(l.Data)-command.ChecksumBytes], e.clockDelta, e.wallMs, e.commandCount)
 		}
 	}

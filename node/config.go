@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// ordersPerSecondMax is the largest valid Config.OrdersPerSecond. It ensures that the rate per minute fits into the
-	// 32-bit field AdvanceQueue.ProviderPerMinute.
+	// ordersPerSecondMax is the largest valid Config.OrdersPerSecond. It ensures that the rate, converted to orders per
+	// minute, fits into the 32-bit field command.AdvanceQueue.ProviderPerMinute.
 	ordersPerSecondMax = 1_000_000
 )
 
@@ -25,13 +25,14 @@ const (
 type Config struct {
 	Name          string   // chosen by the operator; the node's id is this name with a random suffix
 	Dir           string   // folder for all data; ignored if Disk is set
-	RaftAddress   string   // where the node listens for other members, who dial this same address
-	ClientAddress string   // where clients reach the node; members pass it on to clients
+	RaftAddress   string   // where the node listens for other members; they must be able to dial it
+	ClientAddress string   // where clients reach the node; other members redirect clients to it
 	AdminAddress  string   // monitoring address; only shown to operators
 	Peers         []string // Raft addresses of all members; may contain RaftAddress
 
-	// BootstrapExpect is the number of members that create a new cluster. They create it when all of them have answered
-	// and none belongs to a cluster. 0: the node only joins an existing cluster.
+	// BootstrapExpect is the number of members that together create a new cluster, and must equal the number of Peers,
+	// this node included. The cluster is created once all of them are reachable and none belongs to a cluster yet. 0
+	// means that the node only joins an existing cluster.
 	BootstrapExpect int
 	// Shards is the number of shards with which the cluster is created, not counting the directory. It must be the same
 	// on all members and does not change when shards are added. 0 means 1.
@@ -40,8 +41,8 @@ type Config struct {
 	// Zone is the node's failure domain, such as a data centre. Leaders are spread over zones. Empty: none.
 	Zone string
 
-	// AutoReplace makes a member that returns with an empty disk a voter again as soon as it has caught up. If it is
-	// false, an operator must do that. Only the value on the shard's leader matters.
+	// AutoReplace applies to a member that has lost its disk and rejoined as a learner. If true, the leader promotes it
+	// to a voter as soon as it has caught up; if false, an operator must. Only the leader's value is used.
 	AutoReplace bool
 
 	// OrdersPerSecond is the rate of orders that the payment provider can handle, or 0 for no limit. Each event's
@@ -49,13 +50,13 @@ type Config struct {
 	// value on all members.
 	OrdersPerSecond float64
 
-	HeadroomBytes uint64 // free bytes of disk below which new holds are refused; 0: disk.HeadroomDefault
-	ArchiveBytes  int64  // approximate size of each shard's archive; 0: 4 GiB
-	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. After a snapshot, at most
-	// half as many older entries stay in the log. 0 means 200,000.
+	HeadroomBytes uint64 // new holds are refused if less disk space is free; 0: disk.HeadroomDefault
+	ArchiveBytes  int64  // approximate size limit of each shard's archive; 0: 4 GiB
+	// SnapshotEntries is the maximum number of entries between two snapshots of a shard. A snapshot truncates the log
+	// to at most half this many entries. 0 means 200,000.
 	SnapshotEntries int
-	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL, but disk.Bolt as long as
-	// the cluster can be rolled back to an older build that cannot read that format.
+	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL. Below cluster version 3 it
+	// is disk.Bolt, so that a rollback to an older build, which reads only Bolt, stays possible.
 	LogStore disk.LogStore
 
 	Logger  *slog.Logger // if nil, nothing is logged
@@ -148,31 +149,33 @@ func invalid(field, format string, args ...any) error {
 // Timing contains all durations that determine the behaviour of a cluster. A zero field means its default. All members
 // should have the same values.
 type Timing struct {
-	// HeartbeatTimeout is the election timeout of followers. A follower becomes a candidate when it has not heard
-	// from the leader for 1 to 1.5 times this duration. Leaders send a heartbeat every tenth to fifth of it.
+	// HeartbeatTimeout is the election timeout of followers. A follower becomes a candidate when it has not heard from
+	// the leader for 1 to 1.5 times this duration. A leader sends five to ten heartbeats within this duration.
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
-	// Lease is how long a leader without contact with a majority keeps its leadership. Reads do not depend on it,
-	// because they go through the log. At most HeartbeatTimeout.
+	// Lease is how long a leader may be out of contact with a majority before it steps down. It must not exceed
+	// HeartbeatTimeout. The correctness of reads does not depend on it, because they wait for a log entry.
 	Lease time.Duration
 	// Commit is how long an idle leader waits before it sends the commit index to its followers.
 	Commit time.Duration
-	// Tick is how often an idle leader writes an empty entry to advance the hold clock while deadlines are pending.
+	// Tick is how often an idle leader writes an empty entry to advance the hold clock while something, such as a hold,
+	// is waiting to expire.
 	Tick time.Duration
-	// PeerPoll is the interval at which a node asks each peer for its identity and its clock.
+	// PeerPoll is the interval at which a node asks each peer for its status and clock reading (transport.PeerInfo).
 	PeerPoll time.Duration
-	// RPC is the timeout of one exchange between nodes. For a snapshot it grows with the size.
+	// RPC is the timeout of one request to another node. Sending a large snapshot may take longer.
 	RPC time.Duration
-	// SkewMax is how far the wall clock may differ from the median of the members before the node refuses to lead.
+	// SkewMax is how far the node's wall clock may be from the median of all members' clocks. Beyond that, the node
+	// refuses to lead.
 	SkewMax time.Duration
 	// RebalanceInterval is the minimum time between two leadership transfers for load balancing.
 	RebalanceInterval time.Duration
 }
 
-// DefaultTiming returns the default timing. The median failover took 2.3 s with the Raft library's one-second timeouts,
-// 0.6 s with 300 ms, and 0.4 s after adding runElectionTimer. These shorter timeouts caused no spurious elections under
-// full load.
+// DefaultTiming returns the default timing. Its timeouts are shorter than the Raft library's default of one second,
+// which cut the median failover from 2.3 s to 0.6 s. runElectionTimer cuts it further, to 0.4 s. The short timeouts
+// caused no spurious elections under full load.
 func DefaultTiming() Timing {
 	return Timing{
 		HeartbeatTimeout:  300 * time.Millisecond,
@@ -233,8 +236,8 @@ func (t Timing) transport() transport.Timing {
 	return transport.Timing{PeerPoll: t.PeerPoll, RPCTimeout: t.RPC, ElectionTimeout: t.ElectionTimeout, SkewMax: t.SkewMax}
 }
 
-// Clock provides the time to a node, so that a test can give it a wall clock that is wrong or jumps. Timers use package
-// time.
+// Clock provides the time to a node. It is an interface so that tests can supply a wall clock that is wrong or jumps.
+// Timers and timeouts do not use it; they use package time.
 type Clock interface {
 	// Now returns the wall clock. It may jump.
 	Now() time.Time
@@ -250,13 +253,13 @@ type systemClock struct{ start time.Time }
 func (systemClock) Now() time.Time             { return time.Now() }
 func (c systemClock) Monotonic() time.Duration { return time.Since(c.start) }
 
-// sleep waits until d has passed or the given channel is closed. It returns an error if ctx ends first.
-func sleep(ctx context.Context, d time.Duration, early <-chan struct{}) error {
+// sleep waits until d has passed or wakeEarly, which may be nil, is closed. It returns an error if ctx ends first.
+func sleep(ctx context.Context, d time.Duration, wakeEarly <-chan struct{}) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-early:
+	case <-wakeEarly:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -273,7 +276,7 @@ func trySend[T any](c chan<- T, v T) bool {
 	}
 }
 
-// isClosed reports whether c is closed. Nothing may be sent on c.
+// isClosed reports whether c is closed. Use it only for channels on which nothing is ever sent.
 func isClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:

@@ -22,13 +22,14 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// SIGKILL does not clear the kernel's page cache, so killing a process proves nothing about syncs. Here a node's
-// storage runs in its own process on a real folder, with real bbolt, and a tracer (tracer_linux_amd64_test.go) sees
-// every fsync and fdatasync. When the process is killed, the test builds a folder that has only what was synced: files
-// as of their last sync, names as of the last sync of their folder. Everything that the process had acknowledged must
-// be in it.
+// These tests check that every acknowledged write was synced. Killing a process cannot show that, because unsynced data
+// survives in the kernel's page cache. So a node's storage runs in a child process, and a tracer
+// (tracer_linux_amd64_test.go) records every fsync and fdatasync. After killing the process, the test builds a copy of
+// its folder that has only the synced data: each file as of its last sync, and each folder's list of names as of its
+// last sync. Every acknowledged write must be in that copy.
 //
-// The test must also notice a missing sync: it runs with bbolt's NoSync, and with a tracer that ignores some syncs.
+// To prove that a missing sync would be noticed, the test also runs with bbolt's NoSync, and with a tracer that ignores
+// some syncs.
 
 const (
 	durableDir  = "HOLDFAST_TEST_DURABLE_DIR"
@@ -144,7 +145,7 @@ func (noSyncStore) SyncsPerChange() int { return 0 }
 type ackedWrites map[string]string
 
 // killedAfter runs the process until it has printed acks acknowledgements, and kills it. It returns the last
-// acknowledgements and the folder as it is after the crash.
+// acknowledged writes, and a folder with only the synced data.
 func killedAfter(t *testing.T, acks int, plant string, overlook func(string, bool) bool) (ackedWrites, string) {
 	t.Helper()
 	dir := t.TempDir()

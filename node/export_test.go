@@ -46,7 +46,7 @@ func (n *Node) Reopen(shard holdfast.ShardID) {
 	n.shards()[shard].currentGroup().requestRestart("requested by a test")
 }
 
-// Disk is the node's disk.
+// Disk returns the node's disk.
 func (n *Node) Disk() disk.Disk { return n.storage.Disk() }
 
 // TakeSnapshotKeeping takes a snapshot and keeps the given number of log entries before it.

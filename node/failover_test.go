@@ -336,7 +336,7 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 	})
 }
 
-// holder makes an event and returns a function that holds its next seat.
+// holder creates an event, and returns a function that holds one more of its seats at each call.
 func (c *cluster) holder() (hold func(), shard holdfast.ShardID) {
 	c.t.Helper()
 	event, shard := c.event("one", 10_000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})

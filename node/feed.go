@@ -12,9 +12,9 @@ import (
 // state of all its seats.
 type Changes struct {
 	Position holdfast.LogPosition
-	Revision holdfast.Revision // revision of the event, including these changes
-	// If Full is set, States contains the state of every seat at Revision, one byte each, and the watcher must discard
-	// the states that it received earlier.
+	Revision holdfast.Revision // the event's change counter, after these changes
+	// If Full is true, States has the state of every seat at Revision, one byte per seat. It replaces everything that
+	// the watcher has received so far.
 	Full   bool
 	States []byte
 	// Seats lists each changed seat once. SeatStates[i] is the latest state of Seats[i].
@@ -25,25 +25,25 @@ type Changes struct {
 }
 
 const (
-	// feedCapacity is the number of changes that a shard keeps for its watchers: 2 MiB. A watcher that is further behind
-	// gets the full state.
+	// feedCapacity is the number of changes that a shard keeps for its watchers. They take 2 MiB. A watcher that is
+	// further behind gets the full state.
 	feedCapacity = 1 << 16
 	// watchInterval is the minimum time between two messages to a watcher. Changes in between are merged.
 	watchInterval = 25 * time.Millisecond
-	// watchHeartbeat is the maximum time between two messages to a watcher. It lets a page report within two seconds
-	// that the connection to the leader is lost.
+	// watchHeartbeat is the maximum time between two messages to a watcher. Because messages are this frequent, a
+	// buyer's page can tell within two seconds that its data is out of date.
 	watchHeartbeat = 500 * time.Millisecond
 	// replicaCatchUpTimeout is how long Watch waits for this replica to catch up if the caller has already seen a newer
 	// revision.
 	replicaCatchUpTimeout = 5 * time.Second
 )
 
-// changeFeed is a ring buffer of a shard's latest changes, read by callers of Watch. A slow reader misses changes
-// instead of holding up the goroutine that applies log entries.
+// changeFeed is a ring buffer of a shard's latest changes, read by callers of Watch. The changes have consecutive
+// sequence numbers. A slow reader misses changes instead of holding up the goroutine that applies log entries.
 type changeFeed struct {
 	mu       sync.RWMutex
-	ring     []fsm.Change  // has feedChanges elements; change n is at n modulo feedChanges
-	next     uint64        // number of the next change
+	ring     []fsm.Change  // change number n is at index n % feedCapacity; allocated on first use
+	next     uint64        // sequence number of the next change
 	updated  chan struct{} // closed and replaced whenever changes are added, to wake watchers
 	closeErr error         // set when the group stops
 }
@@ -60,8 +60,8 @@ func (f *changeFeed) add(changes []fsm.Change) {
 	if f.ring == nil {
 		f.ring = make([]fsm.Change, feedCapacity)
 	}
-	if over := len(changes) - feedCapacity; over > 0 {
-		changes, f.next = changes[over:], f.next+uint64(over)
+	if excess := len(changes) - feedCapacity; excess > 0 {
+		changes, f.next = changes[excess:], f.next+uint64(excess)
 	}
 	n := copy(f.ring[f.next%feedCapacity:], changes)
 	copy(f.ring, changes[n:])
@@ -78,7 +78,7 @@ func (f *changeFeed) notify() {
 func (f *changeFeed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.next += feedCapacity + 1
+	f.next += feedCapacity + 1 // puts every reader's position out of range
 	f.ring = nil
 	f.notify()
 }
@@ -93,17 +93,17 @@ func (f *changeFeed) close(err error) {
 	f.notify()
 }
 
-// head returns the number of the next change.
+// head returns the sequence number of the next change.
 func (f *changeFeed) head() uint64 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.next
 }
 
-// since copies as many changes as fit into the buffer, starting at sequence number from. The result ok is false if some
-// of them are no longer kept, and the returned channel is closed when more are added. Watchers share a read lock and
-// copy only a few kilobytes at a time, so that they do not delay the applying goroutine.
-func (f *changeFeed) since(from uint64, to []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
+// since copies changes into buf, starting at sequence number from, and returns how many it copied. ok is false if the
+// change at from has already been overwritten. changed is closed when more changes are added. Callers should keep buf
+// small, because the feed is locked during the copy and the applier may be waiting for it.
+func (f *changeFeed) since(from uint64, buf []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	switch {
@@ -112,14 +112,14 @@ func (f *changeFeed) since(from uint64, to []fsm.Change) (n int, changed <-chan 
 	case f.next-from > feedCapacity || f.ring == nil && f.next != from:
 		return 0, f.updated, false, nil
 	}
-	n = int(min(f.next-from, uint64(len(to))))
+	n = int(min(f.next-from, uint64(len(buf))))
 	if at := from % feedCapacity; n > 0 {
-		n = copy(to[:n], f.ring[at:])
+		n = copy(buf[:n], f.ring[at:])
 	}
 	return n, f.updated, true, nil
 }
 
-// oldest returns the number of the oldest change that is kept.
+// oldest returns the sequence number of the oldest change that is kept.
 func (f *changeFeed) oldest() uint64 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -26,11 +26,12 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// group is a running Raft group with its state machine, proposer and leader tasks.
+// group is this node's part of one shard's Raft group. It ties together the Raft instance, the proposer, the applier,
+// and the background tasks that run while this node leads the shard. shard.go creates and starts it.
 type group struct {
 	shard             holdfast.ShardID
 	nodeID            string // id of this node in the Raft configuration
-	buildVersion      string
+	buildVersion      string // for halt reports
 	tally             *tally.Shard
 	clusterVersion    *upgrade.Version
 	log               *slog.Logger
@@ -42,37 +43,36 @@ type group struct {
 	ordersPerSecond   float64             // the payment provider's rate limit; 0: no limit
 	snapshotSemaphore chan struct{}       // semaphore for taking snapshots, shared by all groups of the node
 	directoryGroup    func() *group       // returns the Raft group of shard 0, the directory
-	onApplied         func()              // called after each batch of entries
-	requestRestart    func(reason string) // requests a restart of this group
+	onApplied         func()              // called after entries have been applied
+	requestRestart    func(reason string) // asks the node to replace this group with a new one
 
-	stores       *storage.Shard
-	transport    *transport.RaftTransport
-	raft         *raft.Raft
-	applier      *applier
-	proposer     *proposer
-	feed         *changeFeed
-	tasks        leaderTaskState
-	leaderState  leaderState
-	futures      pendingFutures
-	lastSnapshot installedSnapshot
+	stores        *storage.Shard // the shard's log, votes, snapshots and archive
+	transport     *transport.RaftTransport
+	raft          *raft.Raft
+	applier       *applier
+	proposer      *proposer
+	feed          *changeFeed
+	tasks         leaderTaskState
+	leaderState   leaderState
+	futures       pendingFutures
+	lastInstalled installedSnapshot
 
-	leadershipChanges chan bool     // receives true from Raft when this node becomes leader, false when it steps down
-	wakeLeaderTasks   chan struct{} // wakes runLeaderTasks; has capacity 1
-	// transferRequests passes operators' requests for leadership transfers to runLeaderTasks.
-	transferRequests chan transferRequest
-	changeRequests   chan changeRequest // passes operators' membership changes to runLeaderTasks
-	startReturned    chan struct{}      // closed once the raft field is set, or startup has failed
-	cancel           context.CancelFunc
+	leadershipChanges chan bool            // Raft sends true when this node is elected, false when it steps down
+	wakeLeaderTasks   chan struct{}        // capacity 1: wakes runLeaderTasks
+	transferRequests  chan transferRequest // passes operators' leadership transfers to runLeaderTasks
+	changeRequests    chan changeRequest   // passes operators' membership changes to runLeaderTasks
+	startReturned     chan struct{}        // closed once the raft field is set, or startup has failed
+	cancel            context.CancelFunc
 
 	reloadMu     sync.Mutex  // serialises calls of reloadRaftConfig
 	snapshotting atomic.Bool // true while a snapshot is being taken; shown in status reports
 
 	stopping     atomic.Bool   // stop was called
-	stopped      chan struct{} // closed once the shutdown field is set
-	raftShutdown raft.Future
+	stopped      chan struct{} // closed once stop has told Raft to shut down
+	raftShutdown raft.Future   // completes when Raft has shut down; set before stopped is closed
 
-	goroutines     sync.WaitGroup // the group's goroutines
-	lateGoroutines sync.WaitGroup // goroutines that halt the shard or hash its state; they may start while Raft stops
+	goroutines        sync.WaitGroup
+	applierGoroutines sync.WaitGroup // hash the state or halt the shard; awaited after Raft has stopped
 }
 
 // installedSnapshot records the log index and time of the last snapshot received from the leader. Only the goroutine
@@ -82,34 +82,34 @@ type installedSnapshot struct {
 	at    time.Duration
 }
 
-// leaderState tracks what this leader has handed out to payment workers: leases on pending jobs, such as captures and
-// refunds, and shares of the payment provider's rate limit.
+// leaderState is what a leader keeps in memory for the frontends and their payment workers. It is not replicated, and
+// is valid for one leader epoch only: see lockLeaderState.
 type leaderState struct {
 	mu             sync.Mutex
 	leaderEpoch    uint64
-	leases         outbox.Leases
-	budgets        outbox.Budgets    // used by the directory's leader only
-	latencyReports admission.Reports // frontends' latency reports; discarded when this node stops leading
+	leases         outbox.Leases     // which worker executes which job, such as a capture or refund
+	budgets        outbox.Budgets    // the payment provider's rate limits; used only in the directory
+	latencyReports admission.Reports // request latencies measured by the frontends
 }
 
-// leaderTaskState is the state of the goroutine that runs the leader tasks.
+// leaderTaskState is the state of runLeaderTasks. Only that goroutine uses it.
 type leaderTaskState struct {
 	// assignmentsDone counts the event assignments in the directory that createAssignedEvents has already handled.
 	assignmentsDone   int
 	servingSince      time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransferAt    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
 	waitingRooms      waitingRoomState
-	nextTimeZoneCheck time.Duration               // Clock.Monotonic at which applyZoneData runs again
+	nextTimeZoneCheck time.Duration               // Clock.Monotonic at which applyTimeZoneChanges runs again
 	removedAt         map[raft.ServerID]time.Time // when this node removed each former member
 }
 
-// waitingRoomState is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when leadership
-// ends; the next leader resumes from the replicated state.
+// waitingRoomState is the leader's in-memory state for admitting visitors from waiting rooms. It is discarded when
+// leadership ends; the next leader resumes from the replicated state.
 type waitingRoomState struct {
-	gauge            admission.Gauge
-	gaugeReadAt      time.Duration // Clock.Monotonic at the last reading of gauge; 0: none
+	gauge            admission.Gauge // measures the shard's utilization
+	gaugeReadAt      time.Duration   // Clock.Monotonic at the last reading of gauge; 0: none
 	controllers      map[holdfast.EventID]*admission.Controller
-	commandsAnswered chan struct{} // closed when the last commands of manageQueues are answered; may be nil
+	commandsAnswered chan struct{} // closed when the last submitted commands are answered; may be nil
 }
 
 // transferRequest is an operator's request to make another member the shard's leader. It is executed by runLeaderTasks,
@@ -137,8 +137,8 @@ type changeRequest struct {
 	done   chan error // receives the result; buffered so that the sender never blocks
 }
 
-// reloadRaftConfig changes settings of the running Raft. ReloadConfig replaces all settings at once, so all changes
-// must go through this method.
+// reloadRaftConfig changes settings of the running Raft instance. Raft.ReloadConfig replaces all settings at once, so
+// concurrent changes would overwrite each other. This method serialises them.
 func (g *group) reloadRaftConfig(change func(*raft.ReloadableConfig)) error {
 	g.reloadMu.Lock()
 	defer g.reloadMu.Unlock()
@@ -183,24 +183,24 @@ func (g *group) servers() []raft.Server {
 	return slices.Clone(f.Configuration().Servers) // cloned, because the Raft library returns a shared slice
 }
 
-// otherVoters returns the other voters, most recently seen first.
+// otherVoters returns the other voters, starting with the one that answered most recently.
 func (g *group) otherVoters() (voters []raft.Server) {
-	age := map[raft.ServerID]time.Duration{}
+	sinceAnswer := map[raft.ServerID]time.Duration{}
 	for _, s := range g.servers() {
 		if s.Suffrage != raft.Voter || string(s.ID) == g.nodeID {
 			continue
 		}
-		voters, age[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
+		voters, sinceAnswer[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
 		if peer, known := g.peers.ByID(s.ID); known {
-			age[s.ID] = peer.SinceAnswer
+			sinceAnswer[s.ID] = peer.SinceAnswer
 		}
 	}
-	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(age[a.ID], age[b.ID]) })
+	slices.SortFunc(voters, func(a, b raft.Server) int { return cmp.Compare(sinceAnswer[a.ID], sinceAnswer[b.ID]) })
 	return voters
 }
 
-// awaitFuture waits for a Raft future until ctx ends. If ctx ends first, the future stays in g.futures, because stop
-// must wait for it.
+// awaitFuture waits until a Raft future completes or ctx ends. The future is tracked in g.futures either way, so that
+// stop can wait for it.
 func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
 	result, answered := make(chan error, 1), make(chan struct{})
 	g.futures.add(answered)
@@ -216,23 +216,23 @@ func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
 	}
 }
 
-// pendingFutures are the Raft futures that are not answered yet, including those whose caller has given up.
+// pendingFutures tracks the Raft futures that have not completed yet, including those whose caller has given up.
 type pendingFutures struct {
 	mu      sync.Mutex
-	answers []<-chan struct{} // each is closed when its future is answered
+	answers []<-chan struct{} // each is closed when its future completes
 }
 
-func (a *pendingFutures) add(answered <-chan struct{}) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.answers = append(slices.DeleteFunc(a.answers, isClosed), answered)
+func (f *pendingFutures) add(answered <-chan struct{}) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.answers = append(slices.DeleteFunc(f.answers, isClosed), answered)
 }
 
-// waitAll waits until all futures are answered, at most for timeout.
-func (a *pendingFutures) waitAll(timeout time.Duration) {
-	a.mu.Lock()
-	answers := slices.Clone(a.answers)
-	a.mu.Unlock()
+// waitAll waits until all futures have completed, but no longer than timeout.
+func (f *pendingFutures) waitAll(timeout time.Duration) {
+	f.mu.Lock()
+	answers := slices.Clone(f.answers)
+	f.mu.Unlock()
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
 	for _, answered := range answers {
@@ -244,9 +244,11 @@ func (a *pendingFutures) waitAll(timeout time.Duration) {
 	}
 }
 
-// stop stops the proposer and then Raft, and returns a future that completes when Raft has shut down. Raft may never
-// complete operations that are still pending at shutdown, so stop first waits, with a timeout, for them to commit or
-// fail. If the leader has lost its followers, they fail when it steps down after Timing.Lease.
+// stop stops the proposer and then Raft, and returns a future that completes when Raft has shut down.
+//
+// An operation that is still pending when Raft shuts down may never complete. So stop first waits, up to timeout, for
+// pending operations to commit or fail. Even on a leader that has lost its followers this does not take long: it steps
+// down after Timing.Lease, which fails them all.
 func (g *group) stop(timeout time.Duration) raft.Future {
 	if g.stopping.CompareAndSwap(false, true) {
 		g.proposer.close(timeout)
@@ -255,37 +257,37 @@ func (g *group) stop(timeout time.Duration) raft.Future {
 		g.raftShutdown = g.raft.Shutdown()
 		close(g.stopped)
 	}
-	// Concurrent callers wait here for the first one. A sync.Once would block them on a mutex, which stops virtual time
-	// in tests.
+	// Concurrent callers wait here for the first one. sync.Once would make them wait on a mutex, and the virtual time
+	// of tests (testing/synctest) cannot advance while a goroutine waits on a mutex.
 	<-g.stopped
 	return g.raftShutdown
 }
 
-// close stops the group and closes its stores. Leadership should have been transferred before.
+// close stops the group and closes its stores. The caller should transfer leadership first.
 func (g *group) close() error {
-	over := &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node; nothing was attempted"}
-	g.proposer.refuseAll(over)
-	g.feed.close(over)
-	ended := g.stop(2 * g.timing.ElectionTimeout)
+	closedErr := &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node; nothing was attempted"}
+	g.proposer.refuseAll(closedErr)
+	g.feed.close(closedErr)
+	shutdown := g.stop(2 * g.timing.ElectionTimeout)
 	g.cancel()
 	g.goroutines.Wait()
-	err := ended.Error() // waits for Raft to shut down, which also closes the transport
+	err := shutdown.Error() // waits for Raft to shut down, which also closes the transport
 	g.proposer.failAllInFlight()
-	g.lateGoroutines.Wait()
+	g.applierGoroutines.Wait()
 	return errors.Join(err, g.stores.Close())
 }
 
 // halt stops the group after a failed assertion in its state machine. It stops Raft in the background, because halt
 // runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
-func (g *group) halt(p *haltCause) {
+func (g *group) halt(cause *haltCause) {
 	err := g.applier.haltErr.Load()
-	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", p.index, "term", p.term, "cause", fmt.Sprint(p.reason))
-	if err := g.saveHaltReport(p); err != nil {
-		g.log.Error("could not save the halt report", "error", err, "stack", string(p.stack))
+	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", cause.index, "term", cause.term, "cause", fmt.Sprint(cause.reason))
+	if err := g.saveHaltReport(cause); err != nil {
+		g.log.Error("could not save the halt report", "error", err, "stack", string(cause.stack))
 	}
 	g.proposer.refuseAll(err)
 	g.feed.close(err)
-	g.lateGoroutines.Go(func() {
+	g.applierGoroutines.Go(func() {
 		g.transport.Close()
 		// Wait until g.raft is set: an entry can halt the shard before raft.NewRaft has returned.
 		<-g.startReturned
@@ -307,18 +309,18 @@ type haltReport struct {
 	Stack   string           `json:"stack"`
 }
 
-func (g *group) saveHaltReport(p *haltCause) error {
+func (g *group) saveHaltReport(cause *haltCause) error {
 	dir, err := g.storage.Disk().Dir(haltReportDir)
 	if err != nil {
 		return err
 	}
-	about, err := json.MarshalIndent(haltReport{
-		Shard: g.shard, Index: p.index, Term: p.term, WallMs: g.clock.Now().UnixMilli(), Node: g.nodeID, Version: g.buildVersion,
-		Cause: fmt.Sprint(p.reason), Stack: string(p.stack),
+	report, err := json.MarshalIndent(haltReport{
+		Shard: g.shard, Index: cause.index, Term: cause.term, WallMs: g.clock.Now().UnixMilli(), Node: g.nodeID, Version: g.buildVersion,
+		Cause: fmt.Sprint(cause.reason), Stack: string(cause.stack),
 	}, "", "  ")
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprintf("shard-%d-%020d", g.shard, p.index)
-	return errors.Join(disk.ReplaceFile(dir, name+".json", append(about, '\n')), disk.ReplaceFile(dir, name+".entry", p.entry))
+	name := fmt.Sprintf("shard-%d-%020d", g.shard, cause.index)
+	return errors.Join(disk.ReplaceFile(dir, name+".json", append(report, '\n')), disk.ReplaceFile(dir, name+".entry", cause.entry))
 }

@@ -27,7 +27,8 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {
 				t.Errorf("a hold of %v ended after %v", ttl, lived)
 			}
-			// Wait until no deadline is pending: the hold's cool-down period must end and its command id must expire.
+			// Wait until all timers have run out, including the cool-down after the hold and the expiry of its command
+			// id.
 			time.Sleep(time.Minute)
 			before := index()
 			time.Sleep(3 * time.Minute)

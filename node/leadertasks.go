@@ -17,30 +17,30 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// Tasks of a shard's leader: it creates the events that the directory assigned to the shard, manages their waiting
-// rooms (queue.go), adds new nodes as learners, and transfers leadership to the preferred member or away from an
-// unhealthy one. One goroutine does all of them.
+// This file contains the background tasks of a shard's leader. It creates the events that the directory has assigned to
+// the shard, manages their waiting rooms (queue.go), and adds new nodes as learners. It also transfers leadership,
+// either to balance the load or because this node is unhealthy. One goroutine runs all these tasks.
 
 // runLeaderTasks runs the tasks of the shard's leader until ctx is cancelled.
 func (g *group) runLeaderTasks(ctx context.Context) {
-	ticker, second := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
-	defer ticker.Stop()
-	defer second.Stop()
-	// followersAcked delays the health check after a slow append. The check compares this disk with the followers'
-	// disks, so it must wait until they have acknowledged the same entries.
-	var followersAcked <-chan time.Time
+	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
+	defer memberTicker.Stop()
+	defer queueTicker.Stop()
+	// A slow append wakes this loop, and transferIfUnhealthy then compares this node's disk with those of the
+	// followers. They may not have acknowledged the same entries yet, so recheckDisk repeats the check a little later.
+	var recheckDisk <-chan time.Time
 	for {
 		checkMembers, checkQueues := false, false
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-memberTicker.C:
 			checkMembers = true
-		case <-second.C:
+		case <-queueTicker.C:
 			checkQueues = true
 		case <-g.wakeLeaderTasks:
-			followersAcked = time.After(g.slowAppendThreshold() / fasterDiskFactor)
-		case <-followersAcked:
+			recheckDisk = time.After(g.slowAppendThreshold() / fasterDiskFactor)
+		case <-recheckDisk:
 		case t := <-g.transferRequests:
 			g.runTransfer(ctx, t, g.clock.Monotonic())
 		case c := <-g.changeRequests:
@@ -55,7 +55,7 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		}
 		now := g.clock.Monotonic()
 		if g.tasks.servingSince == 0 {
-			g.tasks.servingSince = max(now, 1)
+			g.tasks.servingSince = max(now, 1) // at least 1, because 0 means "not serving"
 		}
 		g.createAssignedEvents(ctx)
 		if checkQueues {
@@ -72,8 +72,8 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 	}
 }
 
-// restartIfTransferStuck handles hashicorp/raft#696: a leadership transfer that never ends leaves a flag that makes
-// Raft refuse every proposal. Only a restart of the group clears the flag.
+// restartIfTransferStuck works around hashicorp/raft#696: a leadership transfer may never end, and Raft then refuses
+// every proposal. The only remedy is to restart the group.
 func (g *group) restartIfTransferStuck() {
 	if g.proposer.transferStuckFor() > 2*g.timing.ElectionTimeout {
 		g.requestRestart("a leadership transfer in the Raft library never ended")
@@ -143,8 +143,9 @@ func (g *group) createEvent(ctx context.Context, a directory.Assignment, clock h
 	}
 }
 
-// applyTimeZoneChanges recomputes scheduled times whose time zone rules have changed since they were converted, so that a sale
-// still opens at the announced local time. It runs once a minute, which also retries any update that was lost.
+// applyTimeZoneChanges handles changes to time zone rules, such as a new date for daylight saving time. Events are
+// scheduled in local time, but run on the Unix times computed from it. This method recomputes those, so that a sale
+// still opens at the announced local time. It runs once a minute, so a failed update is retried.
 func (g *group) applyTimeZoneChanges(now time.Duration) {
 	if g.shard == holdfast.Directory || now < g.tasks.nextTimeZoneCheck {
 		return
@@ -156,14 +157,14 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 		return
 	}
 	for _, e := range events {
-		next, moved := timezone.Recompute(e.Spec, g.clock.Now())
-		if len(moved) == 0 {
+		updatedSpec, changedFields := timezone.Recompute(e.Spec, g.clock.Now())
+		if len(changedFields) == 0 {
 			continue
 		}
-		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: next}
+		c := command.PutEvent{Header: command.Header{ID: newCommandID(clock), Event: e.ID}, ExpectedVersion: e.Version, Spec: updatedSpec}
 		err := g.submit(Batch{Shard: g.shard, Commands: c.Append(nil), Count: 1, Done: func(Reply) {}})
 		g.log.Warn("moving times of an event, because the rules of its time zone have changed", "event", e.ID.String(),
-			"fields", moved, "release", next.TimeZone.Release, "error", err)
+			"fields", changedFields, "release", updatedSpec.TimeZone.Release, "error", err)
 	}
 }
 
@@ -172,21 +173,21 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 // voter is left to an operator or to Config.AutoReplace.
 func (g *group) addLearners(ctx context.Context) {
 	servers, own := g.servers(), g.storage.Identity()
-	for _, peer := range g.peers.All()[1:] {
-		known := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
-		// Skip a recently removed member. If it died just before its removal, it still looks reachable and would be
-		// added again.
-		if removed := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; removed {
+	for _, peer := range g.peers.Others() {
+		isMember := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
+		// Skip a recently removed member. If it died just before its removal, it counts as reachable for four more
+		// polls, and would be added again.
+		if justRemoved := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; justRemoved {
 			continue
 		}
-		if known || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.LeftCluster || len(servers) == 0 {
+		if isMember || !peer.Reachable(g.timing.PeerPoll) || peer.Cluster != own.Cluster || peer.RestoreEpoch != own.RestoreEpoch || peer.LeftCluster || len(servers) == 0 {
 			continue
 		}
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
 		// Append the id to the address. Raft requires unique addresses, and the node that this one replaces may still
 		// be a member with the same address.
-		at := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
-		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), at, 0, 0)); err != nil {
+		address := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
+		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), address, 0, 0)); err != nil {
 			g.log.Warn("could not add the node", "shard", uint32(g.shard), "peer", peer.ID, "error", err)
 		}
 		return // Raft allows only one membership change at a time
@@ -194,11 +195,11 @@ func (g *group) addLearners(ctx context.Context) {
 }
 
 // balanceLeaders spreads leaders evenly by handing this shard to the member chosen by preferredLeader. If this node's
-// clock is wrong, it hands the shard to any other member. It waits at least RebalanceInterval after becoming leader,
-// and between attempts.
+// clock is wrong, it hands the shard to any other member. It waits at least Timing.RebalanceInterval after this node
+// became leader, and again after each attempt.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
-	d := &g.tasks
-	if now-d.servingSince < g.timing.RebalanceInterval || d.lastTransferAt != 0 && now-d.lastTransferAt < g.timing.RebalanceInterval {
+	tasks := &g.tasks
+	if now-tasks.servingSince < g.timing.RebalanceInterval || tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.RebalanceInterval {
 		return
 	}
 	skew := g.peers.ClockSkewError()
@@ -206,7 +207,7 @@ func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	if skew == nil && (!ok || string(preferred.ID) == g.nodeID) {
 		return
 	}
-	d.lastTransferAt = max(now, 1)
+	tasks.lastTransferAt = max(now, 1)
 	var err error
 	if skew != nil {
 		g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", skew)
@@ -220,48 +221,50 @@ func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	}
 }
 
-// transferIfUnhealthy transfers leadership to a healthier member if the disk of this node is nearly full or slow.
+// transferIfUnhealthy transfers leadership to a healthier member if this node's disk is nearly full or slow, or if an
+// operator is draining this node.
 func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
-	d := &g.tasks
-	if g.raft.State() != raft.Leader || d.lastTransferAt != 0 && now-d.lastTransferAt < g.timing.PeerPoll {
+	tasks := &g.tasks
+	if g.raft.State() != raft.Leader || tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.PeerPoll {
 		return
 	}
 	others, why := g.fasterVoters(), "this node's disk is slow"
 	switch {
 	case g.storage.DiskLow():
 		others, why = g.healthyVoters(), "this node is short of disk space"
-	case g.peers.All()[0].Draining:
+	case g.peers.Self().Draining:
 		others, why = g.healthyVoters(), "an operator drains this node"
 	}
 	if len(others) == 0 {
 		return
 	}
-	d.lastTransferAt = max(now, 1)
+	tasks.lastTransferAt = max(now, 1)
 	g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", why)
 	if err := g.transferLeadership(ctx, others...); err != nil {
 		g.log.Warn("leadership stayed", "shard", uint32(g.shard), "error", err)
 	}
 }
 
-// preferredLeader returns the voter that should lead this shard. It spreads the leaders over zones first, and then over the
-// members of each zone. ok is false while that voter cannot lead.
+// preferredLeader returns the voter that should lead this shard. It orders the voters so that neighbours are in
+// different zones where possible, and assigns the shards to them round-robin. ok is false while the chosen voter cannot
+// lead.
 func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	voters := slices.DeleteFunc(g.servers(), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
 	if len(voters) == 0 {
 		return s, false
 	}
 	slices.SortFunc(voters, func(a, b raft.Server) int { return strings.Compare(string(a.ID), string(b.ID)) })
-	inZone, turn := map[string]int{}, map[raft.ServerID]int{} // turn is a voter's rank within its zone, from 0
+	votersInZone, rankInZone := map[string]int{}, map[raft.ServerID]int{}
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
-		if !known && g.peers.All()[0].Zone != "" {
+		if !known && g.peers.Self().Zone != "" {
 			// Without this voter's zone, this node might pick a different preferred leader than the other members do.
 			return s, false
 		}
-		turn[v.ID] = inZone[peer.Zone]
-		inZone[peer.Zone]++
+		rankInZone[v.ID] = votersInZone[peer.Zone]
+		votersInZone[peer.Zone]++
 	}
-	slices.SortStableFunc(voters, func(a, b raft.Server) int { return cmp.Compare(turn[a.ID], turn[b.ID]) })
+	slices.SortStableFunc(voters, func(a, b raft.Server) int { return cmp.Compare(rankInZone[a.ID], rankInZone[b.ID]) })
 	s = voters[int(g.shard)%len(voters)]
 	if string(s.ID) == g.nodeID {
 		return s, true

@@ -53,18 +53,18 @@ func (n *Node) Open(ctx context.Context) (err error) {
 
 // openStorageAndTransport opens the resources shared by all Raft groups.
 func (n *Node) openStorageAndTransport() (err error) {
-	store := n.cfg.Disk
-	if store == nil {
-		if store, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
+	dataDisk := n.cfg.Disk
+	if dataDisk == nil {
+		if dataDisk, err = disk.OpenFolderWith(n.cfg.Dir, n.logStore); err != nil {
 			return err
 		}
 	}
 	n.storage, err = storage.Open(storage.Config{
-		Disk: store, Name: n.cfg.Name, Shards: n.cfg.Shards, HeadroomBytes: n.cfg.HeadroomBytes,
+		Disk: dataDisk, Name: n.cfg.Name, Shards: n.cfg.Shards, HeadroomBytes: n.cfg.HeadroomBytes,
 		Archive: archive.Limits{TotalBytes: n.cfg.ArchiveBytes}, Log: n.log, Fatal: n.diskFailed,
 	})
 	if err != nil {
-		return errors.Join(err, store.Close())
+		return errors.Join(err, dataDisk.Close())
 	}
 	if err := n.loadVersion(); err != nil {
 		return err
@@ -91,7 +91,8 @@ func (n *Node) openStorageAndTransport() (err error) {
 	return nil
 }
 
-// Close transfers leadership, stops everything in the reverse order of Open, and waits. It may be called twice.
+// Close hands the shards that this node leads to other members, and then stops the node. It returns when everything has
+// stopped. Calling it again has no effect.
 func (n *Node) Close() error {
 	n.closeOnce.Do(func() {
 		n.transferAllShards()

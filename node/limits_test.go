@@ -15,11 +15,11 @@ func TestStrictReadsAreLimited(t *testing.T) {
 	b.setLeading(true)
 	c := make(chan error, pendingReadsMax)
 	for range pendingReadsMax {
-		if err := b.awaitNextEntry(c); err != nil {
+		if err := b.enqueueRead(c); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := b.awaitNextEntry(c); !errors.Is(err, holdfast.Overloaded) {
+	if err := b.enqueueRead(c); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("a reader above the limit: %v", err)
 	}
 	b.setLeading(false)

@@ -14,10 +14,13 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// TransferLeadership hands leadership of a shard to the named member, and waits until that member leads. It must be called on the
-// current leader; a transfer to that same node does nothing. If a different member wins the election, the error names
-// it. Automatic balancing may later move leadership again.
-func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
+// This file changes who leads a shard and who belongs to it: leadership transfers, and promoting, demoting and removing
+// members.
+
+// TransferLeadership hands leadership of a shard to the named member, and waits until that member leads. It must be
+// called on the current leader. Naming that leader itself does nothing. If a different member wins the election, the
+// error names it. Automatic balancing may later move leadership again.
+func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, name string) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
@@ -25,25 +28,25 @@ func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, t
 	if !g.proposer.isServing() {
 		return g.proposer.notLeaderError()
 	}
-	server, err := g.findVoter(to)
+	server, err := g.findVoter(name)
 	if err != nil || string(server.ID) == g.nodeID {
 		return err
 	}
-	t := transferRequest{ctx: ctx, to: server, done: make(chan error, 1)}
+	request := transferRequest{ctx: ctx, to: server, done: make(chan error, 1)}
 	select {
-	case g.transferRequests <- t:
+	case g.transferRequests <- request:
 	case <-ctx.Done():
-		return g.unavailableError(fmt.Sprintf("the shard's leader is busy; %s was not asked", to), ctx.Err())
+		return g.unavailableError(fmt.Sprintf("the shard's leader is busy; %s was not asked", name), ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
 	select {
-	case err := <-t.done:
+	case err := <-request.done:
 		if err != nil {
-			return g.unavailableError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", to), err)
+			return g.unavailableError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", name), err)
 		}
 	case <-ctx.Done():
-		return g.unavailableError(fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", to), ctx.Err())
+		return g.unavailableError(fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", name), ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -65,20 +68,20 @@ func (g *group) findVoter(name string) (raft.Server, error) {
 		if !peer.HasAnswered || peer.Name != name {
 			continue
 		}
-		at := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
+		i := slices.IndexFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
 		switch {
-		case at < 0:
+		case i < 0:
 			return refuse(holdfast.Invalid, "%s has no copy of the shard", name)
-		case servers[at].Suffrage != raft.Voter:
+		case servers[i].Suffrage != raft.Voter:
 			return refuse(holdfast.Invalid, "%s is a learner and cannot lead", name)
 		case peer.ID == g.nodeID:
-			return servers[at], nil
+			return servers[i], nil
 		case !peer.Reachable(g.timing.PeerPoll):
 			continue // keep looking: a replacement node has the same name as the dead one
-		case !g.isFollowing(servers[at].ID):
+		case !g.isFollowing(servers[i].ID):
 			return refuse(holdfast.Unavailable, "%s does not follow the leader yet, because it was just started or is disconnected; leadership was not transferred", name)
 		}
-		return servers[at], nil
+		return servers[i], nil
 	}
 	// If the name is in Raft's configuration, the member exists even though this leader has not heard from it. Report
 	// it as unavailable rather than unknown.
@@ -118,24 +121,24 @@ var errNoFollower = errors.New("no other member follows this leader")
 
 // transferLeadership hands leadership to the first of the given voters that accepts it. Raft rejects new entries during
 // a transfer, so commands are kept in the queue meanwhile. If the transfer fails, this node proposes them as usual.
-func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err error) {
-	to = slices.DeleteFunc(slices.Clone(to), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
-	if len(to) == 0 {
+func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Server) (err error) {
+	candidates = slices.DeleteFunc(slices.Clone(candidates), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
+	if len(candidates) == 0 {
 		return errNoFollower
 	}
-	empty := g.proposer.pause()
+	noneInFlight := g.proposer.pause()
 	defer g.proposer.resume()
-	if err := sleep(ctx, g.timing.ElectionTimeout, empty); err != nil {
+	if err := sleep(ctx, g.timing.ElectionTimeout, noneInFlight); err != nil {
 		return err
 	}
-	for _, server := range to {
+	for _, server := range candidates {
 		if err = g.awaitFuture(ctx, g.raft.LeadershipTransferToServer(server.ID, server.Address)); err == nil || g.raft.State() != raft.Leader {
 			return nil
 		}
 	}
-	// Trigger a new log entry to probe Raft. If Raft refuses it because the failed transfer never ended,
-	// restartIfTransferStuck restarts the group.
-	_ = g.proposer.awaitNextEntry(make(chan error, 1))
+	// The transfer failed, and may have left Raft stuck. To find out, start a dummy read, which makes the proposer
+	// propose an entry. If Raft keeps refusing it, restartIfTransferStuck restarts the group.
+	_ = g.proposer.enqueueRead(make(chan error, 1))
 	return err
 }
 
@@ -143,21 +146,21 @@ func (g *group) transferLeadership(ctx context.Context, to ...raft.Server) (err 
 func (n *Node) transferAllShards() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Timing.ElectionTimeout)
 	defer cancel()
-	var moving sync.WaitGroup
+	var transfers sync.WaitGroup
 	for _, s := range n.shards() {
 		g := s.currentGroup()
 		if g == nil || !g.proposer.isServing() {
 			continue
 		}
 		if others := g.otherVoters(); len(others) > 0 {
-			moving.Go(func() {
+			transfers.Go(func() {
 				if err := g.transferLeadership(ctx, others...); err != nil {
 					n.log.Warn("leadership was not transferred", "shard", uint32(s.id), "error", err)
 				}
 			})
 		}
 	}
-	moving.Wait()
+	transfers.Wait()
 }
 
 // runTransfer executes a leadership transfer that an operator requested, and sends the result to t.done.
@@ -187,16 +190,16 @@ func (n *Node) ChangeMember(ctx context.Context, shard holdfast.ShardID, change 
 	if !g.proposer.isServing() {
 		return g.proposer.notLeaderError()
 	}
-	c := changeRequest{ctx: ctx, change: change, id: raft.ServerID(id), done: make(chan error, 1)}
+	request := changeRequest{ctx: ctx, change: change, id: raft.ServerID(id), done: make(chan error, 1)}
 	select {
-	case g.changeRequests <- c:
+	case g.changeRequests <- request:
 	case <-ctx.Done():
 		return g.unavailableError("the shard's leader is busy; nothing was changed", ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
 	select {
-	case err := <-c.done:
+	case err := <-request.done:
 		return err
 	case <-ctx.Done():
 		return g.unavailableError("it is unknown whether the members have changed: see cluster members list", ctx.Err())
@@ -211,14 +214,14 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 		return err
 	}
 	servers := g.servers()
-	at := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == c.id })
-	if at < 0 {
+	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == c.id })
+	if i < 0 {
 		if c.change == Remove {
 			return nil
 		}
 		return &holdfast.Error{Kind: holdfast.NotFound, Shard: g.shard, Message: fmt.Sprintf("%s is not a member of the shard yet: start it, and wait until it is a learner", c.id)}
 	}
-	server := servers[at]
+	server := servers[i]
 	if voter := server.Suffrage == raft.Voter; c.change == Promote && voter || c.change == Demote && !voter {
 		return nil
 	}
@@ -283,7 +286,7 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	return nil
 }
 
-// hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpEntries behind.
+// hasCaughtUp reports whether a member receives this leader's log and is at most caughtUpLagMax entries behind.
 func (g *group) hasCaughtUp(id raft.ServerID) bool {
 	return string(id) == g.nodeID || g.isFollowing(id) && g.transport.Acks.Of(id).MatchIndex+caughtUpLagMax >= g.raft.LastIndex()
 }
@@ -291,8 +294,9 @@ func (g *group) hasCaughtUp(id raft.ServerID) bool {
 // replaceAfter is how long a voter must be silent before a new node of the same name can replace it.
 const replaceAfter = 10 * time.Second
 
-// replaceWipedVoters looks for a member that came back with an empty disk: a learner that has caught up and has the
-// same name as a silent voter. It makes the learner a voter, and removes the old voter.
+// replaceWipedVoters looks for a member that came back with an empty disk. Such a member has its old name but a new id,
+// so it appears twice: as a learner, and as a voter that no longer answers. Once the learner has caught up, it is
+// promoted and the old voter is removed.
 func (g *group) replaceWipedVoters(ctx context.Context) {
 	servers := g.servers()
 	for _, learner := range servers {

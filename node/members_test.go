@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// Claims arrive while leadership is transferred several times. The old leader answers every claim that it has accepted,
-// and refuses only later ones.
+// Leadership is transferred several times while commands keep arriving. The old leader must answer every command that
+// it has accepted, and may refuse only later ones.
 func TestTransferLosesNoRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 4000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 4000})

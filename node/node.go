@@ -28,27 +28,28 @@ import (
 type Node struct {
 	cfg    Config
 	log    *slog.Logger
-	limits entryLimits
+	limits entryLimits // defaultLimits, except in tests
 
 	storage           *storage.Store
-	mux               *transport.Mux
-	peers             *transport.Peers
-	personKeys        *personkeys.Store
+	mux               *transport.Mux           // carries the Raft traffic of all shards over one port
+	peers             *transport.Peers         // what the other members last reported about themselves
+	personKeys        *personkeys.Store        // encryption keys of buyers' personal data
 	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
-	directoryChanged  chan struct{}            // capacity 1: wakes openAddedShards
+	directoryChanged  chan struct{}            // capacity 1: wakes watchForAddedShards
 	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
 	openedAt          time.Duration            // Clock.Monotonic when Open was called
-	openDuration      time.Duration
+	openDuration      time.Duration            // how long Open took
 
-	// restoreEpoch is set only when the cluster is rebuilt, from one surviving node (Recover) or from a backup (Restore).
-	// New payments include it in their ids, so that they cannot be confused with payments that the rebuild has lost.
+	// restoreEpoch is set only by Recover and Restore, which rebuild a cluster after a disaster and may lose its latest
+	// payments. The epoch is the time of the rebuild. It becomes part of each new payment's idempotency key, so that
+	// the payment provider cannot mistake a new payment for a lost one.
 	restoreEpoch holdfast.RestoreEpoch
 
 	draining atomic.Bool // true while an operator keeps this node from leading; see Drain
 	started  atomic.Bool // the node has finished starting: see Started
 
-	// The cluster version is the version of the state machine's logic (command.RulesVersion) that new log entries use.
-	// An operator raises it after all members have been upgraded: see package upgrade.
+	// The cluster version says which commands and which state machine rules new log entries may use. An operator raises
+	// it after upgrading all members: see package upgrade.
 	clusterVersion    upgrade.Version
 	clusterVersionMax uint8 // highest cluster version that this node supports; tests lower it
 
@@ -63,17 +64,17 @@ type Node struct {
 	bootstrapWaitReason string     // why the node has not created or joined a cluster yet; shown in its status
 }
 
-// shard is this node's replica of one shard. It outlives its Raft group, which is replaced by a new one if a bug in the
-// Raft library blocks all proposals: see restartIfTransferStuck.
+// shard is this node's replica of one shard. Its group field does the actual work. The two are separate because the
+// node sometimes has to replace the group, to get around a bug in the Raft library (see restartIfTransferStuck).
 type shard struct {
 	id    holdfast.ShardID
 	node  *Node
-	tally tally.Shard
+	tally tally.Shard // statistics for status reports and metrics
 
 	mu    sync.RWMutex // guards group
 	group *group       // nil during a restart
 
-	restartRequests chan string // capacity 1: the reason for a restart
+	restartRequests chan string // capacity 1: supervise receives the reason for a restart
 }
 
 func (s *shard) currentGroup() *group {
@@ -100,13 +101,14 @@ func New(cfg Config) (*Node, error) {
 // shards returns this node's shards, indexed by id. Shard 0 is the directory. The list grows when a shard is added.
 func (n *Node) shards() []*shard { return *n.shardList.Load() }
 
-// addShards creates the missing shards up to and including last, and returns them unopened.
-func (n *Node) addShards(last int) (added []*shard) {
+// addShards extends the list of shards up to and including the id lastID. It returns the new shards, which the caller
+// must open.
+func (n *Node) addShards(lastID int) (added []*shard) {
 	var all []*shard
-	if opened := n.shardList.Load(); opened != nil {
-		all = *opened
+	if existing := n.shardList.Load(); existing != nil {
+		all = *existing
 	}
-	for id := len(all); id <= last; id++ {
+	for id := len(all); id <= lastID; id++ {
 		added = append(added, &shard{id: holdfast.ShardID(id), node: n, restartRequests: make(chan string, 1)})
 	}
 	all = slices.Concat(all, added)
@@ -122,13 +124,13 @@ func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	return salesMachineKind(id)
 }
 
-// snapshotDelayPercent returns a percentage that differs for each member. It shifts this node's snapshot schedule, so that
-// the replicas do not all take snapshots at the same time.
+// snapshotDelayPercent returns the percentage by which this member delays its first snapshot: 0, 33 or 66 in a cluster
+// of three. This keeps the replicas from all taking their snapshots at the same time.
 func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
-// peerInfo returns what peers are told about this node.
+// peerInfo returns the description of this node that it sends to its peers.
 func (n *Node) peerInfo() transport.PeerInfo {
 	id := n.storage.Identity()
 	return transport.PeerInfo{
@@ -140,12 +142,13 @@ func (n *Node) peerInfo() transport.PeerInfo {
 		WallMicros:        n.cfg.Clock.Now().UnixMicro(),
 		DiskLow:           n.storage.DiskLow(),
 		Draining:          n.draining.Load(),
-		LeftCluster:       id.LeftCluster,         // an operator has removed this node from the cluster
-		PersonKeysMissing: !n.personKeys.Synced(), // it has not yet copied the keys to personal data from its peers
+		LeftCluster:       id.LeftCluster,
+		PersonKeysMissing: !n.personKeys.Synced(),
 	}
 }
 
-// peerInfoWithAddresses returns peerInfo plus the addresses of the other members, so that all members discover each other.
+// peerInfoWithAddresses returns peerInfo plus the addresses of all reachable peers, so that the receiver can discover
+// members that it does not know yet.
 func (n *Node) peerInfoWithAddresses() transport.PeerInfo {
 	info := n.peerInfo()
 	if p := n.peerTable(); p != nil {
@@ -154,22 +157,23 @@ func (n *Node) peerInfoWithAddresses() transport.PeerInfo {
 	return info
 }
 
-// peerTable returns the table of peers; nil until the transport is open.
+// peerTable returns n.peers, or nil while the node is starting. The transport's callbacks must call this method instead
+// of reading the field, because they can run before the field is set.
 func (n *Node) peerTable() *transport.Peers {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.peers
 }
 
-// checkMayCampaign returns an error if the cluster was recovered without this node, or if its wall clock differs too much
-// from those of its peers.
+// checkMayCampaign returns an error if this node must not stand for election: either its data is from before a disaster
+// recovery, or its wall clock differs too much from those of its peers.
 func (n *Node) checkMayCampaign() error {
 	p := n.peerTable()
 	if p == nil {
 		return nil
 	}
 	own := n.storage.Identity()
-	for _, peer := range p.All()[1:] {
+	for _, peer := range p.Others() {
 		if peer.Cluster == own.Cluster && peer.RestoreEpoch > own.RestoreEpoch {
 			return fmt.Errorf("the cluster was recovered on %s without this node: delete the data folder of this node and start it again", peer.Name)
 		}
@@ -207,7 +211,8 @@ func (n *Node) group(id holdfast.ShardID) (*group, error) {
 	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Shard: id, RetryAfter: retryAfterElection, Message: "the shard is starting on this node; nothing was attempted"}
 }
 
-// Submit queues a batch and never blocks. The result is passed to the batch's Done.
+// Submit queues a batch for the next log entry of its shard, and never blocks. The result, or the reason for a refusal,
+// is passed to b.Done.
 func (n *Node) Submit(b Batch) {
 	g, err := n.group(b.Shard)
 	if err == nil {
@@ -221,8 +226,8 @@ func (n *Node) Submit(b Batch) {
 	}
 }
 
-// submit validates a batch and queues it. It repeats the validation of package rpc as a safeguard, because an invalid
-// command would halt every replica.
+// submit validates a batch and queues it. Package rpc has validated the commands already, but a malformed one in the
+// log would halt every replica, so they are checked again.
 func (g *group) submit(b Batch) error {
 	if err := g.checkBatch(&b); err != nil {
 		return err
@@ -238,8 +243,8 @@ func (g *group) submit(b Batch) error {
 	return g.proposer.submit(b)
 }
 
-// checkBatch refuses a batch that is malformed or too large. While the disk is nearly full, it also refuses batches
-// without priority.
+// checkBatch refuses a batch that is malformed or too large. While the disk is nearly full, it accepts only batches
+// with Batch.Priority, which release seats or complete payments.
 func (g *group) checkBatch(b *Batch) error {
 	count := 0
 	for rest := b.Commands; len(rest) > 0; count++ {
@@ -260,6 +265,7 @@ func (g *group) checkBatch(b *Batch) error {
 	case !b.Priority && g.storage.DiskLow():
 		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
 			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
+		// If another member can lead, trigger a leadership transfer and let the caller retry soon.
 		if len(g.healthyVoters()) > 0 {
 			g.notifyLeaderTasks()
 			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
@@ -273,8 +279,8 @@ func (g *group) checkBatch(b *Batch) error {
 // retryAfterLowDisk is the retry delay when the disk is nearly full. It is long because an operator has to free space.
 const retryAfterLowDisk = 10 * time.Second
 
-// withholdNewCommands removes from b the commands that not all nodes support yet during a rolling upgrade. It wraps
-// b.Done so that the caller gets the outcome holdfast.UpgradePending for each of them.
+// withholdNewCommands is used during a rolling upgrade. It replaces each command in b that older builds cannot execute
+// with a no-op. It also wraps b.Done, so that the caller gets the outcome holdfast.UpgradePending for those commands.
 func (g *group) withholdNewCommands(b *Batch) error {
 	allowed, withheld, err := upgrade.Withhold(b.Commands)
 	if len(withheld) == 0 {
@@ -284,8 +290,9 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	b.Commands, b.Done = allowed, func(r Reply) {
 		if r.Err == nil {
 			var err error
-			// If the cluster version was raised in the meantime, report an unknown outcome instead of a refusal: an
-			// earlier leader that knew of the upgrade may already have executed these commands.
+			// UpgradePending promises that a command was not executed. That is uncertain if the cluster version has
+			// been raised in the meantime: the command could be a retry, and a previous leader that already used the
+			// new version could have executed it. Report an unknown outcome in that case.
 			if r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
@@ -296,8 +303,8 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	return nil
 }
 
-// entriesApplied is called after a shard has applied entries. For the directory, it wakes the goroutines that open
-// newly added shards and create newly assigned events.
+// entriesApplied is called after a shard has applied entries. Only the directory's entries matter here, because they
+// can add a shard or assign an event to one. It wakes the goroutines that open new shards and create new events.
 func (n *Node) entriesApplied(id holdfast.ShardID) {
 	if id != holdfast.Directory {
 		return
@@ -318,7 +325,7 @@ func (n *Node) diskFailed(err error) {
 		why = "it may open no more files; its data is intact: raise the limit of open files, and start it again"
 	}
 	n.log.Error("THE NODE STOPS: "+why, "error", err)
-	if !trySend(n.failed, err) {
+	if !trySend(n.failed, err) { // an earlier error is already stopping the node
 		return
 	}
 	for _, s := range n.shards() {
@@ -333,7 +340,8 @@ func (n *Node) diskFailed(err error) {
 // restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// pollsPerKeySync is the interval at which members exchange personal data keys, as a multiple of Timing.PeerPoll.
+// pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:
+// once per this many Timing.PeerPoll intervals.
 const pollsPerKeySync = 5
 
 // PersonKeys returns this member's store of encryption keys for buyers' personal data.
@@ -350,15 +358,15 @@ func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	return members
 }
 
-// serveKeySync answers a sync request of another member and closes the connection.
-func (n *Node) serveKeySync(conn net.Conn, source string) error {
+// serveKeySync answers another member's request to exchange personal data keys, and closes the connection.
+func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 	defer conn.Close()
 	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
 	if peers == nil || cluster == "" {
 		return errors.New("the node is starting")
 	}
-	if peer, ok := peers.ByID(raft.ServerID(source)); !ok || peer.Cluster != cluster {
-		return fmt.Errorf("%q is not a known member of this cluster", source)
+	if peer, ok := peers.ByID(raft.ServerID(peerID)); !ok || peer.Cluster != cluster {
+		return fmt.Errorf("%q is not a known member of this cluster", peerID)
 	}
 	return n.personKeys.ServeSync(conn)
 }

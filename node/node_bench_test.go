@@ -26,8 +26,9 @@ func BenchmarkHolds(b *testing.B) {
 	}
 }
 
-// BenchmarkDepth measures holds under different limits on the number of log entries in flight and on the entry size.
-func BenchmarkDepth(b *testing.B) {
+// BenchmarkEntryLimits measures holds under different limits on the number of log entries in flight and on the entry
+// size.
+func BenchmarkEntryLimits(b *testing.B) {
 	for _, depth := range []int{1, 2, 3, 4} {
 		for _, kib := range []int{64, 128, 256, 512, 1024} {
 			b.Run(fmt.Sprintf("depth=%d/kib=%d", depth, kib), func(b *testing.B) {
@@ -133,7 +134,7 @@ func (l *commitLoad) run(holds, size, inFlight int) (waits []time.Duration) {
 			submit(f)
 		}
 		f := <-done
-		if f.reply.Err != nil { // any error can be retried, since the IDs stay the same
+		if f.reply.Err != nil { // retrying is safe after any error, because the command ids stay the same
 			l.again++
 			l.leader = l.c.nodes[l.c.awaitLeader(l.shard)]
 			submit(f)

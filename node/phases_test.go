@@ -16,7 +16,7 @@ import (
 
 // theatre returns the spec of an event with 1,200 seats. Members buy with codes from Tuesday 10:00 to Thursday 22:00,
 // and the public sale opens on Friday at 10:00. Each phase has a waiting room that opens half an hour earlier. The
-// members' seats are on sale only in the presale, and the sponsor's 20 seats from Saturday on.
+// members' seats are on sale only in the presale. The sponsor's 20 seats go on sale on Saturday.
 func theatre(tuesday time.Time) command.EventSpec {
 	s := command.EventSpec{Name: "hamlet", Title: "Hamlet", Currency: "eur", Queue: command.QueueRules{Enabled: true}, Rules: command.Rules{SeatsPerBuyer: 4},
 		Tiers:    []command.Tier{{Name: "Stalls", PriceMinor: 4900}, {Name: "Circle", PriceMinor: 3900}, {Name: "Balcony", PriceMinor: 1900}},

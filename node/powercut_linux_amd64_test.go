@@ -512,7 +512,7 @@ func (p *powerStores) checkSnapshots() error {
 	return err
 }
 
-// checkPowerArchive reads the whole archive: it may have gaps only where segments were deleted.
+// checkPowerArchive reads the whole archive, and checks that it has no gaps except where old segments were deleted.
 func checkPowerArchive(dir string, confirmed uint64) error {
 	first, last := uint64(0), uint64(0)
 	gaps, err := archive.Read(filepath.Join(dir, "shard-1", "archive"), 0, func(e archive.Record) error {
@@ -539,7 +539,7 @@ func checkPowerArchive(dir string, confirmed uint64) error {
 	return err
 }
 
-// checkPersons checks that every confirmed key is there, and that no file has an erased key.
+// checkPersons checks that every confirmed personal data key is still stored, and that no file contains an erased key.
 func (p *powerStores) checkPersons(dir string, told confirmedWrites) error {
 	all := ""
 	paths, err := filepath.Glob(filepath.Join(dir, "persons", "keys-*"))

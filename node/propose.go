@@ -10,10 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// This file packs queued batches into log entries and passes them to Raft.
+// This file packs queued batches into log entries and passes them to Raft. The proposer type is in proposer.go.
 
-// start starts the proposer's two goroutines. pack builds and proposes entries. awaitCommits (commits.go) waits for
-// Raft's result for each entry, so that pack does not have to.
+// start launches the proposer's two goroutines. packEntries builds and proposes entries. awaitCommits (commits.go)
+// waits for Raft's result for each entry, so that packEntries can go on to the next one.
 func (p *proposer) start(r *raft.Raft) {
 	p.raft = r
 	go p.packEntries()
@@ -44,7 +44,7 @@ func (p *proposer) packEntries() {
 	}
 }
 
-// untilNextEntry returns how long the packing goroutine may sleep if no batch arrives.
+// untilNextEntry returns how long packEntries may sleep if no batch arrives.
 func (p *proposer) untilNextEntry() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,26 +53,27 @@ func (p *proposer) untilNextEntry() time.Duration {
 	case p.leading && p.backOffUntil > now:
 		return p.backOffUntil - now
 	case !p.serving:
-		return time.Hour
+		return time.Hour // nothing is due; p.wake interrupts the sleep
 	}
 	until := time.Hour
 	if p.timerRunning {
 		until = p.tickInterval - p.stopwatch.Uncounted(now)
 	}
-	// Wake up in time for the next scheduled change, such as a sale opening. Check at least once a second in case the
-	// wall clock jumps.
+	// Wake up in time for the next scheduled change, such as the opening of a sale. Check at least once a second in
+	// case the wall clock jumps.
 	if p.nextScheduledMs != 0 {
 		until = min(until, time.UnixMilli(p.nextScheduledMs).Sub(p.clock.Now()), time.Second)
 	}
 	return max(until, time.Millisecond)
 }
 
-// scheduledChangeDue reports whether the wall clock has reached nextScheduledMs.
+// scheduledChangeDue reports whether the wall clock has reached the time of the next scheduled change, such as the
+// opening of a sale. The state machine makes the change when it applies the next entry.
 func (p *proposer) scheduledChangeDue() bool {
 	return p.nextScheduledMs != 0 && p.clock.Now().UnixMilli() >= p.nextScheduledMs
 }
 
-// mayPropose reports whether a new entry may be proposed now. The caller holds the lock.
+// mayPropose reports whether a new entry may be proposed now. The caller must hold p.mu.
 func (p *proposer) mayPropose(now time.Duration) bool {
 	activeLeader := p.leading && !p.pausedForTransfer && !p.fencedByDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
@@ -81,20 +82,20 @@ func (p *proposer) mayPropose(now time.Duration) bool {
 	return activeLeader && !pipelineFull && !awaitingBarrier && !backingOff
 }
 
-// needsEmptyEntry reports whether an entry is needed even if no commands are queued: for a linearizable read, to advance the
-// hold clock, or for a scheduled change. The caller holds the lock.
+// needsEmptyEntry reports whether an entry is needed even if no commands are queued: to answer a linearizable read, to
+// advance the hold clock, or to trigger a scheduled change. The caller must hold p.mu.
 func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 	if p.emptyInFlight > 0 {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.pendingReads) > 0
-	tickDue := p.timerRunning && p.stopwatch.Uncounted(now) >= p.tickInterval
-	return readsWaiting || tickDue || p.scheduledChangeDue()
+	clockUpdateDue := p.timerRunning && p.stopwatch.Uncounted(now) >= p.tickInterval
+	return readsWaiting || clockUpdateDue || p.scheduledChangeDue()
 }
 
 // nextEntry builds the next log entry from the queued batches, including the time by which it advances the hold clock.
-// The entry is nil if none is needed or none can be proposed now. Batches whose deadline has passed are returned
-// separately.
+// The entry is nil if none is needed or none can be proposed now. Batches whose deadline has passed are left out of the
+// entry and returned in expired.
 func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -128,7 +129,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		}
 		p.emptyInFlight++
 	}
-	e.reads, p.pendingReads = p.pendingReads, e.reads
+	e.reads, p.pendingReads = p.pendingReads, e.reads // move the waiting reads into the entry
 	e.clockDelta = p.stopwatch.NextDelta(now)
 	p.commitStats.recordPacked(now, e)
 	p.inFlight = append(p.inFlight, e)
@@ -153,7 +154,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// The entry says which version of the state machine's logic applies to it, so that old and new builds agree.
+	// Record the cluster version, so that old and new builds apply the same rules to the entry (see package upgrade).
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""
@@ -173,8 +174,8 @@ func (p *proposer) propose(e *entry) {
 	sameEpoch := p.leading && e.leaderEpoch == p.leaderEpoch
 	e.data = data
 	p.mu.Unlock()
-	// Drop the entry if leadership has changed since it was built. It would advance the hold clock by time that another
-	// leader may already have counted.
+	// Drop the entry if leadership has changed since it was packed. Another leader may have advanced the hold clock in
+	// the meantime, and this entry would count the same time again.
 	if !sameEpoch {
 		p.failIfInFlight(e, raft.ErrNotLeader)
 		return
@@ -182,6 +183,6 @@ func (p *proposer) propose(e *entry) {
 	if faultinject.Active(faultinject.EarlyAck) {
 		answerEarly(p, e)
 	}
-	e.future = p.raft.Apply(data, 0)
+	e.future = p.raft.Apply(data, 0) // 0: no timeout
 	p.proposed <- e
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// setClock is a fake clock that the test advances by hand.
-type setClock struct{ now time.Duration }
+// manualClock is a fake clock that the test advances by hand.
+type manualClock struct{ now time.Duration }
 
-func (c *setClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
-func (c *setClock) Monotonic() time.Duration { return c.now }
+func (c *manualClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
+func (c *manualClock) Monotonic() time.Duration { return c.now }
 
 // proposerFixture is a proposer without Raft: the test packs and applies the entries.
 type proposerFixture struct {
 	*proposer
 	t       *testing.T
-	clock   *setClock
+	clock   *manualClock
 	replies []Reply
 }
 
 func newProposerFixture(t *testing.T) *proposerFixture {
-	clock := &setClock{now: time.Hour}
+	clock := &manualClock{now: time.Hour}
 	leader := func() string { return "elsewhere:8000" }
 	return &proposerFixture{t: t, clock: clock, proposer: newProposer(1, defaultLimits, 250*time.Millisecond, clock, leader)}
 }
@@ -92,7 +92,7 @@ func TestNothingIsProposedBeforeTheBarrierIsApplied(t *testing.T) {
 	}
 	b.setLeading(true)
 	read := make(chan error, 1)
-	if err := errors.Join(b.submit(b.batch(1)), b.awaitNextEntry(read)); err != nil {
+	if err := errors.Join(b.submit(b.batch(1)), b.enqueueRead(read)); err != nil {
 		t.Fatal(err)
 	}
 	barrier := b.pack(1)[0]
@@ -294,7 +294,7 @@ func TestStuckTransferIsDetected(t *testing.T) {
 	if got := b.transferStuckFor(); got != time.Second {
 		t.Errorf("the transfer is stuck for %v, want 1 s", got)
 	}
-	b.setLeading(false) // losing leadership completes the transfer
+	b.setLeading(false) // the transfer ends when this node loses leadership
 	b.clock.now += time.Hour
 	if got := b.transferStuckFor(); got != 0 {
 		t.Errorf("on a follower the transfer is stuck for %v", got)

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	// The Raft library limits a message to a follower by its number of entries, not by its size. We want at most
-	// messageBytesMax, so maxAppendEntries is chosen to fit even if every entry has entryBytesMax.
+	// The Raft library limits a message to a follower by its number of entries, not by its size. maxAppendEntries is
+	// chosen so that a message stays within messageBytesMax even if all its entries have the maximum size.
 	messageBytesMax  = 8 << 20
 	maxAppendEntries = 7 // entries that the Raft library sends, stores or applies at once
-	// Packing stops at entryLimits.bytes, but a batch is never split. So an entry is largest when it consists of one
-	// batch of the maximum size.
+	// An entry normally stays within entryLimits.bytesMax, but a larger batch gets an entry of its own. The largest
+	// possible entry thus holds one batch of the maximum size.
 	entryBytesMax = holdfast.BatchBytesMax + command.EntryOverheadBytes
 
 	pendingReadsMax     = 1 << 16                // maximum number of waiting linearizable reads
@@ -36,27 +36,29 @@ const (
 const _ = uint(messageBytesMax - maxAppendEntries*entryBytesMax)
 
 // proposer packs queued batches into log entries and passes them to Raft. Each entry carries the time elapsed since the
-// previous one, so a single goroutine builds and proposes them in order; no other code calls raft.Apply. Only a few
-// entries may be in flight (built but not yet applied). Batches queue up meanwhile, so entries grow with the load.
+// previous one, so the order matters: one goroutine packs and proposes all entries, and no other code calls raft.Apply.
+// Only a few entries may be in flight (packed but not yet applied). New batches wait in the queue meanwhile, so the
+// higher the load, the more commands each entry has.
 //
-// Every batch is answered exactly once. What happens to it decides which function answers:
+// Every batch is answered exactly once. The table shows which function answers it in each case:
 //
 //	its entry is applied                             answerEntry
 //	Raft fails to commit its entry                   awaitCommits
-//	its deadline passes in the queue                 pack
+//	its deadline passes in the queue                 packEntries
 //	this node stops leading while it is queued       setLeading or refuseAll
 //	this node stops leading before it is proposed    propose
 //	the leader's disk stalls                         setDiskStalled
-//	the group stops while its entry is in flight     failInFlight
+//	the group stops while its entry is in flight     failAllInFlight
 //
-// A batch is either in the queue or in an entry in flight. mu guards both, and the code that removes it must answer it.
+// A batch is either in the queue or in an entry in flight, and mu guards both places. Whichever function takes a batch
+// out of the proposer must answer it.
 type proposer struct {
 	shard          holdfast.ShardID
 	limits         entryLimits
-	tickInterval   time.Duration // longest time between entries while a deadline is pending
+	tickInterval   time.Duration // longest time between entries while something is waiting to expire
 	clock          Clock
 	leaderAddress  func() string // returns the leader's client address, to redirect callers
-	raft           *raft.Raft    // set by run
+	raft           *raft.Raft    // set by start
 	clusterVersion *upgrade.Version
 
 	mu           sync.Mutex
@@ -67,48 +69,50 @@ type proposer struct {
 	stopErr      error        // set when the group stops, and returned for all later requests
 
 	leading           bool   // Raft considers this node the leader
-	leaderEpoch       uint64 // increases with each election won and each disk stall; older entries are not proposed
-	barrierProposed   bool   // this leader has built its first, empty log entry, called the barrier
+	leaderEpoch       uint64 // incremented at each election won and each disk stall; see doc.go
+	barrierProposed   bool   // this leader has packed its first entry, the barrier
 	serving           bool   // the barrier is applied: this leader answers reads and proposes commands
 	term              uint64 // term of the barrier entry
 	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
-	// A disk stall sets both flags. The first is cleared as soon as the write returns. The second stays until
-	// resumeLeadership is called after that.
+	// A disk stall sets both flags. diskStalled is cleared as soon as the write returns. fencedByDiskStall stays set
+	// until resumeLeadership is called, which leaves time to transfer leadership first.
 	diskStalled       bool // a write to the Raft log is hanging
 	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
 	emptyInFlight int                 // number of entries in flight that have no commands
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
-	commitStats   commitStats         // throughput and latency, by which the waiting room slows its admissions
+	commitStats   commitStats         // throughput and latency, for the admission controller
 
-	// updateTimers copies these from the state machine after each entry.
+	// cacheMachineState copies these from the state machine after each entry.
 	timerRunning    bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
-	nextScheduledMs int64      // Unix ms of the next scheduled change, such as a sale opening; 0 if none
+	nextScheduledMs int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
 	dedupUsage      tableUsage // how full the deduplication table is
 
-	transferRefusalsSince time.Duration // when Raft began refusing entries due to a leadership transfer, or 0
-	backOffUntil          time.Duration // earliest Clock.Monotonic for the next entry after Raft has refused one
+	transferRefusalsSince time.Duration // Clock.Monotonic when a leadership transfer made Raft refuse entries, or 0
+	backOffUntil          time.Duration // Clock.Monotonic until which to wait after Raft has refused an entry
 	noneInFlight          chan struct{} // returned by pause; closed when the last entry in flight has finished
 
-	wake        chan struct{} // capacity 1: wakes the packing goroutine, because it may be able to pack an entry now
+	wake        chan struct{} // capacity 1: makes packEntries check again whether it can pack an entry
 	proposed    chan *entry   // passes entries to awaitCommits; closed when packing ends
-	stop        chan struct{} // closed to stop the packing goroutine
+	stop        chan struct{} // closed to stop packEntries
 	commitsDone chan struct{} // closed when awaitCommits has ended
 }
 
+// tableUsage says how full a shard's deduplication table is. The table remembers the outcomes of recent commands, so
+// that a retry is not executed twice.
 type tableUsage struct{ used, capacity int }
 
-// entry is a log entry that this leader built, with the batches and reads that wait for it.
+// entry is a log entry that this leader packed, with the batches and reads that wait for it.
 type entry struct {
 	data         []byte // the encoded entry; never reused, because Raft keeps the slice
 	batches      []Batch
-	reads        []chan error
+	reads        []chan error // linearizable reads; each receives nil or an error
 	commandCount int
-	leaderEpoch  uint64
-	term         uint64
+	leaderEpoch  uint64 // proposer.leaderEpoch when the entry was packed
+	term         uint64 // proposer.term when the entry was packed
 	isBarrier    bool
-	answered     bool // its batches and readers are already answered
+	answered     bool // setDiskStalled has already answered its batches and reads
 
 	// These times are readings of Clock.Monotonic, for latency statistics.
 	queuedAt    time.Duration // when the average command was queued; an estimate, see recordPacked
@@ -120,12 +124,12 @@ type entry struct {
 	future     raft.ApplyFuture
 }
 
-func newProposer(shard holdfast.ShardID, limits entryLimits, tick time.Duration, clock Clock, leader func() string) *proposer {
+func newProposer(shard holdfast.ShardID, limits entryLimits, tickInterval time.Duration, clock Clock, leaderAddress func() string) *proposer {
 	if faultinject.Active(faultinject.WallClock) {
 		clock = wallClock{clock}
 	}
 	return &proposer{
-		shard: shard, limits: limits, tickInterval: tick, clock: clock, leaderAddress: leader, clusterVersion: new(upgrade.Version),
+		shard: shard, limits: limits, tickInterval: tickInterval, clock: clock, leaderAddress: leaderAddress, clusterVersion: new(upgrade.Version),
 		wake: make(chan struct{}, 1), proposed: make(chan *entry, limits.inFlightMax), stop: make(chan struct{}), commitsDone: make(chan struct{}),
 	}
 }
@@ -140,7 +144,7 @@ func (p *proposer) submit(b Batch) error {
 	if !p.queue.hasRoom(&b) {
 		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted", retryAfterOverload)
 	}
-	if limit := p.dedupUsage.capacity; limit > 0 {
+	if limit := p.dedupUsage.capacity; limit > 0 { // the directory reports no capacity
 		if !b.Priority {
 			limit -= limit / dedupReserveDivisor
 		}
@@ -156,10 +160,10 @@ func (p *proposer) submit(b Batch) error {
 	return nil
 }
 
-// awaitNextEntry arranges for nil to be sent to c once an entry packed after this call has been applied. At that point
-// the state machine includes every write acknowledged before the call. c must be buffered. If awaitNextEntry returns an
-// error, nothing is sent to c.
-func (p *proposer) awaitNextEntry(c chan error) error {
+// enqueueRead registers a linearizable read. Once an entry packed after this call has been applied, c receives nil: the
+// state machine then includes every write acknowledged before the call. If that entry fails, c receives an error. c
+// must be buffered. If enqueueRead itself returns an error, nothing is sent to c.
+func (p *proposer) enqueueRead(c chan error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := p.checkReady(); err != nil {
@@ -173,7 +177,7 @@ func (p *proposer) awaitNextEntry(c chan error) error {
 	return nil
 }
 
-// checkReady returns an error if this node cannot accept batches and reads now. The caller holds the lock.
+// checkReady returns an error if this node cannot accept batches and reads now. The caller must hold p.mu.
 func (p *proposer) checkReady() error {
 	if p.stopErr != nil {
 		return p.stopErr
@@ -200,8 +204,8 @@ func (p *proposer) diskStallError() error {
 	return p.newError(holdfast.Unavailable, "the disk of the shard's leader does not respond, and another leader is being elected; nothing was attempted", retryAfterElection)
 }
 
-func (p *proposer) newError(kind holdfast.Kind, message string, after time.Duration) error {
-	return &holdfast.Error{Kind: kind, Shard: p.shard, Message: message, RetryAfter: after}
+func (p *proposer) newError(kind holdfast.Kind, message string, retryAfter time.Duration) error {
+	return &holdfast.Error{Kind: kind, Shard: p.shard, Message: message, RetryAfter: retryAfter}
 }
 
 func (p *proposer) notify() { trySend(p.wake, struct{}{}) }
@@ -211,24 +215,24 @@ func (p *proposer) setLeading(leading bool) {
 	p.mu.Lock()
 	p.leading, p.barrierProposed, p.serving, p.transferRefusalsSince = leading, false, false, 0
 	var batches []Batch
-	var readers []chan error
+	var reads []chan error
 	if leading {
 		p.leaderEpoch++
 	} else {
-		batches, readers = p.queue.drain(), p.pendingReads
+		batches, reads = p.queue.drain(), p.pendingReads
 		p.pendingReads = nil
 	}
 	p.mu.Unlock()
 	p.notify()
-	answerWithError(batches, readers, p.notLeaderError())
+	answerWithError(batches, reads, p.notLeaderError())
 }
 
-// answerWithError answers batches and readers with an error.
-func answerWithError(batches []Batch, readers []chan error, err error) {
+// answerWithError answers batches and reads with an error.
+func answerWithError(batches []Batch, reads []chan error, err error) {
 	for i := range batches {
 		batches[i].Done(Reply{Err: err})
 	}
-	for _, c := range readers {
+	for _, c := range reads {
 		c <- err
 	}
 }
@@ -247,8 +251,8 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
-// servingEpoch returns p.leaderEpoch, a counter by which callers can detect a change of leadership. It fails unless
-// this node leads and has applied all entries of earlier terms.
+// servingEpoch returns the current leader epoch, or an error if this node is not serving as leader. If two calls return
+// the same epoch, the node has served without interruption in between.
 func (p *proposer) servingEpoch() (uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -261,7 +265,7 @@ func (p *proposer) servingEpoch() (uint64, error) {
 	return p.leaderEpoch, nil
 }
 
-// pause stops the building of new log entries before a leadership transfer; batches stay in the queue. The returned
+// pause stops the packing of new log entries before a leadership transfer; batches stay in the queue. The returned
 // channel is closed once all earlier entries have been applied or have failed.
 func (p *proposer) pause() <-chan struct{} {
 	p.mu.Lock()
@@ -292,7 +296,7 @@ func (p *proposer) isFencedByDiskStall() bool {
 }
 
 // resumeLeadership allows this node to lead again after a disk stall; it has no effect while the stall lasts. If Raft
-// still considers this node the leader, it starts like a newly elected one, by committing an empty entry.
+// still considers this node the leader, the node starts like a newly elected leader, with a barrier.
 func (p *proposer) resumeLeadership() {
 	p.mu.Lock()
 	p.fencedByDiskStall = p.diskStalled
@@ -306,33 +310,33 @@ func (p *proposer) queuedCommands() int {
 	return p.queue.commandCount
 }
 
-// commitStats counts applied commands and their latency between two calls of takeLoad. The waiting room's admission
-// controller uses the figures: see admission.Gauge.
+// commitStats counts applied commands and their latency between two calls of takeCommitStats. The admission controller
+// uses these numbers to admit fewer visitors from the waiting room when the shard is busy: see admission.Gauge.
 type commitStats struct {
 	queuedSince  time.Duration // Clock.Monotonic when a batch was added to the empty queue
 	commands     int           // number of applied commands; an entry without commands counts as one
 	totalLatency time.Duration // time from enqueueing to the reply, summed over all commands
 }
 
-// recordPacked records when e was built and estimates when its commands were queued, assuming that the average command
+// recordPacked records when e was packed and estimates when its commands were queued, assuming that the average command
 // has waited half as long as the oldest.
-func (l *commitStats) recordPacked(now time.Duration, e *entry) {
+func (s *commitStats) recordPacked(now time.Duration, e *entry) {
 	e.queuedAt, e.packedAt = now, now
 	if e.commandCount > 0 {
-		e.queuedAt -= max(now-l.queuedSince, 0) / 2
+		e.queuedAt -= max(now-s.queuedSince, 0) / 2
 	}
 }
 
 // recordApplied adds the commands of e and their latency to the totals.
-func (l *commitStats) recordApplied(now time.Duration, e *entry) {
+func (s *commitStats) recordApplied(now time.Duration, e *entry) {
 	n := max(e.commandCount, 1)
-	l.commands += n
-	l.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
+	s.commands += n
+	s.totalLatency += time.Duration(n) * max(now-e.queuedAt, 0)
 }
 
-// takeCommitStats returns the number of commands applied since the last call, and their average latency. If an unfinished
-// command has already waited longer than that average, its waiting time is returned instead. Otherwise a stuck shard,
-// which finishes no commands, would appear to have no latency.
+// takeCommitStats returns the number of commands applied since the last call, and their average latency. If an
+// unfinished command has already waited longer than that average, its waiting time is returned instead. Otherwise a
+// stuck shard, which finishes no commands, would appear to have no latency.
 func (p *proposer) takeCommitStats() (commands int, latency time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -359,8 +363,8 @@ type wallClock struct{ Clock }
 
 func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
 
-// answerEarly is an injected fault: it reports success before the commands are committed. It has to guess the log
-// position, so it does nothing while another entry is in flight.
+// answerEarly is an injected fault: it reports success for priority batches before they are committed. It has to guess
+// the log position, so it does nothing while another entry is in flight.
 func answerEarly(p *proposer, e *entry) {
 	p.mu.Lock()
 	alone := len(p.inFlight) == 1

@@ -11,78 +11,81 @@ import (
 	"github.com/holdfast-db/holdfast/node/admission"
 )
 
-// This file contains the leader's work for waiting rooms, which it does once a second. Shortly before a waiting room
-// opens, the leader picks the random secret for its lottery. At the cut-off time, it runs the lottery to put the
-// visitors in order. During the sale, it lets visitors into the shop; the admission package computes how many. The
-// state machine itself opens waiting rooms and sales at their scheduled times.
+// This file contains the leader's work for waiting rooms, which it does once a second. "Queue" here means a waiting
+// room, not the command queue of batch.go.
+//
+// Visitors who arrive before a cut-off time are put in random order by a lottery, the draw. Shortly before a waiting
+// room opens, the leader picks a random secret for the draw. After the cut-off, it submits the draw. During the sale,
+// it admits visitors to the shop; package admission computes how many. Opening waiting rooms and sales on schedule is
+// not the leader's job: the state machine does that.
 
 const (
-	// drawSecretLeadTime is how far ahead of a waiting room's opening the lottery is prepared. At that point the leader
-	// picks a random secret and publishes its hash, and the lottery's schedule and public source of randomness are
-	// fixed.
+	// drawSecretLeadTime is how long before a waiting room opens the leader picks the secret for its draw. The hash of
+	// the secret is published, and from then on the draw's schedule and source of randomness cannot change.
 	drawSecretLeadTime = time.Minute
 	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
 	commandCost = 2 * time.Microsecond
 )
 
 // Compile-time check that the two RecentCallDivisor constants are equal. The state machine and the admission controller
-// must agree on which visitors count as recently invited into the shop.
+// must agree on which visitors count as recently admitted.
 const (
 	_ = uint(fsm.RecentCallDivisor - admission.RecentCallDivisor)
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
-// manageWaitingRooms submits the commands that open, draw and advance the shard's waiting rooms. It is called once a second
-// and does not wait for the results. It submits nothing while earlier commands are unanswered.
+// manageWaitingRooms submits the commands that open, draw and advance the shard's waiting rooms. It is called once a
+// second and does not wait for the results. It submits nothing while earlier commands are unanswered.
 func (g *group) manageWaitingRooms(now time.Duration) {
 	if g.shard == holdfast.Directory {
 		return
 	}
-	var queued []fsm.QueuedEvent
+	var events []fsm.QueuedEvent
 	var clock holdfast.Clock
-	if _, err := g.applier.withMachine(func(m machine) { queued, clock = m.(salesMachine).EventsWithQueue(), m.Clock() }); err != nil || len(queued) == 0 {
+	if _, err := g.applier.withMachine(func(m machine) { events, clock = m.(salesMachine).EventsWithQueue(), m.Clock() }); err != nil || len(events) == 0 {
 		return
 	}
-	l := &g.tasks.waitingRooms
-	if l.commandsAnswered != nil && !isClosed(l.commandsAnswered) {
+	rooms := &g.tasks.waitingRooms
+	if rooms.commandsAnswered != nil && !isClosed(rooms.commandsAnswered) {
 		return
 	}
-	elapsed := now - l.gaugeReadAt
-	if l.gaugeReadAt == 0 {
-		elapsed, l.gauge.CommandCost = time.Second, commandCost
+	elapsed := now - rooms.gaugeReadAt
+	if rooms.gaugeReadAt == 0 { // first run since this node became leader
+		elapsed, rooms.gauge.CommandCost = time.Second, commandCost
 	}
-	l.gaugeReadAt = max(now, 1)
+	rooms.gaugeReadAt = max(now, 1)
 	commands, latency := g.proposer.takeCommitStats()
-	busy, selling := l.gauge.Read(elapsed, commands, latency), 0
-	for i := range queued {
-		if isAdmitting(&queued[i]) {
-			selling++
+	utilization, admittingEvents := rooms.gauge.Read(elapsed, commands, latency), 0
+	for i := range events {
+		if isAdmitting(&events[i]) {
+			admittingEvents++
 		}
 	}
-	var packed []byte
+	var encoded []byte
 	count := 0
-	for i := range queued {
-		if c := g.nextQueueCommand(&queued[i], elapsed, busy, selling); c != nil {
-			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), queued[i].ID
-			packed, count = c.Append(packed), count+1
+	for i := range events {
+		if c := g.nextQueueCommand(&events[i], elapsed, utilization, admittingEvents); c != nil {
+			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), events[i].ID
+			encoded, count = c.Append(encoded), count+1
 		}
 		if count == holdfast.BatchCommandsMax {
 			break
 		}
 	}
 	if count > 0 {
-		g.proposeQueueCommands(packed, count)
+		g.proposeQueueCommands(encoded, count)
 	}
 }
 
-// nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do.
-func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
+// nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do. utilization
+// is the shard's, from 0 to 1. admittingEvents counts the shard's events that are admitting visitors.
+func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, utilization float64, admittingEvents int) command.Command {
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
 	switch {
 	case e.Sale == holdfast.SaleClosed || queue.State == holdfast.QueueOver:
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		return nil
-	case queue.Commitment == [32]byte{}:
+	case queue.Commitment == [32]byte{}: // no secret has been picked for the draw yet
 		// This queue has not been opened yet, so any controller is left over from an earlier sale phase.
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-drawSecretLeadTime.Milliseconds() {
@@ -92,9 +95,9 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 		c := &command.OpenQueue{}
 		rand.Read(c.Secret[:])
 		return c
-	case queue.State == holdfast.QueueFrozen:
-		// If the draw uses a public randomness beacon, a frontend submits the beacon's value. The leader draws
-		// without it only if the value does not arrive in time.
+	case queue.State == holdfast.QueueFrozen: // the cut-off has passed, so the draw is due
+		// A draw can include a value from a public randomness beacon, such as drand. A frontend fetches that value and
+		// submits the draw. The leader draws without the value only if it does not arrive in time.
 		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < queue.FallbackAt {
 			return nil
 		}
@@ -102,7 +105,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, busy
 	case !isAdmitting(e):
 		return nil
 	}
-	return g.advanceQueue(e, elapsed, busy, selling)
+	return g.advanceQueue(e, elapsed, utilization, admittingEvents)
 }
 
 // isAdmitting reports whether the event's queue is admitting visitors: its order is drawn and the sale is open.
@@ -112,35 +115,35 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
 // so. It returns nil if nobody is waiting or the waiting room is paused.
-func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, busy float64, selling int) command.Command {
-	l := &g.tasks.waitingRooms
+func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, utilization float64, admittingEvents int) command.Command {
+	rooms := &g.tasks.waitingRooms
 	inputs := controllerInputs(e)
 	// Divide the payment provider's capacity evenly among the events that are on sale.
-	inputs.Utilization, inputs.OrdersPerSecondMax = busy, g.ordersPerSecond/float64(selling)
-	if o, err := g.lockLeaderState(); err == nil {
-		r := o.latencyReports.Merged(g.clock.Monotonic(), e.ID)
-		o.mu.Unlock()
-		inputs.FastestHold = r.FastestHold
-		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = r.HoldLatency, r.CheckoutLatency, admission.LowerLimit(inputs.OrdersPerSecondMax, r.OrdersPerSecondMax)
+	inputs.Utilization, inputs.OrdersPerSecondMax = utilization, g.ordersPerSecond/float64(admittingEvents)
+	if state, err := g.lockLeaderState(); err == nil {
+		report := state.latencyReports.Merged(g.clock.Monotonic(), e.ID)
+		state.mu.Unlock()
+		inputs.FastestHold = report.FastestHold
+		inputs.HoldLatency, inputs.CheckoutLatency, inputs.OrdersPerSecondMax = report.HoldLatency, report.CheckoutLatency, admission.LowerLimit(inputs.OrdersPerSecondMax, report.OrdersPerSecondMax)
 	}
-	m := l.controllers[e.ID]
-	if m == nil {
+	controller := rooms.controllers[e.ID]
+	if controller == nil {
 		resumed := admission.Resume(inputs, admission.Handover{Target: float64(e.Queue.Target), Utilization: float64(e.Queue.BusyPermille) / 1000,
 			MeanSessionTime: time.Duration(e.Queue.SessionMeanMs) * time.Millisecond})
-		m = &resumed
-		if l.controllers == nil {
-			l.controllers = map[holdfast.EventID]*admission.Controller{}
+		controller = &resumed
+		if rooms.controllers == nil {
+			rooms.controllers = map[holdfast.EventID]*admission.Controller{}
 		}
-		l.controllers[e.ID] = m
+		rooms.controllers[e.ID] = controller
 	}
-	count, why := m.Step(inputs, elapsed)
+	count, limitedBy := controller.Step(inputs, elapsed)
 	if inputs.Waiting == 0 || inputs.Paused {
 		return nil
 	}
-	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", why.String(), "busy", busy,
-		"slowness", m.Slowness, "target", m.Target, "browsing", inputs.Browsing, "active", inputs.Sessions, "waiting", inputs.Waiting)
-	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(m.Target)), BusyPermille: uint16(math.Round(1000 * m.Utilization)),
-		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)), LimitedBy: why}
+	g.log.Debug("calling visitors from the queue", "shard", uint32(g.shard), "event", e.ID.String(), "count", count, "limited_by", limitedBy.String(), "busy", utilization,
+		"slowness", controller.Slowness, "target", controller.Target, "browsing", inputs.Browsing, "active", inputs.Sessions, "waiting", inputs.Waiting)
+	return &command.AdvanceQueue{Count: uint32(count), Target: uint32(math.Round(controller.Target)), BusyPermille: uint16(math.Round(1000 * controller.Utilization)),
+		ProviderPerMinute: uint32(math.Round(60 * inputs.OrdersPerSecondMax)), LimitedBy: limitedBy}
 }
 
 // ReportLatency passes a frontend's latency measurements to the admission controller. This node must lead the event's
@@ -156,24 +159,24 @@ const frontendNameMax = 256
 
 // controllerInputs returns the inputs of the admission controller for a queue.
 func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
-	v := &e.Queue
-	f := admission.Inputs{
-		Waiting: int(v.Tail - min(v.Tail, v.CalledUpTo)), Called: int(v.Called), Sessions: int(v.Sessions), Browsing: int(v.Browsing),
-		FreeUnits: int(v.Units[holdfast.Free]), CalledTotal: uint64(v.CalledUpTo), ArrivedTotal: v.Totals.Arrived, ArrivalMsTotal: v.Totals.ArrivalMs,
-		HeldTotal: v.Totals.Held, UnitsTotal: v.Totals.Units, SoldTotal: v.Totals.Sold,
-		Ceiling: int(v.Ceiling), CallsPerSecondMax: float64(v.Rate), CallWindow: time.Duration(e.Rules.CallMs) * time.Millisecond,
-		Paused: v.Paused, CalledRecently: int(v.CalledRecently),
+	queue := &e.Queue
+	inputs := admission.Inputs{
+		Waiting: int(queue.Tail - min(queue.Tail, queue.CalledUpTo)), Called: int(queue.Called), Sessions: int(queue.Sessions), Browsing: int(queue.Browsing),
+		FreeUnits: int(queue.Units[holdfast.Free]), CalledTotal: uint64(queue.CalledUpTo), ArrivedTotal: queue.Totals.Arrived, ArrivalMsTotal: queue.Totals.ArrivalMs,
+		HeldTotal: queue.Totals.Held, UnitsTotal: queue.Totals.Units, SoldTotal: queue.Totals.Sold,
+		Ceiling: int(queue.Ceiling), CallsPerSecondMax: float64(queue.Rate), CallWindow: time.Duration(e.Rules.CallMs) * time.Millisecond,
+		Paused: queue.Paused, CalledRecently: int(queue.CalledRecently),
 	}
-	for _, n := range v.Units {
-		f.Capacity += int(n)
+	for _, n := range queue.Units {
+		inputs.Capacity += int(n)
 	}
-	return f
+	return inputs
 }
 
-// proposeQueueCommands submits the commands of manageQueues.
-func (g *group) proposeQueueCommands(packed []byte, count int) {
+// proposeQueueCommands submits the commands of manageWaitingRooms.
+func (g *group) proposeQueueCommands(encoded []byte, count int) {
 	answered := make(chan struct{})
-	err := g.submit(Batch{Shard: g.shard, Commands: packed, Count: count, Done: func(r Reply) {
+	err := g.submit(Batch{Shard: g.shard, Commands: encoded, Count: count, Done: func(r Reply) {
 		defer close(answered)
 		g.logQueueResults(r)
 	}})
@@ -188,7 +191,7 @@ func (g *group) proposeQueueCommands(packed []byte, count int) {
 // for example when the sale was paused after the command was built.
 func (g *group) logQueueResults(r Reply) {
 	if r.Err != nil {
-		return // the next run of manageQueues, on any leader, submits the commands again
+		return // the next run of manageWaitingRooms, on any leader, submits the commands again
 	}
 	for rest := r.Results; len(rest) > 0; {
 		var result command.Result

@@ -44,8 +44,8 @@ type person struct {
 // browseTime is how long a visitor looks for seats.
 const browseTime = 5 * time.Second
 
-// newCrowd creates an event with a queue and returns an empty crowd for it. The durations say how long from now the
-// queue opens, the order is drawn and the sale starts.
+// newCrowd creates an event with a queue and returns an empty crowd for it. The durations say when, counted from now,
+// the queue opens, its order is drawn, and the sale starts.
 func newCrowd(t *testing.T, c *cluster, places uint32, rules command.QueueRules, opens, draws, sale time.Duration) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -279,7 +279,8 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		cr.join(200)
 		cr.live(10)
-		// Wait until some visitor has an active session. At a given moment, all admitted visitors may have finished.
+		// Wait until some visitor has an open session. There may be none right now, if all admitted visitors have
+		// already bought.
 		for range 10 {
 			if slices.ContainsFunc(cr.people, func(p person) bool { return p.step == 1 }) {
 				break

@@ -13,60 +13,61 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// To make a read linearizable, the leader builds a new log entry after the read arrives and waits until that entry is
-// applied. This proves that it still leads and has applied all earlier writes. Concurrent reads share one entry. Raft's
-// cheaper VerifyLeader is not enough: with it, a leader whose process had been paused returned outdated data.
+// This file implements reads. To make a read linearizable, the leader packs a new log entry after the read arrives, and
+// waits until that entry is applied. This proves that it still leads and has applied all earlier writes. Concurrent
+// reads share one entry. Raft's cheaper VerifyLeader is not safe enough: a leader that wakes from a pause can mistake
+// old responses of its followers for a confirmation (decision 11 in docs/decisions).
 
-// Read calls the callback with the state machine of a shard. The callback must be quick, because it blocks the shard,
-// and must not keep the machine. Unless stale is set, only the leader answers, and the answer includes everything that
-// was acknowledged before the call.
-func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, stale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
-	return n.read(ctx, shard, stale, (*applier).withMachine, func(m machine) bool {
-		seats, ok := m.(salesMachine)
+// Read calls read with the state machine of a sales shard. The callback must be quick, because it blocks the shard, and
+// must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers, and the state
+// includes everything that was acknowledged before the call. Otherwise any member answers at once.
+func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine)) (holdfast.LogPosition, error) {
+	return n.read(ctx, shard, allowStale, (*applier).withMachine, func(m machine) bool {
+		sales, ok := m.(salesMachine)
 		if ok {
-			read(seats.Machine)
+			read(sales.Machine)
 		}
 		return ok
 	})
 }
 
 // ReadDirectory is like Read, but reads the directory.
-func (n *Node) ReadDirectory(ctx context.Context, stale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
-	return n.read(ctx, holdfast.Directory, stale, (*applier).withMachine, func(m machine) bool {
+func (n *Node) ReadDirectory(ctx context.Context, allowStale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
+	return n.read(ctx, holdfast.Directory, allowStale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
 		return true
 	})
 }
 
 // StateView returns a frozen, read-only view of a shard's state. The caller must release it.
-func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, stale bool) (*fsm.StateView, holdfast.LogPosition, error) {
-	return n.ReadWithView(ctx, shard, stale, func(*fsm.Machine) {})
+func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, allowStale bool) (*fsm.StateView, holdfast.LogPosition, error) {
+	return n.ReadWithView(ctx, shard, allowStale, func(*fsm.Machine) {})
 }
 
 // ReadWithView combines Read and StateView; both see the same log index.
-func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, stale bool,
+func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
-	var c *fsm.StateView
-	at, err := n.read(ctx, shard, stale, (*applier).withMachineExclusive, func(m machine) bool {
-		seats, ok := m.(salesMachine)
+	var view *fsm.StateView
+	at, err := n.read(ctx, shard, allowStale, (*applier).withMachineExclusive, func(m machine) bool {
+		sales, ok := m.(salesMachine)
 		if ok {
-			read(seats.Machine)
-			c = seats.StateView()
+			read(sales.Machine)
+			view = sales.StateView()
 		}
 		return ok
 	})
-	return c, at, err
+	return view, at, err
 }
 
-// read calls visit with the shard's state machine. The view argument selects the lock: applier.view or
-// applier.viewExclusive. visit returns false if the machine is not of the kind that it expects.
-func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
-	view func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
+// read calls visit with the shard's state machine. withMachine is applier.withMachine or applier.withMachineExclusive,
+// depending on the lock that visit needs. visit returns false if it expects a sales shard but gets the directory.
+func (n *Node) read(ctx context.Context, shard holdfast.ShardID, allowStale bool,
+	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
 	if err != nil {
 		return holdfast.LogPosition{}, err
 	}
-	if !stale && !faultinject.Active(faultinject.StaleRead) {
+	if !allowStale && !faultinject.Active(faultinject.StaleRead) {
 		if err := g.awaitLinearizableRead(ctx); err != nil {
 			return holdfast.LogPosition{}, err
 		}
@@ -74,7 +75,7 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 	ok := false
 	event, _ := ctx.Value(eventKey{}).(holdfast.EventID)
 	var moved error
-	at, err := view(g.applier, func(m machine) {
+	at, err := withMachine(g.applier, func(m machine) {
 		if moved = movedError(m, event); moved == nil {
 			ok = visit(m)
 		}
@@ -84,7 +85,7 @@ func (n *Node) read(ctx context.Context, shard holdfast.ShardID, stale bool,
 		return holdfast.LogPosition{}, cmp.Or(err, moved)
 	case !ok:
 		return holdfast.LogPosition{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "read", Shard: shard, Message: "the directory has no events"}
-	case !stale:
+	case !allowStale:
 		return at, nil
 	}
 	return g.withStaleness(at), nil
@@ -98,6 +99,7 @@ func ForEvent(ctx context.Context, event holdfast.EventID) context.Context {
 
 type eventKey struct{}
 
+// movedError returns a holdfast.MovedError if the event has moved from this shard to another, and nil otherwise.
 func movedError(m machine, event holdfast.EventID) error {
 	if sales, ok := m.(salesMachine); ok {
 		if to, moved := sales.MovedTo(event); moved {
@@ -113,7 +115,7 @@ func (g *group) awaitLinearizableRead(ctx context.Context) error {
 		return err
 	}
 	c := make(chan error, 1)
-	if err := g.proposer.awaitNextEntry(c); err != nil {
+	if err := g.proposer.enqueueRead(c); err != nil {
 		return err
 	}
 	select {
@@ -150,13 +152,13 @@ func (g *group) sinceLeaderContact() time.Duration {
 // awaitApplied waits until this node has applied the entry at index, or until the group stops.
 func (g *group) awaitApplied(ctx context.Context, index uint64) error {
 	for {
-		moving := g.applier.progress.changed()
+		applied := g.applier.progress.changed()
 		at, err := g.applier.withMachine(func(machine) {})
 		if err != nil || at.Index >= index {
 			return err
 		}
 		select {
-		case <-moving:
+		case <-applied:
 		case <-g.stopped:
 			return &holdfast.Error{Kind: holdfast.Unavailable, Shard: g.shard, RetryAfter: retryAfterElection, Message: "the shard is closing on this node"}
 		case <-ctx.Done():

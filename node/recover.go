@@ -20,10 +20,12 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
-// This file implements disaster recovery. Recover (from a node's own data) and Restore (from a backup) both turn a
-// stopped node into a one-member cluster, which other nodes then join with empty folders. Both assign a new restore
-// epoch, a number that keeps members with older data from voting. Payments stay suspended until the shards have been
-// reconciled with the payment provider.
+// This file implements disaster recovery. Recover works from a node's own data, Restore from a backup. Both turn a
+// stopped node into a one-member cluster, which other nodes then join with empty data folders.
+//
+// Both also record the current time as the cluster's new restore epoch. A member with an older epoch has outdated data,
+// and does not stand for election. Holds and payments stay suspended until the shards have been reconciled with the
+// payment provider.
 
 // RecoveredShard describes the data of one shard that Recover found on this node.
 type RecoveredShard struct {
@@ -34,7 +36,7 @@ type RecoveredShard struct {
 
 // Recover rebuilds the cluster from this node's data after a majority of the members is permanently lost. Writes that
 // had not reached this node are lost, and the other members' data must be deleted. Recover fails if another member
-// still answers. If acceptLoss is false, it only reports how far each shard's log reaches.
+// still answers. If acceptLoss is false, it changes nothing and only reports the last log entry of each shard.
 func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []RecoveredShard, err error) {
 	n, err := openOffline(ctx, cfg, "")
 	if err != nil {
@@ -45,11 +47,11 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 		return nil, invalid("data-dir", "this node belongs to no cluster, so there is nothing to recover")
 	}
 	for _, s := range n.shards() {
-		one, err := n.recoverShard(s, acceptLoss)
+		recovered, err := n.recoverShard(s, acceptLoss)
 		if err != nil {
 			return shards, fmt.Errorf("shard %d: %w", s.id, err)
 		}
-		shards = append(shards, one)
+		shards = append(shards, recovered)
 	}
 	if !acceptLoss {
 		return shards, nil
@@ -57,23 +59,23 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 	return shards, n.storage.UpdateIdentity(func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil })
 }
 
-// BackupContent is the content of a backup.
+// BackupContent is the data that Restore reads from a backup.
 type BackupContent struct {
-	Cluster string
+	Cluster string // id of the cluster that was backed up
 	// Shards is indexed by shard id. A shard that has no snapshot in the backup is restored empty.
 	Shards      []archive.State
-	PersonKeys  []holdfast.PersonKey
-	ErasedHolds []holdfast.HoldID
+	PersonKeys  []holdfast.PersonKey // encryption keys of buyers' personal data
+	ErasedHolds []holdfast.HoldID    // holds whose personal data was erased; their keys are not restored
 }
 
-// restoreTermIncrement is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower than
-// one that they have seen, so the restored cluster must start well above the old cluster's last term.
+// restoreTermIncrement is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower
+// than one that they have seen, so the restored cluster must start well above the old cluster's last term.
 const restoreTermIncrement = 1_000_000
 
-// Restore creates the data of a node from a backup. Its folder must be empty.
-func Restore(ctx context.Context, cfg Config, from BackupContent) (err error) {
-	cfg.Shards = from.Shards[holdfast.Directory].Shards
-	n, err := openOffline(ctx, cfg, from.Cluster)
+// Restore creates the data of a node from a backup. The node's data folder must be empty.
+func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) {
+	cfg.Shards = backup.Shards[holdfast.Directory].Shards
+	n, err := openOffline(ctx, cfg, backup.Cluster)
 	if err != nil {
 		return err
 	}
@@ -81,30 +83,30 @@ func Restore(ctx context.Context, cfg Config, from BackupContent) (err error) {
 	if id := n.storage.Identity(); id.Cluster != "" || len(id.ShardsWithLog) > 0 {
 		return invalid("data-dir", "the folder has data of a node; nothing was changed: name an empty one")
 	}
-	if err := n.restoreKeys(ctx, from); err != nil {
+	if err := n.restoreKeys(ctx, backup); err != nil {
 		return err
 	}
-	m, err := directory.Restore(directory.Config{Shards: cfg.Shards}, bytes.NewReader(from.Shards[holdfast.Directory].Snapshot))
+	m, err := directory.Restore(directory.Config{Shards: cfg.Shards}, bytes.NewReader(backup.Shards[holdfast.Directory].Snapshot))
 	if err != nil {
 		return err
 	}
 	n.addShards(m.Shards())
 	for i, s := range n.shards() {
 		state := archive.State{}
-		if i < len(from.Shards) {
-			state = from.Shards[i]
+		if i < len(backup.Shards) {
+			state = backup.Shards[i]
 		}
 		if err := n.restoreShard(s, state); err != nil {
 			return fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
 	return n.storage.UpdateIdentity(func(id *storage.Identity) {
-		id.Cluster, id.RestoreEpoch, id.ClusterVersion = from.Cluster, n.restoreEpoch, n.clusterVersion.Get()
+		id.Cluster, id.RestoreEpoch, id.ClusterVersion = backup.Cluster, n.restoreEpoch, n.clusterVersion.Get()
 	})
 }
 
-// openOffline opens storage and transport, and fails if another member of the cluster answers. If cluster is empty, it
-// defaults to the node's own cluster.
+// openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
+// running. An empty cluster id means the node's own cluster.
 func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error) {
 	n, err := New(cfg)
 	if err != nil {
@@ -113,7 +115,7 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	// The epoch is the time in seconds, so that two restores of the same backup have different epochs.
 	n.restoreEpoch = holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
 	if err = n.openStorageAndTransport(); err == nil {
-		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil)
+		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil) // gives running peers time to answer
 	}
 	if err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -121,7 +123,7 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	if cluster == "" {
 		cluster = n.storage.Identity().Cluster
 	}
-	for _, peer := range n.peers.All()[1:] {
+	for _, peer := range n.peers.Others() {
 		if peer.HasAnswered && peer.Cluster != "" && peer.Cluster == cluster {
 			return nil, errors.Join(invalid("peers", "%s answers at %s and belongs to the same cluster; nothing was changed: stop it, or start this node normally if a majority is left", peer.Name, peer.Address), n.Close())
 		}
@@ -135,22 +137,22 @@ func (n *Node) singleMemberConfiguration() raft.Configuration {
 
 // recoverShard writes a snapshot of everything in a shard's log, with this node as the only member. If write is false,
 // it changes nothing.
-func (n *Node) recoverShard(s *shard, write bool) (one RecoveredShard, err error) {
+func (n *Node) recoverShard(s *shard, write bool) (recovered RecoveredShard, err error) {
 	stores, err := n.storage.OpenShard(s.id)
 	if err != nil {
-		return one, err
+		return recovered, err
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
-	if one, err = lastEntry(s.id, stores); err != nil || !write {
-		return one, err
+	if recovered, err = lastEntry(s.id, stores); err != nil || !write {
+		return recovered, err
 	}
 	if snapshots, err := stores.Snapshots.List(); err != nil {
-		return one, err
-	} else if one.Index == 0 && len(snapshots) == 0 { // the shard was still being added and has no data yet
-		return one, n.writeState(s, stores, archive.State{})
+		return recovered, err
+	} else if recovered.Index == 0 && len(snapshots) == 0 { // the shard was still being added and has no data yet
+		return recovered, n.writeState(s, stores, archive.State{})
 	}
 	if _, err := stores.RepairLog(); err != nil {
-		return one, err
+		return recovered, err
 	}
 	g := n.newGroup(s)
 	g.stores = stores
@@ -158,13 +160,13 @@ func (n *Node) recoverShard(s *shard, write bool) (one RecoveredShard, err error
 	_, unused := raft.NewInmemTransport(raft.ServerAddress(n.cfg.RaftAddress))
 	err = raft.RecoverCluster(g.raftConfig(), g.applier, stores.Log, stores.RaftStableStore(&g.applier.raftStarted), stores.Snapshots, unused, n.singleMemberConfiguration())
 	if err != nil {
-		return one, err
+		return recovered, err
 	}
 	clock := holdfast.Clock(0)
 	if _, err := g.applier.withMachine(func(m machine) { clock = m.Clock() }); err != nil {
-		return one, err
+		return recovered, err
 	}
-	return one, n.appendRestoreEpoch(s.id, stores, clock)
+	return recovered, n.appendRestoreEpoch(s.id, stores, clock)
 }
 
 // restoreShard writes the state of a backup as the shard's first snapshot.
@@ -212,9 +214,10 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 	return n.appendRestoreEpoch(s.id, stores, m.Clock())
 }
 
-// appendRestoreEpoch appends a log entry after the newest snapshot of a sales shard. The entry suspends holds and
-// payments, because the provider may know of payment attempts that the restored data lacks. It also starts a new
-// restore epoch, so that new attempts do not reuse old idempotency keys.
+// appendRestoreEpoch appends a SetRestoreEpoch command to the log of a sales shard, right after its newest snapshot.
+// The command suspends holds and payments, because the provider may know of payments that the restored data lacks. It
+// also sets the new restore epoch, which is part of the idempotency keys of new payments and keeps them distinct from
+// those of the lost ones.
 func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard, clock holdfast.Clock) error {
 	if shard == holdfast.Directory {
 		return nil
@@ -233,18 +236,18 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 }
 
 // restoreKeys stores the backup's encryption keys for personal data, except those of buyers whose data was erased.
-func (n *Node) restoreKeys(ctx context.Context, from BackupContent) (err error) {
+func (n *Node) restoreKeys(ctx context.Context, backup BackupContent) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { n.personKeys.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
-	if len(from.ErasedHolds) > 0 {
-		if err := n.personKeys.Merge(ctx, nil, from.ErasedHolds); err != nil {
+	if len(backup.ErasedHolds) > 0 {
+		if err := n.personKeys.Merge(ctx, nil, backup.ErasedHolds); err != nil {
 			return err
 		}
 	}
-	for keys := range slices.Chunk(from.PersonKeys, personkeys.EraseMax) {
+	for keys := range slices.Chunk(backup.PersonKeys, personkeys.EraseMax) {
 		if err := n.personKeys.Merge(ctx, keys, nil); err != nil {
 			return err
 		}
@@ -253,25 +256,25 @@ func (n *Node) restoreKeys(ctx context.Context, from BackupContent) (err error) 
 }
 
 // lastEntry returns the last index of a shard's log and the time of its last command entry.
-func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (one RecoveredShard, err error) {
-	one.Shard = shard
+func lastEntry(shard holdfast.ShardID, stores *storage.Shard) (recovered RecoveredShard, err error) {
+	recovered.Shard = shard
 	first, err := stores.Log.FirstIndex()
 	if err != nil {
-		return one, err
+		return recovered, err
 	}
-	if one.Index, err = stores.Log.LastIndex(); err != nil {
-		return one, err
+	if recovered.Index, err = stores.Log.LastIndex(); err != nil {
+		return recovered, err
 	}
-	for i := one.Index; i >= first && i > 0; i-- {
+	for i := recovered.Index; i >= first && i > 0; i-- {
 		var l raft.Log
 		if err := stores.Log.GetLog(i, &l); err != nil {
-			return one, err
+			return recovered, err
 		}
 		if l.Type == raft.LogCommand { // entries of other types contain no time
 			entry, err := command.OpenEntry(l.Data)
-			one.Wall = time.UnixMilli(entry.WallMs)
-			return one, err
+			recovered.Wall = time.UnixMilli(entry.WallMs)
+			return recovered, err
 		}
 	}
-	return one, nil
+	return recovered, nil
 }

@@ -124,7 +124,7 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		})
 		c.checkReplicas(shard)
 
-		// A learner does not vote: with one more voter gone there is no majority.
+		// The wiped member is only a learner and does not vote. So losing one more voter must leave no majority.
 		other := 3 - wiped - c.awaitLeader(shard)
 		c.kill(other)
 		c.await("no member leads", func() bool { return c.leader(shard) < 0 })

@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/storage"
 )
 
+// This file creates, starts and restarts a shard's Raft group.
+
 // supervise restarts the shard's Raft group whenever a restart is requested, until ctx is cancelled.
 func (s *shard) supervise(ctx context.Context) {
 	for {
@@ -96,9 +98,9 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 	return g, nil
 }
 
-// createComponents creates the group's change feed, proposer and applier. snapshotOffset is the percentage by which this member
-// delays its first snapshot: see snapshotSchedule.
-func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotOffset, snapshotEntries int) {
+// createComponents creates the group's change feed, proposer and applier. The last two arguments configure the
+// snapshotSchedule.
+func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotDelayPercent, snapshotEntries int) {
 	g.feed = newChangeFeed()
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
 	g.proposer.clusterVersion = g.clusterVersion
@@ -106,7 +108,7 @@ func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotO
 		shard: g.shard, machineKind: kind, log: g.log, proposer: g.proposer, archive: g.stores.Archive, snapshotStore: g.stores.Snapshots,
 		tally: g.tally,
 		feed:  g.feed, onApplied: g.onApplied, shouldThrottle: g.shouldThrottle, onHalt: g.halt, onSnapshotInstalled: g.snapshotInstalled, machine: kind.newMachine(),
-		snapshotSchedule: snapshotSchedule{due: make(chan struct{}, 1), delayPercent: snapshotOffset, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.lateGoroutines},
+		snapshotSchedule: snapshotSchedule{due: make(chan struct{}, 1), delayPercent: snapshotDelayPercent, entriesMax: uint64(snapshotEntries)}, stateHashes: stateHashes{computing: &g.applierGoroutines},
 	}
 }
 
@@ -166,17 +168,17 @@ func (g *group) watchLeadership(ctx context.Context) {
 	}
 }
 
-// runElectionTimer exists to speed up failover. On its own, the Raft library checks for a missing leader so rarely that
-// a follower may take three heartbeat timeouts to notice. Until then the follower refuses to vote for anyone else, so
-// the slowest follower can hold up the election.
-
-// runElectionTimer makes Raft check for a missing leader once the leader has been silent for 1 to 1.5 heartbeat
-// timeouts. The delay is random, so that the followers do not all become candidates at once and split the vote.
+// runElectionTimer speeds up failover. On its own, the Raft library checks for a missing leader so rarely that a
+// follower may take three heartbeat timeouts to notice. Until then the follower refuses to vote for anyone else, which
+// can hold up the election.
+//
+// This goroutine triggers the check as soon as the leader has been silent for 1 to 1.5 heartbeat timeouts. The delay is
+// random, so that the followers do not all become candidates at once and split the vote.
 func (g *group) runElectionTimer(ctx context.Context) {
 	for {
 		timeout := g.timing.HeartbeatTimeout + rand.N(g.timing.HeartbeatTimeout/2)
-		for left := timeout; left > 0; left = timeout - g.leaderSilence() {
-			if sleep(ctx, left, nil) != nil {
+		for remaining := timeout; remaining > 0; remaining = timeout - g.leaderSilence() {
+			if sleep(ctx, remaining, nil) != nil {
 				return
 			}
 		}
@@ -197,9 +199,9 @@ func (g *group) leaderSilence() time.Duration {
 // this, but it runs the check whenever its heartbeat timeout is shortened. So this method raises the timeout by a
 // millisecond and then restores it.
 func (g *group) triggerElectionCheck() {
-	for _, longer := range []time.Duration{time.Millisecond, 0} {
+	for _, extra := range []time.Duration{time.Millisecond, 0} {
 		err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
-			c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout+longer, g.timing.ElectionTimeout+longer
+			c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout+extra, g.timing.ElectionTimeout+extra
 		})
 		if err != nil {
 			g.log.Error("could not reset the election timer of Raft: a failover takes longer", "shard", uint32(g.shard), "error", err)

@@ -14,24 +14,26 @@ import (
 // long, the leader refuses requests (proposer.setDiskStalled) and stops sending messages
 // (transport.RaftTransport.Muted). The followers see a disconnected leader and elect a new one.
 //
-// A leader with a slow disk transfers its leadership if a follower's disk was seen to be much faster
-// (transferIfUnhealthy). If all disks are slow, a transfer would only add the writes of an election.
+// If the leader's disk is slow but does not hang, the leader transfers leadership to a follower with a much faster disk
+// (transferIfUnhealthy). If all disks are slow, it stays, because an election would only add more disk writes.
 
 const (
-	// stallTimeoutFactor is how many election timeouts an append may take before the leader steps down. Electing another
-	// leader takes about as long, so stepping down at most doubles the wait.
+	// stallTimeoutFactor is how many election timeouts an append may take before the leader steps down. Electing a new
+	// leader takes about that long too. So even if the disk was just about to recover, callers wait at most twice as
+	// long.
 	stallTimeoutFactor = 2
 	// fasterDiskFactor is how many times faster the disk of another member must be to justify a transfer.
 	fasterDiskFactor = 3
 )
 
-// appendTimeout returns how long an append may take before this leader steps down.
+// appendTimeout returns how long an append may take before this leader steps down. The timeout is longer if even the
+// fastest follower is slow, because a new leader would do no better.
 func (g *group) appendTimeout() time.Duration {
 	return max(stallTimeoutFactor*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
 
-// slowAppendThreshold returns the threshold at which an append counts as slow. A member whose last append took this long should
-// not lead.
+// slowAppendThreshold returns the threshold at which an append counts as slow. A member whose last append took this
+// long should not lead.
 func (g *group) slowAppendThreshold() time.Duration { return g.timing.ElectionTimeout }
 
 // onDiskStall is the append watchdog's callback. stalled is true when a log append has timed out, and false when that
@@ -51,7 +53,7 @@ func (g *group) onAppendDone(took time.Duration) {
 	}
 }
 
-// resumeLeadership lets this node lead again after it stepped down. It has no effect until the disk has responded.
+// resumeLeadership lets this node lead again after a disk stall. It has no effect until the disk has responded.
 func (g *group) resumeLeadership() {
 	if g.proposer.isFencedByDiskStall() {
 		g.proposer.resumeLeadership()
@@ -67,6 +69,7 @@ func (g *group) fasterVoters() []raft.Server {
 	}
 	return slices.DeleteFunc(g.healthyVoters(), func(s raft.Server) bool {
 		theirs := g.transport.Acks.Of(s.ID)
+		// Exclude a follower that is not much faster, or whose measurement predates our slow append.
 		return !theirs.SentAt.After(ours.Began) || fasterDiskFactor*theirs.Took > ours.Took()
 	})
 }
@@ -88,8 +91,8 @@ func (g *group) canLead(peer transport.Peer) bool {
 }
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
-// one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: the Raft library may send
-// a restarted member nothing for ten seconds.
+// one at least every 2*Timing.Commit. Being reachable is not enough to take over leadership: after a member restarts,
+// the Raft library may wait up to ten seconds before it replicates to that member again.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+2*g.timing.Commit
 }

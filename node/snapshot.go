@@ -14,27 +14,31 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
+// This file writes and restores snapshots, and serves backups and state hashes. snapshotschedule.go decides when a
+// snapshot is due.
+
 // Snapshot implements raft.FSM. No entries are applied while it runs, so it only captures a view of the state, which
 // Persist writes later.
-func (r *applier) Snapshot() (raft.FSMSnapshot, error) {
-	var c stateView
-	if _, err := r.withMachineExclusive(func(m machine) { c = m.stateView() }); err != nil {
+func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
+	var view stateView
+	if _, err := a.withMachineExclusive(func(m machine) { view = m.stateView() }); err != nil {
 		return nil, err
 	}
 	if faultinject.Active(faultinject.SnapshotShort) {
-		c = swapForPreviousView(r, c)
+		view = swapForPreviousView(a, view)
 	}
-	return &snapshot{applier: r, view: c, counts: r.snapshotSchedule.appliedCounts()}, nil
+	return &snapshot{applier: a, view: view, counts: a.snapshotSchedule.appliedCounts()}, nil
 }
 
 // snapshot implements raft.FSMSnapshot. It writes a frozen view while the state machine keeps applying entries.
 type snapshot struct {
 	applier *applier
 	view    stateView
-	counts  entryCounts
+	counts  entryCounts // what had been applied when the view was captured
 }
 
-// Persist writes the snapshot. Raft then truncates its log, so the entries must be archived first.
+// Persist writes the snapshot. Raft truncates its log afterwards, so Persist first makes sure that the archive has
+// those entries on disk.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	a := s.applier.archive
 	if err := a.Sync(); err != nil {
@@ -63,74 +67,74 @@ type throttledView struct {
 	shouldThrottle func() bool
 }
 
-func (c throttledView) WriteTo(to io.Writer) (int64, error) {
-	return c.stateView.WriteTo(disk.NewThrottledWriter(to, c.shouldThrottle))
+func (v throttledView) WriteTo(to io.Writer) (int64, error) {
+	return v.stateView.WriteTo(disk.NewThrottledWriter(to, v.shouldThrottle))
 }
 
 func (s *snapshot) Release() { s.view.Release() }
 
 // Restore replaces the state machine with one read from a snapshot. Raft calls it at startup, and when the leader sends
 // a snapshot. If the leader's snapshot cannot be read, the shard halts, because the leader would only send it again.
-func (r *applier) Restore(from io.ReadCloser) error {
-	if err := r.haltErr.Load(); err != nil {
+func (a *applier) Restore(from io.ReadCloser) error {
+	if err := a.haltErr.Load(); err != nil {
 		return err
 	}
-	m, err := r.restoreMachine(from)
+	m, err := a.restoreMachine(from)
 	if err != nil {
-		if r.raftStarted.Load() {
-			p := &haltCause{reason: fmt.Errorf("a snapshot cannot be restored: %w", err), stack: debug.Stack()}
-			r.haltErr.Store(p.toError(r.shard))
-			r.onHalt(p)
+		if a.raftStarted.Load() {
+			cause := &haltCause{reason: fmt.Errorf("a snapshot cannot be restored: %w", err), stack: debug.Stack()}
+			a.haltErr.Store(cause.toError(a.shard))
+			a.onHalt(cause)
 		}
 		return err
 	}
 	// Read these values now, before other goroutines can access the machine.
 	index, timerRunning, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
-	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint from which
-	// the archive can continue.
-	if index > r.archive.Last() {
-		base := m.stateView()
-		defer base.Release()
-		if err := r.archive.WriteCheckpoint(index, base); err != nil {
+	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint, a copy of
+	// the whole state, from which the archive can continue.
+	if index > a.archive.Last() {
+		view := m.stateView()
+		defer view.Release()
+		if err := a.archive.WriteCheckpoint(index, view); err != nil {
 			return err
 		}
 	}
-	adoptVersion(r.proposer.clusterVersion, m)
-	newest := r.newestSnapshot()
-	r.mu.Lock()
-	r.machine, r.term = m, newest.Term
-	r.mu.Unlock()
-	r.feed.reset()
-	r.proposer.cacheMachineState(timerRunning, nextScheduledMs, dedupUsage)
-	r.snapshotSchedule.snapshotWritten(index, newest.Size, r.snapshotSchedule.appliedCounts())
-	if r.raftStarted.Load() {
-		r.onSnapshotInstalled(index)
+	adoptVersion(a.proposer.clusterVersion, m)
+	newest := a.newestSnapshot()
+	a.mu.Lock()
+	a.machine, a.term = m, newest.Term
+	a.mu.Unlock()
+	a.feed.reset()
+	a.proposer.cacheMachineState(timerRunning, nextScheduledMs, dedupUsage)
+	a.snapshotSchedule.snapshotWritten(index, newest.Size, a.snapshotSchedule.appliedCounts())
+	if a.raftStarted.Load() {
+		a.onSnapshotInstalled(index)
 	}
-	r.progress.notify()
-	r.onApplied()
+	a.progress.notify()
+	a.onApplied()
 	return nil
 }
 
 // restoreMachine reads a machine from a snapshot. It returns the panic of a failed assertion as an error.
-func (r *applier) restoreMachine(from io.Reader) (m machine, err error) {
+func (a *applier) restoreMachine(from io.Reader) (m machine, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%v", cause)
 		}
 	}()
-	return r.machineKind.restore(from)
+	return a.machineKind.restore(from)
 }
 
 // newestSnapshot returns the metadata of the newest snapshot. That is the one being restored, unless it is damaged and
 // Raft fell back to an older one.
-func (r *applier) newestSnapshot() raft.SnapshotMeta {
-	if metas, err := r.snapshotStore.List(); err == nil && len(metas) > 0 {
+func (a *applier) newestSnapshot() raft.SnapshotMeta {
+	if metas, err := a.snapshotStore.List(); err == nil && len(metas) > 0 {
 		return *metas[0]
 	}
 	return raft.SnapshotMeta{}
 }
 
-// takeSnapshots is the goroutine that takes due snapshots, one shard at a time.
+// takeSnapshots is the goroutine that takes a snapshot whenever one is due.
 func (g *group) takeSnapshots(ctx context.Context) {
 	for {
 		select {
@@ -164,7 +168,8 @@ func (g *group) takeSnapshot() error {
 }
 
 // shouldThrottle reports whether snapshot writes and log truncation should be slowed down to leave the disk free for
-// appends. That applies only to this node's own snapshots, and not while the group is closing.
+// appends. That is the case while this node takes a snapshot of its own, unless the group is stopping. Installing a
+// snapshot from the leader is never slowed down.
 func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopping.Load() }
 
 // snapshotInstalled restarts the group if the same snapshot from the leader is installed twice. That happens when the
@@ -172,14 +177,14 @@ func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopp
 // restart removes those entries: see storage.Shard.RepairLog.
 func (g *group) snapshotInstalled(index uint64) {
 	now := g.clock.Monotonic()
-	if g.lastSnapshot.index == index && now-g.lastSnapshot.at < reinstallWindow {
+	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {
 		g.requestRestart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
 	}
-	g.lastSnapshot.index, g.lastSnapshot.at = index, now
+	g.lastInstalled.index, g.lastInstalled.at = index, now
 }
 
-// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. See
-// Archive.Export for the meaning of the "since" parameter.
+// Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. since is
+// the index of the oldest entry to export; 0 starts at the archive's newest checkpoint.
 func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index uint64) (*archive.Export, error) {
 	g, err := n.group(shard)
 	if err != nil {

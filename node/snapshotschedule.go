@@ -21,8 +21,8 @@ const (
 	trailingEntriesMin = 64
 	trailingEntriesMax = 10_000
 
-	// snapshotRetryDelay is the delay before a failed snapshot is tried again. Failures are expected: Raft refuses snapshots
-	// during a membership change or a leadership transfer.
+	// snapshotRetryDelay is the delay before a failed snapshot is tried again. Failures are expected: Raft refuses
+	// snapshots during a membership change or a leadership transfer.
 	snapshotRetryDelay = 2 * time.Second
 
 	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
@@ -34,13 +34,13 @@ const (
 // one.
 type snapshotSchedule struct {
 	mu            sync.Mutex
-	total         entryCounts // everything applied since the node started
-	inSnapshot    entryCounts // part of total that the last snapshot contains
-	snapshotBytes int64       // size of the last snapshot
-	delayPercent  int         // delays the first snapshot by this percentage; differs between members
-	entriesMax    uint64      // number of entries after which a snapshot is due
-	snapshotIndex uint64      // index of the last snapshot
-	due           chan struct{}
+	total         entryCounts   // everything applied since the node started
+	inSnapshot    entryCounts   // part of total that the last snapshot contains
+	snapshotBytes int64         // size of the last snapshot
+	delayPercent  int           // delays the first snapshot by this percentage; differs between members
+	entriesMax    uint64        // number of entries after which a snapshot is due
+	snapshotIndex uint64        // index of the last snapshot
+	due           chan struct{} // capacity 1: tells takeSnapshots that a snapshot is due
 }
 
 type entryCounts struct {
@@ -48,62 +48,64 @@ type entryCounts struct {
 	bytes             int64
 }
 
-func (t *snapshotSchedule) recordEntry(commands, bytes int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.total.entries++
-	t.total.commands += uint64(commands)
-	t.total.bytes += int64(bytes)
-	if t.isDue() {
+// recordEntry counts one applied entry, and signals s.due if a snapshot is now due.
+func (s *snapshotSchedule) recordEntry(commands, bytes int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.total.entries++
+	s.total.commands += uint64(commands)
+	s.total.bytes += int64(bytes)
+	if s.isDue() {
 		select {
-		case t.due <- struct{}{}:
+		case s.due <- struct{}{}:
 		default:
 		}
 	}
 }
 
 // sinceSnapshot returns the counts accumulated since the last snapshot.
-func (t *snapshotSchedule) sinceSnapshot() entryCounts {
-	return entryCounts{t.total.entries - t.inSnapshot.entries, t.total.commands - t.inSnapshot.commands, t.total.bytes - t.inSnapshot.bytes}
+func (s *snapshotSchedule) sinceSnapshot() entryCounts {
+	return entryCounts{s.total.entries - s.inSnapshot.entries, s.total.commands - s.inSnapshot.commands, s.total.bytes - s.inSnapshot.bytes}
 }
 
-// isDue reports whether a snapshot is due. The first one is due later, by offset percent, so that the replicas take
-// their snapshots at different times.
-func (t *snapshotSchedule) isDue() bool {
-	since, bytesMax := t.sinceSnapshot(), max(int64(snapshotBytesMin), t.snapshotBytes)
-	bytesMax += bytesMax * int64(t.delayPercent) / 100
-	more := uint64(100 + t.delayPercent)
-	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*more/100 || since.entries >= t.entriesMax*more/100
+// isDue reports whether a snapshot is due. The first one is due later, by delayPercent, so that the replicas take their
+// snapshots at different times.
+func (s *snapshotSchedule) isDue() bool {
+	since, bytesMax := s.sinceSnapshot(), max(int64(snapshotBytesMin), s.snapshotBytes)
+	bytesMax += bytesMax * int64(s.delayPercent) / 100
+	percent := uint64(100 + s.delayPercent)
+	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*percent/100 || since.entries >= s.entriesMax*percent/100
 }
 
-// trailingEntries returns how many entries fit in trailingBytes, at their current average size.
-func (t *snapshotSchedule) trailingEntries() uint64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	since := t.sinceSnapshot()
-	average := since.bytes/int64(max(since.entries, 1)) + 1
-	return min(uint64(max(trailingBytes/average, trailingEntriesMin)), trailingEntriesMax, t.entriesMax/2)
+// trailingEntries returns how many entries to keep in the log after a snapshot: about as many as fit into
+// trailingBytes.
+func (s *snapshotSchedule) trailingEntries() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	since := s.sinceSnapshot()
+	averageEntryBytes := since.bytes/int64(max(since.entries, 1)) + 1
+	return min(uint64(max(trailingBytes/averageEntryBytes, trailingEntriesMin)), trailingEntriesMax, s.entriesMax/2)
 }
 
 // appliedCounts returns the totals of the entries, commands and bytes applied so far.
-func (t *snapshotSchedule) appliedCounts() entryCounts {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.total
+func (s *snapshotSchedule) appliedCounts() entryCounts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.total
 }
 
 // snapshotWritten records that a snapshot covering the given counts is on disk, and starts counting toward the next
 // one. It is not called for a failed snapshot, which therefore stays due.
-func (t *snapshotSchedule) snapshotWritten(index uint64, bytes int64, held entryCounts) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if held.entries < t.inSnapshot.entries {
+func (s *snapshotSchedule) snapshotWritten(index uint64, bytes int64, covered entryCounts) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if covered.entries < s.inSnapshot.entries {
 		return // a newer snapshot from the leader was installed in the meantime
 	}
-	t.inSnapshot, t.snapshotBytes, t.snapshotIndex, t.delayPercent = held, bytes, index, 0
-	if !t.isDue() {
+	s.inSnapshot, s.snapshotBytes, s.snapshotIndex, s.delayPercent = covered, bytes, index, 0
+	if !s.isDue() {
 		select {
-		case <-t.due: // discard a pending signal, because no snapshot is due any more
+		case <-s.due: // discard a pending signal, because no snapshot is due any more
 		default:
 		}
 	}

@@ -15,10 +15,10 @@ import (
 // Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another
 // node.
 type Status struct {
-	Cluster             string // cluster name; empty until the node has joined one
-	BootstrapWaitReason string // why there is no cluster yet
+	Cluster             string // the cluster's id; empty until the node has joined one
+	BootstrapWaitReason string // why the node has not joined a cluster yet
 	ID, Name            string
-	Version             string
+	Version             string // version of the build
 	Uptime              time.Duration
 	Ready               bool
 	WallTime            time.Time
@@ -31,7 +31,7 @@ type Status struct {
 
 	DiskFreeBytes uint64
 	DiskLow       bool
-	LastAppend    time.Duration // duration of the last append to a log, or of the running one if it is longer
+	LastAppend    time.Duration // duration of the latest log append, or of the one in progress if longer
 }
 
 // ShardStatus describes a shard on this node.
@@ -47,13 +47,13 @@ type ShardStatus struct {
 	CommitIndex   uint64
 	AppliedIndex  uint64 // last index applied to the state machine
 	SnapshotIndex uint64
-	Snapshotting  bool          // a snapshot is being written, or the log is being truncated after it
-	LastContact   time.Duration // time since this node heard from the leader; 0 on the leader, negative: never
-	Clock         holdfast.Clock
+	Snapshotting  bool           // a snapshot is being written, or the log is being truncated after it
+	LastContact   time.Duration  // time since the leader was last heard from; 0 on the leader; negative if never
+	Clock         holdfast.Clock // the hold clock
 
 	Voters, Learners []string // member ids
 	HealthyVoters    []string // leader only: voters that receive its log and have caught up
-	Holds            int      // holds that are active, in payment, or closing
+	Holds            int      // holds that have neither been sold nor ended
 	DedupEntries     int      // number of command outcomes remembered for retries
 	HaltReason       string   // why the shard was halted on this node
 	QueuedCommands   int
@@ -61,9 +61,10 @@ type ShardStatus struct {
 	Entries          uint64 // log entries applied since the node started
 	Commands         uint64 // commands applied since the node started
 
-	// Totals of the commands that this node has answered as the leader.
+	// Totals of the commands that this node has answered as the leader. Refused counts those with an outcome other than
+	// OK, such as a hold on a seat that is taken.
 	Answered, Refused uint64
-	CommitTime        time.Duration // sum of their times from enqueueing to the reply
+	CommitTime        time.Duration // time from queueing to the reply, summed over all answered commands
 }
 
 // MemberStatus is what a node knows about a member, itself included.
@@ -114,11 +115,11 @@ func (n *Node) Ready() bool {
 	return true
 }
 
-// startupLeaderTimeout is the uptime after which Started stops waiting for shards that have no leader.
+// startupLeaderTimeout is how long after Open the method Started keeps waiting for shards that have no leader.
 const startupLeaderTimeout = 15 * time.Second
 
-// Started reports whether, at some point since startup, the node has caught up on every shard that has a leader. A
-// rolling restart may then stop the next member. Unlike Ready, it stays true when a leader is lost.
+// Started reports whether the node has caught up with the leaders of its shards since it was started. A rolling restart
+// waits for this before it stops the next member. Unlike Ready, it never becomes false again.
 func (n *Node) Started() bool {
 	if n.started.Load() {
 		return true
@@ -147,6 +148,7 @@ func (n *Node) IsLeader(shard holdfast.ShardID) bool {
 	return err == nil && g.proposer.isServing()
 }
 
+// Status returns the node's current status.
 func (n *Node) Status() Status {
 	id := n.storage.Identity()
 	s := Status{
@@ -190,7 +192,7 @@ func (n *Node) Routes() Routes {
 		route := Route{Shard: s.id}
 		if g := s.currentGroup(); g != nil {
 			route.Term = g.raft.CurrentTerm()
-			// view fails only for a halted shard, whose clock is then reported as zero.
+			// withMachine fails only for a halted shard, whose clock is then reported as zero.
 			_, _ = g.applier.withMachine(func(m machine) { route.Clock = m.Clock() })
 			route.Leader, route.LeaderAddress = g.leader()
 		}
@@ -223,8 +225,8 @@ func (g *group) status() ShardStatus {
 	}
 	at, err := g.applier.withMachine(func(m machine) {
 		s.DedupEntries = m.dedupUsage().used
-		if seats, ok := m.(salesMachine); ok {
-			s.Holds = seats.Stats().Holds
+		if sales, ok := m.(salesMachine); ok {
+			s.Holds = sales.Stats().Holds
 		}
 	})
 	if err != nil {
@@ -249,10 +251,10 @@ func (g *group) status() ShardStatus {
 	return s
 }
 
-func (t *snapshotSchedule) fillStatus(s *ShardStatus) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	s.Entries, s.Commands, s.SnapshotIndex = t.total.entries, t.total.commands, t.snapshotIndex
+func (schedule *snapshotSchedule) fillStatus(s *ShardStatus) {
+	schedule.mu.Lock()
+	defer schedule.mu.Unlock()
+	s.Entries, s.Commands, s.SnapshotIndex = schedule.total.entries, schedule.total.commands, schedule.snapshotIndex
 }
 
 // lastAppend returns the duration of the latest append to any shard's log. All logs are on the same disk.
@@ -260,8 +262,8 @@ func (n *Node) lastAppend() time.Duration {
 	var latest storage.Interval
 	for _, s := range n.shards() {
 		if g := s.currentGroup(); g != nil {
-			if one := g.stores.LastAppend(); one.Ended.After(latest.Ended) {
-				latest = one
+			if last := g.stores.LastAppend(); last.Ended.After(latest.Ended) {
+				latest = last
 			}
 		}
 	}

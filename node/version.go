@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/upgrade"
 )
 
-// This file tracks the cluster version (see package upgrade). A member learns the version from its data folder, its
-// peers and the log.
+// This file tracks the cluster version, which says which commands and rules the log may use: see package upgrade. A
+// member learns the version from its data folder, its peers and the log.
 
 // loadVersion reads the cluster version of the data folder, and refuses a folder that this build cannot use.
 func (n *Node) loadVersion() error {
@@ -33,8 +33,8 @@ func adoptVersion(v *upgrade.Version, m machine) {
 	}
 }
 
-// followClusterVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that version
-// and saves it to disk.
+// followClusterVersion runs until ctx ends. Whenever a peer reports a higher cluster version, this node adopts that
+// version and saves it to disk.
 func (n *Node) followClusterVersion(ctx context.Context) {
 	for sleep(ctx, n.cfg.Timing.PeerPoll, nil) == nil {
 		own := n.storage.Identity()
@@ -69,7 +69,7 @@ func (n *Node) FinalizeUpgrade() error {
 	if n.clusterVersion.Get() == n.clusterVersionMax {
 		return nil
 	}
-	// The loop below checks each shard's members. If a shard has no leader, this node's list of them may be stale.
+	// The loop below needs a current list of each shard's members. Without a leader, this node's list may be stale.
 	if !n.Ready() {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Message: "a shard has no leader; nothing was changed"}
 	}

@@ -11,19 +11,19 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// Watch calls send with an event's changes until ctx ends, send fails, or the shard stops on this node. Changes are
-// numbered by revision, and from is the first revision to send. If from is 0 or no longer available, the first message
+// Watch calls send with an event's changes until ctx ends, send fails, or the shard stops on this node. Each change has
+// a revision number, and fromRevision is the first one to send. If it is 0 or no longer available, the first message
 // has the state of all seats. A caller that falls behind gets several changes merged into one message, or the state of
 // all seats again.
 //
 // Watch also works on followers. The log position in each message shows how old its data is.
-func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, from holdfast.Revision, send func(Changes) error) error {
+func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, fromRevision holdfast.Revision, send func(Changes) error) error {
 	g, err := n.group(shard)
 	if err != nil {
 		return err
 	}
 	w := &watcher{group: g, event: event, send: send}
-	if err := w.start(ctx, from); err != nil {
+	if err := w.start(ctx, fromRevision); err != nil {
 		return err
 	}
 	for {
@@ -37,37 +37,37 @@ func (n *Node) Watch(ctx context.Context, shard holdfast.ShardID, event holdfast
 	}
 }
 
-// watcher is the state of one Watch.
+// watcher is the state of one call of Watch.
 type watcher struct {
 	group *group
 	event holdfast.EventID
 	send  func(Changes) error
 
-	next           uint64            // position in the change feed of the next change to read
-	revision       holdfast.Revision // last revision that the watcher has
+	next           uint64            // sequence number of the next change to read from the shard's feed
+	revision       holdfast.Revision // last revision that was sent, or added to message
 	minRevision    holdfast.Revision // event's revision when the watch began; catchUp must get at least this far
 	sale           holdfast.SaleState
-	message        Changes                    // collected for the next message
-	indexInMessage map[holdfast.SeatIndex]int // index of each seat in changes.Seats
+	message        Changes                    // the next message, while its changes are being collected
+	indexInMessage map[holdfast.SeatIndex]int // index of each seat in message.Seats
 	readBuffer     [512]fsm.Change
 }
 
 // start positions the watcher in the change feed at the requested revision, waiting if this replica has not reached it
 // yet. For revision 0 it sends the full state.
-func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
-	if from == 0 {
+func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) error {
+	if fromRevision == 0 {
 		return w.sendFullState(ctx)
 	}
-	w.revision = from - 1
+	w.revision = fromRevision - 1
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
 		behind, found := false, false
 		_, err := w.group.applier.withMachine(func(m machine) {
-			seats, ok := m.(salesMachine)
+			sales, ok := m.(salesMachine)
 			if !ok {
 				return
 			}
 			var view fsm.EventView
-			if view, found = seats.Event(w.event); found {
+			if view, found = sales.Event(w.event); found {
 				w.next, behind, w.sale = w.group.feed.head(), view.Revision < w.revision, view.Sale
 				if w.minRevision = view.Revision; w.minRevision > w.revision {
 					// The watcher has missed changes. Read the feed from its start; catchUp skips those already seen.
@@ -88,16 +88,17 @@ func (w *watcher) start(ctx context.Context, from holdfast.Revision) error {
 }
 
 // awaitReplica waits briefly for this replica to reach the revision that the client already has. It returns an error if
-// the deadline has passed or the event has moved to another shard.
-func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, found bool) error {
+// the deadline has passed or the event has moved to another shard. eventFound says whether this replica knows the event
+// at all.
+func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFound bool) error {
 	if err := w.movedError(); err != nil {
 		return err
 	}
-	switch late := time.Now().After(deadline); {
-	case late && found:
+	switch timedOut := time.Now().After(deadline); {
+	case timedOut && eventFound:
 		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "watch", Shard: w.group.shard, RetryAfter: retryAfterElection,
 			Message: "this node is behind the revision that you have; watch on another node"}
-	case late:
+	case timedOut:
 		return w.unknownEventError()
 	}
 	_, changed, _, err := w.group.feed.since(w.group.feed.head(), nil)
@@ -125,13 +126,13 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 		var queue *fsm.QueueView
 		found := false
 		at, err := w.group.applier.withMachineExclusive(func(m machine) {
-			seats, ok := m.(salesMachine)
+			sales, ok := m.(salesMachine)
 			if !ok {
 				return
 			}
 			var view fsm.EventView
-			if view, found = seats.Event(w.event); found && view.Revision >= w.revision {
-				state, w.sale, queue = seats.StateView(), view.Sale, w.queueView(seats)
+			if view, found = sales.Event(w.event); found && view.Revision >= w.revision {
+				state, w.sale, queue = sales.StateView(), view.Sale, w.queueView(sales)
 			}
 			w.next = w.group.feed.head()
 		})
@@ -156,22 +157,23 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err error) {
 	w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
 	clear(w.indexInMessage)
-	whole, was := true, w.revision
+	gapFree, sentRevision := true, w.revision
 	for n := -1; n != 0; w.next += uint64(n) {
 		var ok bool
 		if n, changed, ok, err = w.group.feed.since(w.next, w.readBuffer[:]); err != nil {
 			return nil, err
 		}
-		whole = whole && ok
+		gapFree = gapFree && ok
 		for i := range w.readBuffer[:n] {
-			whole = w.addChange(&w.readBuffer[i]) && whole
+			gapFree = w.addChange(&w.readBuffer[i]) && gapFree
 		}
 	}
-	if !whole || w.revision < w.minRevision {
-		w.revision = was
+	// If changes are missing from the feed, send the full state instead.
+	if !gapFree || w.revision < w.minRevision {
+		w.revision = sentRevision
 		return changed, w.sendFullState(ctx)
 	}
-	if w.revision == was {
+	if w.revision == sentRevision {
 		return changed, nil
 	}
 	return changed, w.sendChanges()
@@ -211,8 +213,8 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 func (w *watcher) sendChanges() error {
 	var queue *fsm.QueueView
 	at, err := w.group.applier.withMachine(func(m machine) {
-		if seats, ok := m.(salesMachine); ok {
-			queue = w.queueView(seats)
+		if sales, ok := m.(salesMachine); ok {
+			queue = w.queueView(sales)
 		}
 	})
 	if err != nil {
@@ -236,12 +238,12 @@ func (w *watcher) wait(ctx context.Context, changed <-chan struct{}) error {
 	if err := sleep(ctx, watchInterval, nil); err != nil {
 		return err
 	}
-	mark := time.NewTimer(watchHeartbeat - watchInterval)
-	defer mark.Stop()
+	heartbeat := time.NewTimer(watchHeartbeat - watchInterval)
+	defer heartbeat.Stop()
 	select {
 	case <-changed:
 		return nil
-	case <-mark.C:
+	case <-heartbeat.C:
 		w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
 		return w.sendChanges()
 	case <-ctx.Done():

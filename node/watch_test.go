@@ -108,7 +108,7 @@ func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	}
 }
 
-// seatMap is a seat map that a watcher builds from the changes it gets.
+// seatMap is a watcher's copy of all seat states, built from the messages that it receives.
 type seatMap struct {
 	event    *watchedEvent
 	states   []holdfast.SeatState

@@ -17,10 +17,10 @@ func busyQueue() Inputs {
 	}
 }
 
-// pace runs the controller for the given number of seconds. Each second, 90% of the newly admitted visitors open a
-// session, 1/30 of the browsing visitors get a hold, and 1/60 of those with a hold pay. It returns the number of
+// runSeconds runs the controller for the given number of seconds. Each second, 90% of the newly admitted visitors open
+// a session, 1/30 of the browsing visitors get a hold, and 1/60 of those with a hold pay. It returns the number of
 // visitors admitted in the last ten seconds.
-func pace(m *Controller, f *Inputs, seconds int) (called int) {
+func runSeconds(m *Controller, f *Inputs, seconds int) (called int) {
 	for i := range seconds {
 		count, _ := m.Step(*f, time.Second)
 		arrived, found, paid := count*9/10, f.Browsing/30, (f.Sessions-f.Browsing)/60
@@ -39,7 +39,7 @@ func pace(m *Controller, f *Inputs, seconds int) (called int) {
 // updated inputs.
 func settled(f Inputs) (Controller, Inputs) {
 	m := Resume(f, Handover{})
-	pace(&m, &f, 60)
+	runSeconds(&m, &f, 60)
 	return m, f
 }
 
@@ -49,14 +49,14 @@ func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, FreeUnits: 1000, Capacity: 1000, Utilization: 0.9, Ceiling: 40, CallWindow: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Utilization: 0.9})
 	const seconds = 60
-	arrived, owed := 0, 0.0
+	arrived, expectedArrivals := 0, 0.0
 	for range seconds {
 		count, _ := m.Step(f, time.Second)
-		owed += 0.3 * float64(count) // 30% of the admitted visitors show up, and they leave within the same second
-		come := int(owed)
-		owed -= float64(come)
-		f.CalledTotal, f.ArrivedTotal, f.ArrivalMsTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(come), f.ArrivalMsTotal+uint64(500*come)
-		arrived += come
+		expectedArrivals += 0.3 * float64(count) // 30% show up, and they leave within the same second
+		newArrivals := int(expectedArrivals)
+		expectedArrivals -= float64(newArrivals)
+		f.CalledTotal, f.ArrivedTotal, f.ArrivalMsTotal = f.CalledTotal+uint64(count), f.ArrivedTotal+uint64(newArrivals), f.ArrivalMsTotal+uint64(500*newArrivals)
+		arrived += newArrivals
 	}
 	if arrived < seconds*2/3 {
 		t.Errorf("%d visitors arrived in %d s although none was choosing seats", arrived, seconds)
@@ -111,14 +111,14 @@ func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 	m, f := settled(busyQueue())
 	target := m.Target
 	f.Utilization = 1
-	if called := pace(&m, &f, 20); called != 0 || m.Target > 0.7*target {
+	if called := runSeconds(&m, &f, 20); called != 0 || m.Target > 0.7*target {
 		t.Errorf("%d visitors were called, and the target went from %.0f to %.0f", called, target, m.Target)
 	}
 	if _, why := m.Step(f, time.Second); why != holdfast.LimitedByOverload {
 		t.Errorf("admission is limited by %s, want saturation", why)
 	}
 	f.Utilization = 0.1
-	if called := pace(&m, &f, 40); called == 0 {
+	if called := runSeconds(&m, &f, 40); called == 0 {
 		t.Error("no visitor was called after the write path had recovered")
 	}
 }
@@ -127,11 +127,11 @@ func TestSaturatedCommitPathStopsAdmission(t *testing.T) {
 // the controller's state.
 func TestResumedControllerNeitherBurstsNorStalls(t *testing.T) {
 	m, f := settled(busyQueue())
-	before := pace(&m, &f, 10)
+	before := runSeconds(&m, &f, 10)
 	f.Called, f.CalledRecently = 80, 20
 	next := Resume(f, Handover{Target: m.Target, Utilization: f.Utilization, MeanSessionTime: 80 * time.Second})
 	first, _ := next.Step(f, time.Second)
-	if after := pace(&next, &f, 10); first > before/5 || after < before/2 || after > before*3/2 {
+	if after := runSeconds(&next, &f, 10); first > before/5 || after < before/2 || after > before*3/2 {
 		t.Errorf("%d visitors were called in the last ten seconds of the old leader, %d in the first second of the next one and %d in its first ten", before, first, after)
 	}
 }

@@ -1,10 +1,18 @@
-// Package admission decides how many waiting visitors are admitted every second.
+// Package admission decides, once a second, how many visitors to admit from an event's waiting room to its shop. The
+// aim is to admit as many as the shard, the payment provider and the remaining seats can serve, and no more.
 //
-// The controller is a pure function of what the leader of a shard reads (Inputs) and of its own state. It uses no clock
-// and no randomness, so that package simulation can run it in virtual time. It may use floating point, because only the
-// leader runs it: the result is committed as an integer, and the state machine applies limits of its own.
+// A visitor goes through these stages:
 //
-// The commit path is the route that a command takes through a shard: the queue, the Raft log and the state machine. The
-// controller keeps the path's utilization, measured by Gauge, near a target. docs/admission.md explains the algorithm
-// and shows simulations.
+//   - Waiting: in the queue.
+//   - Called: it is their turn. They have a limited time, the call window, to enter the shop.
+//   - Arrived: they have entered the shop, which opens a session. Some called visitors never arrive.
+//   - Browsing: they have a session, and are choosing seats. This stage ends when they get a hold or give up.
+//
+// Controller keeps the number of browsing visitors near a target. It lowers the target when the shard is too busy
+// (Gauge) or when frontends report slow requests (Reports), and raises it otherwise. Start with Controller.Step.
+// docs/admission.md explains the algorithm and shows simulations.
+//
+// The controller reads no clock and uses no randomness, so that package simulation can run it in virtual time. Unlike
+// the state machine, it may use floating point: only the shard's leader runs it, and only the resulting integers go
+// into the log.
 package admission

@@ -12,13 +12,13 @@ import (
 // Report is what one frontend measured for one event in the last second.
 type Report struct {
 	HoldCount, CheckoutCount     int           // number of answered requests of each kind
-	HoldLatency, CheckoutLatency time.Duration // 90th-percentile latencies; Checkout includes the payment provider's time
+	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
 	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
 	OrdersPerSecondMax           float64       // orders per second allowed by the provider's rate limit; 0: unknown
 }
 
 // Reports has the latest report of each frontend for each event. The zero value is ready to use. It is not safe for
-// concurrent use. Times are those of a monotonic clock.
+// concurrent use. The now arguments are readings of a monotonic clock.
 type Reports struct{ latest map[reporter]timedReport }
 
 type reporter struct {
@@ -32,8 +32,8 @@ type timedReport struct {
 }
 
 const (
-	reportTTL  = 3 * time.Second
-	reportsMax = 4096 // limit on stored reports; once it is reached, new senders are ignored
+	reportTTL  = 3 * time.Second // older reports are discarded
+	reportsMax = 4096            // limit on stored reports; once it is reached, new senders are ignored
 )
 
 // Add stores a frontend's report for an event, replacing its previous one.
@@ -48,30 +48,32 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 }
 
 // Merged combines all frontends' recent reports for an event, and deletes expired reports. It averages the latencies,
-// weighted by each report's number of requests, and takes the lowest rate limit.
-func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (all Report) {
-	var hold, checkout float64
-	for from, one := range r.latest {
-		if now-one.at > reportTTL {
+// weighted by each report's number of requests, and takes the highest FastestHold and the lowest rate limit.
+func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
+	var holdSum, checkoutSum float64
+	for from, report := range r.latest {
+		if now-report.at > reportTTL {
 			delete(r.latest, from)
 		} else if from.event == event {
-			all.HoldCount, hold = all.HoldCount+one.HoldCount, hold+float64(one.HoldLatency)*float64(one.HoldCount)
-			all.CheckoutCount, checkout = all.CheckoutCount+one.CheckoutCount, checkout+float64(one.CheckoutLatency)*float64(one.CheckoutCount)
-			all.FastestHold = max(all.FastestHold, one.FastestHold)
-			all.OrdersPerSecondMax = LowerLimit(all.OrdersPerSecondMax, one.OrdersPerSecondMax)
+			merged.HoldCount, holdSum = merged.HoldCount+report.HoldCount, holdSum+float64(report.HoldLatency)*float64(report.HoldCount)
+			merged.CheckoutCount, checkoutSum = merged.CheckoutCount+report.CheckoutCount, checkoutSum+float64(report.CheckoutLatency)*float64(report.CheckoutCount)
+			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
+			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)
 		}
 	}
-	all.HoldLatency, all.CheckoutLatency = time.Duration(hold/float64(max(all.HoldCount, 1))), time.Duration(checkout/float64(max(all.CheckoutCount, 1)))
-	return all
+	merged.HoldLatency, merged.CheckoutLatency = time.Duration(holdSum/float64(max(merged.HoldCount, 1))), time.Duration(checkoutSum/float64(max(merged.CheckoutCount, 1)))
+	return merged
 }
 
 // LowerLimit returns the lower of two limits, where 0 means unlimited.
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
-// holdLatencyGoal returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times the
-// fastest hold seen, within fixed bounds, so that a slow network or disk is not mistaken for overload. The bounds are
-// low because frontends cannot measure how long a request waited for the CPU: under load, the 99th percentile that
-// buyers see is about five times the measured value.
+// holdLatencyGoal returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times
+// the fastest hold seen, so that a slow network or disk is not mistaken for overload.
+//
+// It is kept between holdGoalMin and holdGoalMax. These are well below the 50 ms that buyers should see, because
+// frontends cannot measure how long a request waited for the CPU. Under load, the buyers' 99th percentile is about five
+// times the measured value.
 func holdLatencyGoal(fastest time.Duration) float64 {
 	if fastest == 0 {
 		return holdGoalMax
@@ -79,12 +81,12 @@ func holdLatencyGoal(fastest time.Duration) float64 {
 	return min(max(4*fastest.Seconds(), holdGoalMin), holdGoalMax)
 }
 
-// Targets for the 90th-percentile latency of holds and checkouts, in seconds.
+// Goals for the 90th-percentile latency of holds and checkouts, in seconds.
 const (
 	holdGoalMin  = 0.010
 	holdGoalMax  = 0.025
 	checkoutGoal = 1.5
-	baseSeconds  = 10. // smoothing time constant for Latency.Base
+	baseSeconds  = 10. // smoothing time constant for LatencyTracker.Base
 )
 
 // LatencyTracker tracks the latency of one kind of request, in seconds.
@@ -96,23 +98,24 @@ type LatencyTracker struct {
 }
 
 // slowness records a reported latency (0 if there were no requests), and returns the median of the last three reports
-// divided by the latency goal. A result above 1 means too slow. The goal is aim or twice l.Base, whichever is larger.
+// divided by the latency goal. A result above 1 means too slow. If twice l.Base is larger than goal, it is used as the
+// goal instead.
 //
-// It also measures l.Base while the load is light. The caller sets "early" at the start of the sale, and "few" while
-// very few visitors are being admitted.
-func (l *LatencyTracker) slowness(report time.Duration, aim float64, early, few bool, dt float64) float64 {
+// It also measures l.Base, for which the load must be light: either the sale has just started, or only a few visitors
+// are browsing.
+func (l *LatencyTracker) slowness(report time.Duration, goal float64, saleJustStarted, fewVisitors bool, dt float64) float64 {
 	a, b, c := l.Recent[1], l.Recent[2], report.Seconds()
 	l.Recent = [3]float64{a, b, c}
 	median := max(min(a, b), min(max(a, b), c))
-	if l.Base == 0 && early {
+	if l.Base == 0 && saleJustStarted {
 		l.Base = median
-	} else if median > 0 && (few || median < l.Base) {
+	} else if median > 0 && (fewVisitors || median < l.Base) {
 		l.Base += (median - l.Base) * (1 - math.Exp(-dt/baseSeconds))
 	}
-	return median / max(aim, 2*l.Base)
+	return median / max(goal, 2*l.Base)
 }
 
 // worst returns the highest of the last three reported latencies, divided by the latency goal.
-func (l *LatencyTracker) worst(aim float64) float64 {
-	return slices.Max(l.Recent[:]) / max(aim, 2*l.Base)
+func (l *LatencyTracker) worst(goal float64) float64 {
+	return slices.Max(l.Recent[:]) / max(goal, 2*l.Base)
 }

@@ -9,10 +9,10 @@ import (
 func TestAdmissionStartsSmallWhateverTheCeiling(t *testing.T) {
 	f := Inputs{Waiting: 1e6, FreeUnits: 90_000, Capacity: 90_000, Ceiling: 50_000, CallWindow: 2 * time.Minute}
 	m := Resume(f, Handover{})
-	if first := pace(&m, &f, 3); first > 40 {
+	if first := runSeconds(&m, &f, 3); first > 40 {
 		t.Errorf("%d visitors were called in three seconds", first)
 	}
-	if pace(&m, &f, 90); m.Target < 5000 {
+	if runSeconds(&m, &f, 90); m.Target < 5000 {
 		t.Errorf("after 90 s without load the target is %.0f", m.Target)
 	}
 }
@@ -28,14 +28,14 @@ func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 		m, f := settled(f)
 		before := m.Target
 		slow(&f)
-		if pace(&m, &f, 1); m.Target < before {
+		if runSeconds(&m, &f, 1); m.Target < before {
 			t.Errorf("%s: one bad second lowered the target from %.0f to %.0f", name, before, m.Target)
 		}
-		if called := pace(&m, &f, 18); m.Target > 8 || called > 0 {
+		if called := runSeconds(&m, &f, 18); m.Target > 8 || called > 0 {
 			t.Errorf("%s: the target is %.0f, and %d were called", name, m.Target, called)
 		}
 		// If requests stay slow even with few visitors, load is not the cause, so admission must resume.
-		if called := pace(&m, &f, 240); called < 50 {
+		if called := runSeconds(&m, &f, 240); called < 50 {
 			t.Errorf("%s: %d were called in ten seconds, with a target of %.0f", name, called, m.Target)
 		}
 	}
@@ -48,7 +48,7 @@ func TestNewLeaderComparesHoldsWithTheFastest(t *testing.T) {
 		old, f := settled(busyQueue())
 		f.HoldLatency, f.FastestHold = 20*time.Millisecond, fastest
 		m := Resume(f, Handover{Target: old.Target})
-		if pace(&m, &f, 5); m.Target < old.Target != lowered {
+		if runSeconds(&m, &f, 5); m.Target < old.Target != lowered {
 			t.Errorf("fastest hold %v: the target went from %.0f to %.0f", fastest, old.Target, m.Target)
 		}
 	}

@@ -1,5 +1,8 @@
-// Package holdclock computes by how much each log entry advances the hold clock: see "Time" in docs/architecture.md. It
-// reads no clock, so that simulations can use it without a cluster.
+// Package holdclock computes how far each log entry advances the hold clock.
+//
+// The hold clock is a shard's replicated clock, by which holds on seats expire. Each log entry carries a delta, the
+// time since the leader's previous entry, and the hold clock is the sum of all deltas. See "Time" in
+// docs/architecture.md. The caller passes in the current time, so that simulations can use the package too.
 package holdclock
 
 import (
@@ -8,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Stopwatch computes each log entry's delta: the time by which the entry advances the hold clock. It belongs to one leader,
-// whose monotonic clock supplies the now arguments.
+// Stopwatch measures the time between one leader's log entries. The now arguments of its methods are readings of that
+// leader's monotonic clock.
 type Stopwatch struct {
 	countedUntil time.Duration // the time up to which this leader has advanced the hold clock
 }
@@ -18,28 +21,28 @@ type Stopwatch struct {
 // count time that another leader has already counted.
 func (s *Stopwatch) Start(now time.Duration) { s.countedUntil = now }
 
-// NextDelta returns the delta in µs for the next entry. A remainder below a microsecond is left for the following entry.
+// NextDelta returns the delta for the next entry, in microseconds, and counts that time as used. A remainder below a
+// microsecond is left for the following entry.
 func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
-	step := s.Uncounted(now) / time.Microsecond
-	if step > holdfast.ClockDeltaMax/time.Microsecond {
+	micros := s.Uncounted(now) / time.Microsecond
+	if micros > holdfast.ClockDeltaMax/time.Microsecond {
 		// Cap the delta and drop the excess time, so that a long pause of the leader does not expire holds.
-		step = holdfast.ClockDeltaMax / time.Microsecond
+		micros = holdfast.ClockDeltaMax / time.Microsecond
 		s.countedUntil = now
 	} else {
-		s.countedUntil += step * time.Microsecond
+		s.countedUntil += micros * time.Microsecond
 	}
-	return uint32(step)
+	return uint32(micros)
 }
 
 // Uncounted returns the elapsed time that has not been added to the hold clock yet.
 func (s *Stopwatch) Uncounted(now time.Duration) time.Duration { return max(now-s.countedUntil, 0) }
 
-// ValidDelta returns the time by which an entry may advance the hold clock. Its arguments are the measured time, the
-// Raft term in which the entry was built, and the term in which it was appended to the log. If the terms differ, the
-// result is zero, because another leader may have counted the same time in between.
-func ValidDelta(step uint32, packed, taken uint64) uint32 {
-	if packed != taken {
+// ValidDelta returns delta if its entry is appended to the log in the same Raft term in which it was packed. Otherwise
+// it returns zero, because another leader may have counted the same time in between.
+func ValidDelta(delta uint32, packedInTerm, appendedInTerm uint64) uint32 {
+	if packedInTerm != appendedInTerm {
 		return 0
 	}
-	return step
+	return delta
 }

@@ -1,5 +1,5 @@
-// Package metrics exports a node's state and counters to Prometheus. It does no work between scrapes. The names are
-// stable: docs/reference/metrics.md lists them.
+// Package metrics exports a node's state and counters to Prometheus. It does no work between scrapes. The metric names
+// are stable: docs/reference/metrics.md lists them.
 package metrics
 
 import (
@@ -17,20 +17,22 @@ import (
 	"github.com/holdfast-db/holdfast/node/tally"
 )
 
-// metric describes one metric. It is exported as a counter if its name ends in _total.
+// metric describes one metric. It is a counter if its name ends in _total, and otherwise a gauge, unless it is sent
+// with addHistogram.
 type metric struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
 }
 
-var all []metric
+var allMetrics []metric // filled by define
 
+// define declares a metric. labels lists its label names, separated by spaces.
 func define(name, labels, help string) metric {
 	m := metric{prometheus.NewDesc(name, help, strings.Fields(labels), nil), prometheus.GaugeValue}
 	if strings.HasSuffix(name, "_total") {
 		m.kind = prometheus.CounterValue
 	}
-	all = append(all, m)
+	allMetrics = append(allMetrics, m)
 	return m
 }
 
@@ -86,7 +88,7 @@ type Collector struct{ Node *node.Node }
 
 // Describe implements prometheus.Collector.
 func (Collector) Describe(to chan<- *prometheus.Desc) {
-	for _, m := range all {
+	for _, m := range allMetrics {
 		to <- m.desc
 	}
 }
@@ -95,32 +97,34 @@ func (Collector) Describe(to chan<- *prometheus.Desc) {
 func (c Collector) Collect(to chan<- prometheus.Metric) {
 	out, status := scrape(to), c.Node.Status()
 	out.add(diskFree, float64(status.DiskFreeBytes))
-	out.flag(diskLow, status.DiskLow)
+	out.addBool(diskLow, status.DiskLow)
 	out.add(lastSync, status.LastAppend.Seconds())
 	out.add(clock, c.Node.ClockSkew().Seconds())
 	out.add(version, float64(status.ClusterVersion))
 	out.add(versionMax, float64(status.ClusterVersionMax))
-	// A moving event can appear on two shards. Remember the names, so that each event is exported only once.
+	// An event that is being moved between shards can appear on both. Remember the names, so that each event is
+	// exported only once.
 	seen := map[string]bool{}
 	for _, s := range status.Shards {
 		shard := strconv.Itoa(int(s.Shard))
-		out.replica(shard, s, c.Node.Tally(s.Shard))
-		for _, e := range out.machine(shard, s, c.Node) {
+		out.addReplica(shard, s, c.Node.Tally(s.Shard))
+		for _, e := range out.addStateMachine(shard, s, c.Node) {
 			if !seen[e.Spec.Name] {
 				seen[e.Spec.Name] = true
-				out.event(e)
+				out.addEvent(e)
 			}
 		}
 	}
 }
 
+// scrape sends the metrics of one call of Collect to Prometheus.
 type scrape chan<- prometheus.Metric
 
 func (out scrape) add(m metric, value float64, labels ...string) {
 	out <- prometheus.MustNewConstMetric(m.desc, m.kind, value, labels...)
 }
 
-func (out scrape) flag(m metric, set bool, labels ...string) {
+func (out scrape) addBool(m metric, set bool, labels ...string) {
 	value := 0.0
 	if set {
 		value = 1
@@ -128,21 +132,21 @@ func (out scrape) flag(m metric, set bool, labels ...string) {
 	out.add(m, value, labels...)
 }
 
-// histogram exports the buckets of h with upper bounds from 2^first to 2^last. Dividing by perUnit converts a bound to
-// the metric's unit.
-func (out scrape) histogram(m metric, h *tally.Histogram, first, last int, perUnit float64, shard string) {
+// addHistogram exports the buckets of h whose upper bounds range from 2^first to 2^last. All values are divided by
+// divisor, for example by 1e6 to convert microseconds to seconds.
+func (out scrape) addHistogram(m metric, h *tally.Histogram, first, last int, divisor float64, shard string) {
 	buckets, total := map[float64]uint64{}, uint64(0)
 	for i, n := range h.Buckets[:last+1] {
 		if total += n; i >= first {
-			buckets[float64(uint64(1)<<i)/perUnit] = total
+			buckets[float64(uint64(1)<<i)/divisor] = total
 		}
 	}
-	out <- prometheus.MustNewConstHistogram(m.desc, h.Count, float64(h.Sum)/perUnit, buckets, shard)
+	out <- prometheus.MustNewConstHistogram(m.desc, h.Count, float64(h.Sum)/divisor, buckets, shard)
 }
 
-func (out scrape) replica(shard string, s node.ShardStatus, t *tally.Shard) {
-	out.flag(leader, s.Role == "leader", shard)
-	out.flag(halted, s.HaltReason != "", shard)
+func (out scrape) addReplica(shard string, s node.ShardStatus, t *tally.Shard) {
+	out.addBool(leader, s.Role == "leader", shard)
+	out.addBool(halted, s.HaltReason != "", shard)
 	if s.Role == "leader" {
 		out.add(tolerance, float64(max(len(s.HealthyVoters)-len(s.Voters)/2-1, 0)), shard)
 	}
@@ -151,9 +155,9 @@ func (out scrape) replica(shard string, s node.ShardStatus, t *tally.Shard) {
 	out.add(queued, float64(s.QueuedCommands), shard)
 	counts := t.Counts()
 	out.add(elected, float64(counts.ElectionsWon), shard)
-	out.histogram(commit, &counts.CommitMicros, 8, 23, 1e6, shard)
-	out.histogram(synced, &counts.AppendMicros, 6, 23, 1e6, shard)
-	out.histogram(batch, &counts.CommandsPerEntry, 0, 14, 1, shard)
+	out.addHistogram(commit, &counts.CommitMicros, 8, 23, 1e6, shard)  // 256 µs to 8 s
+	out.addHistogram(synced, &counts.AppendMicros, 6, 23, 1e6, shard)  // 64 µs to 8 s
+	out.addHistogram(batch, &counts.CommandsPerEntry, 0, 14, 1, shard) // 1 to 16,384 commands
 	for _, kind := range []holdfast.Kind{holdfast.Overloaded, holdfast.NotLeader, holdfast.Unavailable, holdfast.Halted} {
 		out.add(rejected, float64(counts.Rejected[kind]), shard, kind.String())
 	}
@@ -167,9 +171,9 @@ type event struct {
 	queue fsm.QueueView
 }
 
-// machine exports the statistics of a shard's state machine. On the leader it also returns the events that are on sale
-// or have an open queue.
-func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (events []event) {
+// addStateMachine exports the statistics of a shard's state machine. On the leader it also returns the events that are
+// on sale or have an open waiting room.
+func (out scrape) addStateMachine(shard string, s node.ShardStatus, n *node.Node) (events []event) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	var stats fsm.Stats
@@ -196,12 +200,12 @@ func (out scrape) machine(shard string, s node.ShardStatus, n *node.Node) (event
 	out.add(effects, float64(stats.Effects), shard, "pending")
 	out.add(effects, float64(stats.DeadLettered), shard, "dead_lettered")
 	out.add(dedup, float64(stats.DedupEntries)/float64(stats.DedupEntriesMax), shard)
-	out.flag(suspended, isSuspended, shard)
+	out.addBool(suspended, isSuspended, shard)
 	slices.SortStableFunc(events, func(a, b event) int { return b.Holds - a.Holds })
 	return events[:min(len(events), eventsMax)]
 }
 
-func (out scrape) event(e event) {
+func (out scrape) addEvent(e event) {
 	name := e.Spec.Name
 	for state, n := range e.Total {
 		out.add(seats, float64(n), name, holdfast.SeatState(state).String())

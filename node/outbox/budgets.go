@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Budgets shares out each payment account's rate limit among all workers and frontends, as permits for one call each.
-// Only the leader of shard 0 keeps budgets, and only in memory. A new leader starts with no permits saved up, because
-// the previous leader may just have granted them.
+// Budgets divides the rate limit of each account at the payment provider among all workers and frontends. They ask it
+// for permits, and each permit allows one call to the provider. Only the leader of shard 0 keeps budgets, and only in
+// memory. A new leader starts with empty budgets, because the previous leader may just have handed out a full one.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Budgets struct{ accounts map[string]*account }
@@ -22,9 +22,8 @@ const (
 	PermitTTL = 2 * time.Second
 	// grantRetryDelay is the retry delay if nothing was granted.
 	grantRetryDelay = 50 * time.Millisecond
-	// limitsValidFor is how long a rate limit stays in force after a caller last reported it. If callers report
-	// different limits for an account, the lowest one in force applies. An account that is idle for this long may be
-	// removed.
+	// Every request states its account's rate limits. If callers disagree, the lowest limits apply, until no caller has
+	// stated them for limitsValidFor. An account that is idle for this long may be removed.
 	limitsValidFor = 30 * time.Second
 	// callsPerSecondDefault is the limit in calls per second if none is set. It matches the default of payment.Limits.
 	callsPerSecondDefault = 80
@@ -33,17 +32,17 @@ const (
 type account struct {
 	budget           *payment.RateBudget
 	limits           payment.RateLimits
-	refilledAt       time.Duration // Clock.Monotonic at the last refill of the budget
-	limitsReportedAt time.Duration // Clock.Monotonic when a caller last reported these limits
+	refilledAt       time.Duration // when the budget was last refilled
+	limitsReportedAt time.Duration // when a caller last stated these limits
 }
 
 // PermitRequest requests permits for calls to a payment provider.
 type PermitRequest struct {
 	Account     string             // account at the provider
 	Limits      payment.RateLimits // rate limits of the account
-	Want        payment.Permits
-	Unused      payment.Permits // permits of earlier grants that were not used
-	RateLimited bool            // the provider has refused a call because of its rate limit
+	Want        payment.Permits    // number of permits wanted, by class of call
+	Unused      payment.Permits    // permits from earlier grants that the caller gives back
+	RateLimited bool               // the provider has refused a call because of its rate limit
 }
 
 // PermitGrant is the answer to a PermitRequest.
@@ -53,20 +52,20 @@ type PermitGrant struct {
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
-// Grant grants permits, the most urgent payment.Class first.
-func (b *Budgets) Grant(now time.Duration, q PermitRequest) PermitGrant {
-	a := b.account(now, q.Account, q.Limits)
+// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent payment.Class.
+func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
+	a := b.account(now, request.Account, request.Limits)
 	if a == nil {
 		return PermitGrant{RetryAfter: time.Second}
 	}
 	a.budget.Refill(now - a.refilledAt)
 	a.refilledAt = now
-	a.budget.GiveBack(q.Unused)
-	if q.RateLimited {
+	a.budget.GiveBack(request.Unused)
+	if request.RateLimited {
 		a.budget.ReportRateLimited()
 	}
-	g := PermitGrant{Permits: a.budget.Grant(q.Want), ValidFor: PermitTTL}
-	if g.Permits == (payment.Permits{}) && q.Want != (payment.Permits{}) {
+	g := PermitGrant{Permits: a.budget.Grant(request.Want), ValidFor: PermitTTL}
+	if g.Permits == (payment.Permits{}) && request.Want != (payment.Permits{}) {
 		g.ValidFor, g.RetryAfter = 0, grantRetryDelay
 	}
 	return g
@@ -83,15 +82,15 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 			return nil
 		}
 	}
-	lower := a != nil && (limits.ReadsPerSecond < a.limits.ReadsPerSecond || limits.WritesPerSecond < a.limits.WritesPerSecond)
+	limitsLowered := a != nil && (limits.ReadsPerSecond < a.limits.ReadsPerSecond || limits.WritesPerSecond < a.limits.WritesPerSecond)
 	switch {
-	case a == nil || lower || limits != a.limits && now-a.limitsReportedAt > limitsValidFor:
-		if lower && now-a.limitsReportedAt <= limitsValidFor {
+	case a == nil || limitsLowered || limits != a.limits && now-a.limitsReportedAt > limitsValidFor:
+		if limitsLowered && now-a.limitsReportedAt <= limitsValidFor {
 			limits.ReadsPerSecond = min(limits.ReadsPerSecond, a.limits.ReadsPerSecond)
 			limits.WritesPerSecond = min(limits.WritesPerSecond, a.limits.WritesPerSecond)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
-		// ReportLimited empties the budget, so that a new budget does not start with a burst of permits.
+		// This call empties the new budget, so that it does not start with a burst of permits.
 		a.budget.ReportRateLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}

@@ -1,8 +1,11 @@
-// Package outbox coordinates the workers that execute effects: jobs outside the cluster, such as captures and refunds.
-// Leases assigns each effect to one worker, and Budgets shares out the payment provider's rate limit. Both live only in
-// a leader's memory. Losing them is safe, because effects are idempotent and the shard records only one result for
-// each.
+// Package outbox coordinates the workers that execute effects. An effect is a job outside the cluster, such as
+// capturing a payment, refunding it, or sending a mail. A shard's state machine keeps the pending effects in its
+// outbox, and workers in the frontends ask the shard's leader for them.
 //
-// The package does not import package node, so that tests can use it without a cluster. It has no clock and no
-// goroutines.
+// Leases assigns each effect to one worker. Budgets divides the payment provider's rate limit among the workers. Both
+// exist only in a leader's memory, and are lost in a failover. An effect may then run twice, which is safe: effects are
+// idempotent, and the shard records only one result for each.
+//
+// The package does not import package node, so that tests can use it without a cluster. It starts no goroutines and
+// reads no clock: each now argument is a reading of the leader's monotonic clock.
 package outbox

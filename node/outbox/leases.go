@@ -17,8 +17,8 @@ import (
 // The zero value is ready to use. It is not safe for concurrent use.
 type Leases struct {
 	byEffect map[holdfast.EffectID]lease
-	workers  map[string]lastRequest
-	sweptAt  time.Duration // when expired leases were last removed
+	workers  map[string]lastRequest // each worker's latest request, by worker name
+	sweptAt  time.Duration          // when expired leases were last removed
 }
 
 type lease struct {
@@ -34,24 +34,24 @@ type lastRequest struct {
 
 // LeaseRequest is a settlement worker's request to lease effects of a shard.
 type LeaseRequest struct {
-	Worker       string // the worker's unique name
-	Sequence     uint64 // increases with each query of a worker
-	Account      string // the account that the worker can use; effects for other accounts or modes are skipped
-	Mode         holdfast.PaymentMode
-	KindsMask    uint32              // a bit for each holdfast.EffectKind that the worker can execute: 1 << kind
-	NewLeasesMax int                 // maximum number of new leases; 0 only releases finished effects
-	InProgress   []holdfast.EffectID // effects that the worker is still executing; it has finished all others
+	Worker       string               // the worker's unique name
+	Sequence     uint64               // increases with each request of a worker, so that an outdated one can be ignored
+	Account      string               // the worker's account at the payment provider
+	Mode         holdfast.PaymentMode // test or live; effects for other accounts or modes are skipped
+	KindsMask    uint32               // bit 1<<k is set if the worker can execute holdfast.EffectKind k
+	NewLeasesMax int                  // 0 only ends the leases on finished effects
+	InProgress   []holdfast.EffectID  // effects that the worker is still executing; it has finished all others
 }
 
 const (
-	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. A search for due effects
-	// also visits the leased ones, so this limits how long a search takes. For comparison: workers that start 100 calls
-	// per second, of 10 seconds each, need 1,000 leases.
+	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. A search for due
+	// effects also visits the leased ones, so this limits how long a search takes. For comparison: workers that start
+	// 100 calls per second, of 10 seconds each, need 1,000 leases.
 	LeasesMax = 2048
-	// LeasesPerCallMax is the maximum number of effects that one query can lease.
+	// LeasesPerCallMax is the maximum number of effects that one request can lease.
 	LeasesPerCallMax = 256
-	// LeaseTTL is the duration of a lease: longer than the longest call to a provider with one retry, and short enough
-	// that another worker can take over from a dead one while the buyer is still waiting.
+	// LeaseTTL is the duration of a lease. It must outlast the slowest call to a provider, including one retry. It must
+	// also be short enough that, if a worker dies, another takes over while the buyer is still waiting.
 	LeaseTTL = 30 * time.Second
 
 	// workersMax is the maximum number of workers that are tracked. Further workers get no effects.
@@ -66,7 +66,7 @@ func (l *Leases) Available(now time.Duration, want int) int {
 
 // Acquire leases an effect to the worker. It returns false if the effect already has an unexpired lease.
 func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string) bool {
-	if was, ok := l.byEffect[id]; ok && now < was.until {
+	if existing, ok := l.byEffect[id]; ok && now < existing.until {
 		return false
 	}
 	if l.byEffect == nil {
@@ -76,23 +76,23 @@ func (l *Leases) Acquire(now time.Duration, id holdfast.EffectID, worker string)
 	return true
 }
 
-// ReleaseFinished ends all of the worker's leases, except those on the listed effects, which it is still executing.
-func (l *Leases) ReleaseFinished(worker string, have []holdfast.EffectID) {
-	maps.DeleteFunc(l.byEffect, func(id holdfast.EffectID, was lease) bool {
-		return was.worker == worker && !slices.Contains(have, id)
+// ReleaseFinished ends all of the worker's leases, except those on the effects in inProgress.
+func (l *Leases) ReleaseFinished(worker string, inProgress []holdfast.EffectID) {
+	maps.DeleteFunc(l.byEffect, func(id holdfast.EffectID, existing lease) bool {
+		return existing.worker == worker && !slices.Contains(inProgress, id)
 	})
 }
 
-// recordRequest records q as its worker's most recent query. It returns false if a newer query from that worker has already
-// arrived, or if there are too many workers.
-func (l *Leases) recordRequest(now time.Duration, q LeaseRequest) bool {
-	if last, ok := l.workers[q.Worker]; ok && q.Sequence < last.sequence || !ok && len(l.workers) >= workersMax {
+// recordRequest stores the request as its worker's latest. It returns false if a newer request from that worker has
+// already arrived, or if there are too many workers.
+func (l *Leases) recordRequest(now time.Duration, request LeaseRequest) bool {
+	if last, ok := l.workers[request.Worker]; ok && request.Sequence < last.sequence || !ok && len(l.workers) >= workersMax {
 		return false
 	}
 	if l.workers == nil {
 		l.workers = map[string]lastRequest{}
 	}
-	l.workers[q.Worker] = lastRequest{q.Sequence, now, holdfast.PaymentAccount{Name: q.Account, Mode: q.Mode}}
+	l.workers[request.Worker] = lastRequest{request.Sequence, now, holdfast.PaymentAccount{Name: request.Account, Mode: request.Mode}}
 	return true
 }
 
@@ -121,34 +121,34 @@ func (l *Leases) sweep(now time.Duration) {
 		return
 	}
 	l.sweptAt = now
-	maps.DeleteFunc(l.byEffect, func(_ holdfast.EffectID, was lease) bool { return now >= was.until })
+	maps.DeleteFunc(l.byEffect, func(_ holdfast.EffectID, existing lease) bool { return now >= existing.until })
 	maps.DeleteFunc(l.workers, func(_ string, last lastRequest) bool { return now-last.at > 2*LeaseTTL })
 }
 
-// searchMax limits how many pending effects one call of Due examines, because the shard is blocked meanwhile. Effects
-// that Due skips count too. A larger backlog for a payment account without workers can therefore delay the effects of
-// other accounts.
+// searchMax limits how many pending effects one call of LeaseDueEffects examines, because the shard is blocked
+// meanwhile. Skipped effects count toward the limit. So if an account has no workers and more pending effects than
+// this, it can delay the effects of other accounts.
 const searchMax = 4 * LeasesMax
 
-// LeaseDueEffects leases the most urgent effects (such as captures and refunds) to the worker that sent q, and returns them. It
-// first ends that worker's leases on effects missing from q.InProgress. If a newer query from the same worker has
-// already arrived, q is out of date and is ignored.
-func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, q LeaseRequest) (given []fsm.EffectView) {
-	if !l.recordRequest(now, q) {
+// LeaseDueEffects leases the most urgent due effects to the requesting worker, and returns them. It first ends that
+// worker's leases on all effects that are not in request.InProgress. It ignores a request if a newer one from the same
+// worker has already arrived.
+func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request LeaseRequest) (leased []fsm.EffectView) {
+	if !l.recordRequest(now, request) {
 		return nil
 	}
-	l.ReleaseFinished(q.Worker, q.InProgress)
-	room := l.Available(now, q.NewLeasesMax)
+	l.ReleaseFinished(request.Worker, request.InProgress)
+	room := l.Available(now, request.NewLeasesMax)
 	if room == 0 {
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
-		// Any worker may take an effect with mode 0, which is a mail for an event without payments.
-		mine := e.Account == q.Account && e.Mode == q.Mode || e.Mode == 0
-		if q.KindsMask&(1<<e.Kind) != 0 && mine && l.Acquire(now, e.ID, q.Worker) {
-			given = append(given, e)
+		// An effect without a payment mode is a mail for an event without payments. Any worker may take it.
+		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
+		if request.KindsMask&(1<<e.Kind) != 0 && accountMatches && l.Acquire(now, e.ID, request.Worker) {
+			leased = append(leased, e)
 		}
-		return len(given) < room
+		return len(leased) < room
 	})
-	return given
+	return leased
 }

@@ -16,7 +16,7 @@ type logger struct {
 	name string
 }
 
-// New returns a logger for the Raft library that writes to log, with its attributes.
+// New returns a logger for the Raft library that writes to log. Messages keep log's attributes, such as the shard.
 func New(log *slog.Logger) hclog.Logger { return logger{Logger: log} }
 
 var slogLevels = map[hclog.Level]slog.Level{

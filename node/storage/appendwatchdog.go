@@ -40,7 +40,7 @@ func (w *watchdog) watch(write func() error) error {
 	err := write()
 	took := w.end()
 	if !alarm.Stop() {
-		<-reported
+		<-reported // OnStall(true) must come first
 		w.OnStall(false)
 	}
 	w.OnDone(took)
@@ -65,8 +65,8 @@ func (w *watchdog) latest() Interval {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.began.IsZero() {
-		if now := (Interval{w.began, time.Now()}); now.Took() > w.last.Took() {
-			return now
+		if running := (Interval{w.began, time.Now()}); running.Took() > w.last.Took() {
+			return running
 		}
 	}
 	return w.last

@@ -5,6 +5,6 @@ import "github.com/hashicorp/raft"
 // NewLogCache creates a cache over any store.
 var NewLogCache = newLogCache
 
-// CachedBytes is the size of the cached entries; Uncached is the store below the cache.
+// CachedBytes returns the size of the cached entries. Uncached returns the store below the cache.
 func (c *logCache) CachedBytes() int        { return c.bytes }
 func (c *logCache) Uncached() raft.LogStore { return c.LogStore }

@@ -17,23 +17,23 @@ import (
 // Identity is the content of node.json, in the node's folder.
 type Identity struct {
 	// ID is the node's name plus a random suffix, generated when the data folder is created. A node that loses its
-	// folder thus gets a new ID. This keeps it from voting as its former self without the log entries that it had
-	// acknowledged.
+	// folder thus gets a new ID. It must not vote under the old one, because it no longer has the log entries that it
+	// acknowledged under that ID.
 	ID string `json:"id"`
-	// Cluster is the cluster of the node; empty until it has created or found one.
+	// Cluster is the id of the node's cluster. It is empty until the node has created or joined one.
 	Cluster string `json:"cluster"`
-	Shards  int    `json:"shards"`
+	Shards  int    `json:"shards"` // number of shards with which the cluster was created
 	// Founders lists the cluster's initial members. It is set only on the member that created the cluster.
 	Founders []Member `json:"founders,omitempty"`
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// ClusterVersion is the cluster version: see package upgrade. Zero is read as upgrade.Unrecorded.
+	// ClusterVersion says which commands the log may contain: see package upgrade. Zero means upgrade.Unrecorded.
 	ClusterVersion uint8 `json:"version,omitempty"`
 	// LeftCluster is true if an operator has removed the node from the cluster.
 	LeftCluster bool `json:"left,omitempty"`
-	// ShardsWithLog lists the shards whose Raft logs this node has created, so that a lost log is reported as an error instead
-	// of being recreated empty.
+	// ShardsWithLog lists the shards whose Raft logs this node has created, so that a lost log is reported as an error
+	// instead of being recreated empty.
 	ShardsWithLog []holdfast.ShardID `json:"stores,omitempty"`
 }
 

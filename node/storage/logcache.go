@@ -6,11 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logCacheBytes limits the entries that each shard keeps in memory: enough for followers that are seconds behind. The
-// Raft library's own cache is limited by the number of entries, but one entry can have half a MiB or more.
+// logCacheBytes limits the total size of a shard's cached entries. It is enough to serve followers that are a few
+// seconds behind. The Raft library's own cache limits the number of entries instead, which does not bound memory well:
+// one entry can take half a MiB or more.
 const logCacheBytes = 16 << 20
 
-// logCache keeps the newest entries of a log in memory. Raft shares them, so they must not be changed.
+// logCache keeps the newest entries of a log in memory. It keeps the very entries that Raft passed to StoreLogs, not
+// copies, so they must not be modified afterwards.
 type logCache struct {
 	raft.LogStore
 
@@ -19,7 +21,7 @@ type logCache struct {
 	bytes int         // total data size of the entries in tail
 }
 
-func newLogCache(under raft.LogStore) *logCache { return &logCache{LogStore: under} }
+func newLogCache(store raft.LogStore) *logCache { return &logCache{LogStore: store} }
 
 func (c *logCache) GetLog(index uint64, out *raft.Log) error {
 	c.mu.RLock()

@@ -17,14 +17,14 @@ import (
 type logStore struct {
 	inner       disk.RaftStore
 	failStop    *disk.FailStop
-	changeCount atomic.Uint64 // number of durable changes since the log was opened
+	changeCount atomic.Uint64 // durable changes since the log was opened
 
 	shouldThrottle func() bool // reports whether to pause while deleting old entries
 	watchdog       watchdog
 }
 
-// deleteStepEntries is the number of entries that one transaction removes. bbolt has a single writer: removing a few thousand
-// entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
+// deleteStepEntries is the number of entries that one transaction removes. bbolt has a single writer: removing a few
+// thousand entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
 const deleteStepEntries = 64
 
 func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.inner.FirstIndex) }
@@ -35,9 +35,10 @@ func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
 	return i, err
 }
 
-// GetLog reads an entry and verifies its checksum, because the store has none of its own. A flipped bit on a leader's
-// disk would otherwise be replicated and halt the shard everywhere; here it stops only the node with the bad disk.
-// Reading is still allowed after a write error, because the Raft library panics when a committed entry cannot be read.
+// GetLog reads an entry and verifies its checksum, because the storage engine may not check for corruption itself. A
+// flipped bit on a leader's disk would otherwise be replicated and halt the shard everywhere; with the check, it stops
+// only the node with the bad disk. Reading is still allowed after a write error, because the Raft library panics when a
+// committed entry cannot be read.
 func (s *logStore) GetLog(index uint64, out *raft.Log) error {
 	err := s.inner.GetLog(index, out)
 	if errors.Is(err, raft.ErrLogNotFound) {
@@ -65,20 +66,20 @@ func (s *logStore) StoreLogs(entries []*raft.Log) error {
 }
 
 // DeleteRange removes the entries from first to last. If the store is slow at deleting, it works in small steps so that
-// appends can run in between. The steps start at the edge of the log and move inwards, so that a crash never leaves a
-// gap.
+// appends can run in between. Old entries are deleted oldest first, and entries at the end of the log newest first, so
+// that a crash never leaves a gap.
 func (s *logStore) DeleteRange(first, last uint64) error {
 	if _, atOnce := s.inner.(interface{ DeletesAtOnce() }); atOnce {
 		return s.commit("truncate the log", func() error { return s.inner.DeleteRange(first, last) })
 	}
-	end, err := s.LastIndex()
+	lastInLog, err := s.LastIndex()
 	if err != nil {
 		return err
 	}
-	pace := disk.NewThrottle(s.shouldThrottle)
-	for tail := last >= end; first <= last; {
+	throttle := disk.NewThrottle(s.shouldThrottle)
+	for fromEnd := last >= lastInLog; first <= last; {
 		from, to := first, min(last, first+deleteStepEntries-1)
-		if tail {
+		if fromEnd {
 			from, to = max(first, last-min(last, deleteStepEntries-1)), last
 			last = from - 1
 		} else {
@@ -87,8 +88,8 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 		if err := s.commit("truncate the log", func() error { return s.inner.DeleteRange(from, to) }); err != nil {
 			return err
 		}
-		if !tail {
-			pace.Pause()
+		if !fromEnd {
+			throttle.Pause()
 		}
 	}
 	return nil

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// RepairLog removes log entries that conflict with the newest snapshot (hashicorp/raft#697), and reports whether it
-// removed any. It looks up the snapshot's last index in the log. If the entry there has a different term, the log has
-// diverged from the leader's and is removed entirely. If the log has a gap there, only the entries before the gap are
-// removed.
+// RepairLog removes log entries that conflict with the newest snapshot, and reports whether it removed any. The Raft
+// library can leave such entries behind when it installs a snapshot (hashicorp/raft#697). RepairLog looks up the
+// snapshot's last index in the log. If the entry there has a different term, the log has diverged from the leader's and
+// is removed entirely. If the log has a gap there, only the entries before the gap are removed.
 func (s *Shard) RepairLog() (removed bool, err error) {
 	metas, err := s.Snapshots.List()
 	if err != nil || len(metas) == 0 {
@@ -24,11 +24,11 @@ func (s *Shard) RepairLog() (removed bool, err error) {
 	if err != nil || newest.Index < first || newest.Index > last {
 		return false, err
 	}
-	var at raft.Log
-	switch err := s.Log.GetLog(newest.Index, &at); {
+	var entry raft.Log
+	switch err := s.Log.GetLog(newest.Index, &entry); {
 	case errors.Is(err, raft.ErrLogNotFound):
 		return true, s.Log.DeleteRange(first, newest.Index)
-	case err != nil || at.Term == newest.Term:
+	case err != nil || entry.Term == newest.Term:
 		return false, err
 	}
 	return true, s.Log.DeleteRange(first, last)

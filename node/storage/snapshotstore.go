@@ -59,8 +59,8 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	if err != nil {
 		return nil, err
 	}
-	begin := binary.LittleEndian.AppendUint32([]byte(snapshotMagic), uint32(len(header)))
-	if _, err := file.Write(append(begin, header...)); err != nil {
+	prefix := binary.LittleEndian.AppendUint32([]byte(snapshotMagic), uint32(len(header)))
+	if _, err := file.Write(append(prefix, header...)); err != nil {
 		return nil, errors.Join(err, file.Discard())
 	}
 	return &snapshotSink{ChecksummedWriter: file, store: s, id: meta.ID}, nil
@@ -96,7 +96,7 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	return metas, nil
 }
 
-// Open verifies the checksum of a snapshot and returns its state.
+// Open verifies the checksum of a snapshot and returns a reader for the state in it.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if err := disk.VerifyChecksum(s.dir, id+snapshotSuffix); err != nil && !faultinject.Active(faultinject.RestoreUnchecked) {
 		return nil, nil, err
@@ -121,12 +121,12 @@ func (s *snapshotStore) open(name string) (*raft.SnapshotMeta, io.ReadCloser, er
 }
 
 func readSnapshotHeader(r io.Reader, size int64) (*raft.SnapshotMeta, error) {
-	begin := make([]byte, len(snapshotMagic)+4)
-	if _, err := io.ReadFull(r, begin); err != nil {
+	prefix := make([]byte, len(snapshotMagic)+4)
+	if _, err := io.ReadFull(r, prefix); err != nil {
 		return nil, err
 	}
-	length := binary.LittleEndian.Uint32(begin[len(snapshotMagic):])
-	if string(begin[:len(snapshotMagic)]) != snapshotMagic || length > snapshotHeaderMax {
+	length := binary.LittleEndian.Uint32(prefix[len(snapshotMagic):])
+	if string(prefix[:len(snapshotMagic)]) != snapshotMagic || length > snapshotHeaderMax {
 		return nil, errors.New("the file does not begin with a snapshot header")
 	}
 	header := make([]byte, length)
@@ -137,7 +137,7 @@ func readSnapshotHeader(r io.Reader, size int64) (*raft.SnapshotMeta, error) {
 	if err := json.Unmarshal(header, meta); err != nil {
 		return nil, err
 	}
-	meta.Size = size - int64(len(begin)+len(header))
+	meta.Size = size - int64(len(prefix)+len(header))
 	return meta, nil
 }
 

@@ -12,18 +12,20 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// stableStore saves Raft votes atomically. The library writes a vote's term and candidate separately, so a crash could
-// pair the new term with an old candidate, who would then get a vote unchecked (hashicorp/raft#661). stableStore keeps
-// the term in memory until the candidate arrives, and writes both together. This is safe because Raft sends its vote
-// only after both calls.
+// stableStore stores Raft's current term and vote, and makes saving a vote atomic.
+//
+// The library writes a vote's term and its candidate in two calls. A crash in between would leave the new term paired
+// with the candidate of an earlier vote. After the restart, that candidate would get the vote without a check of its
+// log (hashicorp/raft#661). So stableStore keeps the term in memory until the second call, and then writes both
+// together. The delay is safe, because Raft sends its vote only after both calls.
 type stableStore struct {
 	inner disk.RaftStore
 	log   *logStore // counts changes and stops the node at the first error
 
-	// votedTerm holds a vote's term until the candidate arrives. It needs no lock, because the Raft library saves votes
-	// from one goroutine.
+	// votedTerm holds a vote's term until Raft saves the candidate. It needs no lock, because the Raft library saves
+	// votes from one goroutine.
 	votedTerm   uint64
-	termPending bool
+	termPending bool // votedTerm is set, and not written yet
 }
 
 // The keys under which the Raft library reads and writes a vote. On disk, both values are stored together under
@@ -103,10 +105,10 @@ func (s *stableStore) read(f func() error) error {
 	}
 }
 
-// RaftStableStore returns the stable store to pass to raft.NewRaft. The caller sets opened once Raft has started. From
-// then on, a failed write ends the calling goroutine: see failFastStableStore.
-func (s *Shard) RaftStableStore(opened *atomic.Bool) raft.StableStore {
-	return failFastStableStore{s.Stable, opened}
+// RaftStableStore returns the stable store to pass to raft.NewRaft. The caller sets raftStarted once Raft has started.
+// From then on, a failed write ends the calling goroutine: see failFastStableStore.
+func (s *Shard) RaftStableStore(raftStarted *atomic.Bool) raft.StableStore {
+	return failFastStableStore{s.Stable, raftStarted}
 }
 
 // failFastStableStore ends the calling goroutine when a write fails, because the Raft library would panic on the error
@@ -114,19 +116,19 @@ func (s *Shard) RaftStableStore(opened *atomic.Bool) raft.StableStore {
 // acknowledged, and disk.FailStop stops the node with a clear error.
 type failFastStableStore struct {
 	raft.StableStore
-	// Until raftOpened is set, a failed write returns its error instead of ending the goroutine.
+	// Until raftStarted is set, a failed write returns its error instead of ending the goroutine.
 	raftStarted *atomic.Bool
 }
 
-func (e failFastStableStore) Set(key, value []byte) error {
-	return e.exitOnError(e.StableStore.Set(key, value))
+func (s failFastStableStore) Set(key, value []byte) error {
+	return s.exitOnError(s.StableStore.Set(key, value))
 }
-func (e failFastStableStore) SetUint64(key []byte, value uint64) error {
-	return e.exitOnError(e.StableStore.SetUint64(key, value))
+func (s failFastStableStore) SetUint64(key []byte, value uint64) error {
+	return s.exitOnError(s.StableStore.SetUint64(key, value))
 }
 
-func (e failFastStableStore) exitOnError(err error) error {
-	if err != nil && e.raftStarted.Load() {
+func (s failFastStableStore) exitOnError(err error) error {
+	if err != nil && s.raftStarted.Load() {
 		runtime.Goexit()
 	}
 	return err

@@ -1,5 +1,8 @@
-// Package storage manages a cluster member's persistent data: its identity, and for each shard the Raft log, the votes,
-// the snapshots and the archive. The first write error stops all stores of the member.
+// Package storage manages a cluster member's persistent data. Store holds the member's identity (node.json), and
+// Store.OpenShard opens the four stores of a shard: the Raft log, the stable store with Raft's term and vote, the
+// snapshots, and the archive, which is a copy of every applied log entry.
+//
+// After a failed write, the content of the disk is unknown. So the first write error stops all stores of the member.
 package storage
 
 import (
@@ -21,13 +24,13 @@ import (
 // tests: simulated disks sleep in virtual time, which stands still while any goroutine waits for a mutex.
 type Store struct {
 	disk          disk.Disk
-	rootDir       disk.Dir
+	rootDir       disk.Dir // the node's data folder
 	log           *slog.Logger
 	archiveLimits archive.Limits
 	failStop      *disk.FailStop
 	space         *disk.SpaceMonitor
 
-	saveToken chan struct{} // semaphore held while the identity is being saved
+	saveToken chan struct{} // holds one token; UpdateIdentity takes it, in place of a mutex
 
 	mu       sync.Mutex
 	identity Identity // in-memory copy of node.json
@@ -36,8 +39,8 @@ type Store struct {
 // Config configures a Store.
 type Config struct {
 	Disk          disk.Disk
-	Name          string
-	Shards        int
+	Name          string         // the node's name; it must match that in an existing node.json
+	Shards        int            // the cluster's initial number of shards; it must match too
 	HeadroomBytes uint64         // free bytes below which new holds are refused
 	Archive       archive.Limits // zero value: the defaults
 	Log           *slog.Logger
@@ -49,26 +52,26 @@ type Config struct {
 // Open reads or creates the identity and starts to monitor the free space. If Open fails, the caller must close the
 // disk.
 func Open(cfg Config) (*Store, error) {
-	l := &disk.FailStop{Fatal: cfg.Fatal}
-	top, err := cfg.Disk.Dir("")
+	failStop := &disk.FailStop{Fatal: cfg.Fatal}
+	rootDir, err := cfg.Disk.Dir("")
 	if err != nil {
 		return nil, fmt.Errorf("open the node's folder: %w", err)
 	}
-	top = l.Guard(top)
-	id, err := loadIdentity(top, cfg.Name, cfg.Shards)
+	rootDir = failStop.Guard(rootDir)
+	id, err := loadIdentity(rootDir, cfg.Name, cfg.Shards)
 	if err != nil {
 		return nil, err
 	}
 	// Sync the folder, in case an earlier process created node.json and was killed before it could sync.
-	if err := top.Sync(); err != nil {
+	if err := rootDir.Sync(); err != nil {
 		return nil, fmt.Errorf("sync the node's folder: %w", err)
 	}
-	h, err := disk.MonitorSpace(cfg.Disk, cfg.HeadroomBytes, cfg.Log)
+	space, err := disk.MonitorSpace(cfg.Disk, cfg.HeadroomBytes, cfg.Log)
 	if err != nil {
 		return nil, err
 	}
 	s := &Store{
-		disk: cfg.Disk, rootDir: top, log: cfg.Log, archiveLimits: cfg.Archive, failStop: l, space: h, identity: id,
+		disk: cfg.Disk, rootDir: rootDir, log: cfg.Log, archiveLimits: cfg.Archive, failStop: failStop, space: space, identity: id,
 		saveToken: make(chan struct{}, 1),
 	}
 	s.saveToken <- struct{}{}
@@ -82,8 +85,8 @@ func (s *Store) Identity() Identity {
 	return s.identity.clone()
 }
 
-// UpdateIdentity applies change to the node's identity and writes the result to disk. The callback must not keep the pointer or
-// call methods of s.
+// UpdateIdentity applies change to the node's identity and writes the result to disk. The callback must not keep the
+// pointer or call methods of s.
 func (s *Store) UpdateIdentity(change func(*Identity)) error {
 	<-s.saveToken
 	defer func() { s.saveToken <- struct{}{} }()
@@ -98,8 +101,10 @@ func (s *Store) UpdateIdentity(change func(*Identity)) error {
 	return nil
 }
 
-// DiskLow reports whether the free space is so small that new holds should be refused. Free returns the free bytes.
-func (s *Store) DiskLow() bool     { return s.space.IsLow() }
+// DiskLow reports whether free disk space is so low that new holds should be refused.
+func (s *Store) DiskLow() bool { return s.space.IsLow() }
+
+// FreeBytes returns the free space on the disk.
 func (s *Store) FreeBytes() uint64 { return s.space.FreeBytes() }
 
 // Failed returns the error that stopped the stores of this node, or nil.
@@ -113,13 +118,13 @@ func (s *Store) Close() error {
 
 // Shard holds the stores of one shard.
 type Shard struct {
-	Log       raft.LogStore // includes a cache: do not wrap it in raft.LogCache
-	Stable    raft.StableStore
+	Log       raft.LogStore    // includes a cache: do not wrap it in raft.LogCache
+	Stable    raft.StableStore // Raft's current term and vote
 	Snapshots raft.SnapshotStore
 	Archive   *archive.Archive
 
-	log       *logStore
-	raftStore disk.RaftStore
+	log       *logStore      // Log without its cache
+	raftStore disk.RaftStore // the storage engine behind Log and Stable
 }
 
 // ownerKey is the key under which a Raft store records the id of the node that owns it.
@@ -127,18 +132,18 @@ var ownerKey = []byte("Owner")
 
 // OpenShard opens the stores of one shard, and creates them the first time.
 func (s *Store) OpenShard(shard holdfast.ShardID) (*Shard, error) {
-	under, err := s.openRaftStore(shard)
+	raftStore, err := s.openRaftStore(shard)
 	if err != nil {
 		return nil, fmt.Errorf("store of shard %d: %w", shard, err)
 	}
-	out, err := s.openFiles(shard, under)
+	out, err := s.openFiles(shard, raftStore)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("store of shard %d: %w", shard, err), under.Close())
+		return nil, errors.Join(fmt.Errorf("store of shard %d: %w", shard, err), raftStore.Close())
 	}
 	return out, nil
 }
 
-func (s *Store) openFiles(shard holdfast.ShardID, under disk.RaftStore) (*Shard, error) {
+func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Shard, error) {
 	dir := func(name string) (disk.Dir, error) {
 		d, err := s.disk.Dir(disk.ShardDir(shard) + "/" + name)
 		return s.failStop.Guard(d), err
@@ -159,45 +164,47 @@ func (s *Store) openFiles(shard holdfast.ShardID, under disk.RaftStore) (*Shard,
 	if err != nil {
 		return nil, err
 	}
-	guarded := &logStore{inner: under, failStop: s.failStop, shouldThrottle: func() bool { return false }}
+	guarded := &logStore{inner: raftStore, failStop: s.failStop, shouldThrottle: func() bool { return false }}
 	return &Shard{
-		Log: newLogCache(guarded), Stable: &stableStore{inner: under, log: guarded}, Snapshots: snapshots, Archive: archive,
-		log: guarded, raftStore: under,
+		Log: newLogCache(guarded), Stable: &stableStore{inner: raftStore, log: guarded}, Snapshots: snapshots, Archive: archive,
+		log: guarded, raftStore: raftStore,
 	}, nil
 }
 
-// openRaftStore opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log, records
-// the owner in it, and then lists it in node.json. A crash can therefore leave an unlisted log, but only an empty one.
-// An unlisted log with entries must have been copied from elsewhere.
+// openRaftStore opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log,
+// records the owner in it, and then lists the shard in node.json. A crash between these steps leaves a log that is not
+// listed, but that log is still empty. So an unlisted log with entries must have been copied from elsewhere, and is
+// refused.
 func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	id := s.Identity()
-	known := slices.Contains(id.ShardsWithLog, shard)
-	under, err := s.disk.Raft(disk.ShardDir(shard), !known)
+	listed := slices.Contains(id.ShardsWithLog, shard)
+	raftStore, err := s.disk.Raft(disk.ShardDir(shard), !listed)
 	switch {
-	case known && errors.Is(err, fs.ErrNotExist):
+	case listed && errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("it is missing, although this node had one: restore it, or move the whole data folder away and start the node again, so that it joins as a new member: %w", err)
 	case err != nil:
 		return nil, err
 	}
-	if err := checkOwner(under, fmt.Sprintf("%s/%d", id.ID, shard), known); err != nil {
-		return nil, errors.Join(err, under.Close())
+	if err := checkOwner(raftStore, fmt.Sprintf("%s/%d", id.ID, shard), listed); err != nil {
+		return nil, errors.Join(err, raftStore.Close())
 	}
-	if !known {
+	if !listed {
 		err = s.UpdateIdentity(func(id *Identity) { id.ShardsWithLog = append(id.ShardsWithLog, shard) })
 	}
 	if err != nil {
-		return nil, errors.Join(err, under.Close())
+		return nil, errors.Join(err, raftStore.Close())
 	}
-	return under, nil
+	return raftStore, nil
 }
 
-// checkOwner writes the owner into a new store, and verifies the owner of an existing one.
-func checkOwner(under disk.RaftStore, owner string, known bool) error {
-	got, err := under.Get(ownerKey)
+// checkOwner writes the owner into a new store, and verifies the owner of an existing one. listed says whether
+// node.json lists the store.
+func checkOwner(raftStore disk.RaftStore, owner string, listed bool) error {
+	got, err := raftStore.Get(ownerKey)
 	if err != nil && !IsNotFound(err) {
 		return err
 	}
-	last, err := under.LastIndex()
+	last, err := raftStore.LastIndex()
 	if err != nil {
 		return err
 	}
@@ -206,12 +213,12 @@ func checkOwner(under disk.RaftStore, owner string, known bool) error {
 		return nil
 	case len(got) > 0:
 		return fmt.Errorf("it belongs to %s, not to %s", got, owner)
-	case known:
+	case listed:
 		return errors.New("it is not the store that this node had: restore the original, or move the whole data folder away and start the node again, so that it joins as a new member")
 	case last != 0:
 		return fmt.Errorf("it has %d entries, but %s does not list it", last, identityFile)
 	}
-	return under.Set(ownerKey, []byte(owner))
+	return raftStore.Set(ownerKey, []byte(owner))
 }
 
 // Syncs returns the number of disk syncs for the log since it was opened. Failed changes are not counted.
@@ -233,10 +240,10 @@ func (s *Store) Disk() disk.Disk { return s.disk }
 // FailStop returns the guard that stops the node at the first write error.
 func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 
-// SetWatchdog installs a watchdog for log appends, and must be called before Raft starts. While the throttled callback
-// returns true, old entries are deleted slowly to leave the disk free for appends.
-func (s *Shard) SetWatchdog(w AppendWatchdog, throttled func() bool) {
-	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, throttled
+// SetWatchdog installs a watchdog for log appends, and must be called before Raft starts. While shouldThrottle returns
+// true, old entries are deleted slowly to leave the disk free for appends.
+func (s *Shard) SetWatchdog(w AppendWatchdog, shouldThrottle func() bool) {
+	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, shouldThrottle
 }
 
 // LastAppend returns when the last append to the log began and ended. If a running append has already taken longer, it

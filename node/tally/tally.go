@@ -1,4 +1,4 @@
-// Package tally keeps the statistics of a shard's replica, such as commit latencies and command outcomes. Package
+// Package tally keeps the statistics of one shard on one node, such as commit latencies and command outcomes. Package
 // node/metrics exports them to Prometheus.
 //
 // The counters are plain integers behind a mutex that is taken once per log entry. Updating a Prometheus counter for
@@ -30,17 +30,18 @@ func (h *Histogram) add(value int64, times int) {
 	h.Sum += v * uint64(times)
 }
 
-// Counts are the totals of one replica since the node was started.
+// Counts are the totals of a Shard since the node was started.
 type Counts struct {
 	CommitMicros     Histogram                // per command: time from entering the leader's queue to the reply
 	CommandsPerEntry Histogram                // commands per log entry, recorded while this node leads
-	AppendMicros     Histogram                // duration of each log append
-	Refused          uint64                   // commands with an outcome other than OK
+	AppendMicros     Histogram                // duration of each log append, including its disk sync
+	Refused          uint64                   // commands that the state machine answered with an outcome other than OK
 	ElectionsWon     uint64                   // times that this node became the leader
-	Rejected         map[holdfast.Kind]uint64 // commands rejected before reaching the log, by error kind
+	Rejected         map[holdfast.Kind]uint64 // commands that never reached the log, by error kind
 }
 
-// Shard has the counts of one replica. The zero value is ready to use. It is safe for concurrent use.
+// Shard collects the statistics of one shard on this node. The zero value is ready to use. It is safe for concurrent
+// use.
 type Shard struct {
 	mu       sync.Mutex
 	counts   Counts
@@ -50,44 +51,46 @@ type Shard struct {
 // outcomeOffset is the byte offset of the outcome in an encoded result.
 const outcomeOffset = 2
 
-// RecordAnswers records the latency, the number of commands and each command's outcome for a log entry that this leader has
-// answered. The entry must be well-formed.
-func (s *Shard) RecordAnswers(entry []byte, out *command.Output, took time.Duration) {
+// RecordAnswers records the latency, the number of commands and each command's outcome for a log entry that this leader
+// has answered. The entry must be well-formed.
+func (s *Shard) RecordAnswers(entry []byte, out *command.Output, latency time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.CommitMicros.add(took.Microseconds(), len(out.Ends))
+	s.counts.CommitMicros.add(latency.Microseconds(), len(out.Ends))
 	s.counts.CommandsPerEntry.add(int64(len(out.Ends)), 1)
-	rest, result := command.CommandsOf(entry), uint32(0)
+	rest, resultStart := command.CommandsOf(entry), uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
-		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[result+outcomeOffset])
+		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[resultStart+outcomeOffset])
 		if s.outcomes[kind] == nil {
 			s.outcomes[kind] = new([256]uint64)
 		}
 		s.outcomes[kind][outcome]++
-		if result = end; outcome != holdfast.OK {
+		if outcome != holdfast.OK {
 			s.counts.Refused++
 		}
+		resultStart = end
 	}
 }
 
-// LogCommands writes one debug-level line for each command of a valid entry.
+// LogCommands writes one debug-level line for each command of an entry, with its outcome. The entry must be
+// well-formed.
 func LogCommands(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *command.Output) {
 	if !log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
-	rest, result := command.CommandsOf(entry), uint32(0)
+	rest, resultStart := command.CommandsOf(entry), uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
 		args := []any{"shard", uint32(at.Shard), "index", at.Index, "event", command.EventOf(cmd).String(),
-			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[result+outcomeOffset]).String()}
+			"kind", command.KindOf(cmd).String(), "outcome", holdfast.Outcome(out.Results[resultStart+outcomeOffset]).String()}
 		if hold := command.HoldOf(cmd); !hold.IsZero() {
 			args = append(args, "hold", hold.String())
 		}
 		log.Debug("decided a command", args...)
-		result = end
+		resultStart = end
 	}
 }
 

@@ -38,27 +38,27 @@ func (c *trackedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// add adds a connection. It closes the connection instead if the set is closed, already has max connections, or has
-// perPeer connections from the same address.
-func (s *connSet) add(conn net.Conn, max, perPeer int) (net.Conn, bool) {
+// add adds a connection to the set. It closes the connection instead if the set is closed, already has totalMax
+// connections, or already has perHostMax from the same host.
+func (s *connSet) add(conn net.Conn, totalMax, perHostMax int) (net.Conn, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ofPeer := 0
+	fromSameHost := 0
 	for c := range s.open {
 		if hostOf(c) == hostOf(conn) {
-			ofPeer++
+			fromSameHost++
 		}
 	}
-	if s.closed || len(s.open) >= max || ofPeer >= perPeer {
+	if s.closed || len(s.open) >= totalMax || fromSameHost >= perHostMax {
 		conn.Close()
 		return nil, false
 	}
 	if s.open == nil {
 		s.open = map[*trackedConn]struct{}{}
 	}
-	owned := &trackedConn{conn, s}
-	s.open[owned] = struct{}{}
-	return owned, true
+	tracked := &trackedConn{conn, s}
+	s.open[tracked] = struct{}{}
+	return tracked, true
 }
 
 // close closes all connections, including those that are added later.

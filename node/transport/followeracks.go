@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// FollowerAcks records how fast followers acknowledge appends. The zero value is ready to use; it is safe for
-// concurrent use.
+// FollowerAcks records how fast and how far followers have acknowledged appends. A leader uses it to find members that
+// are fit to take over. The zero value is ready to use; it is safe for concurrent use.
 type FollowerAcks struct {
 	mu   sync.Mutex
 	last map[raft.ServerID]FollowerAck
@@ -19,7 +19,7 @@ type FollowerAck struct {
 	SentAt     time.Time     // when the last append with entries was sent
 	Took       time.Duration // time until that append was acknowledged
 	LastAckAt  time.Time     // when the last append was acknowledged, with or without entries
-	MatchIndex uint64        // the follower's last log index as of LastAck
+	MatchIndex uint64        // the follower's last log index as of LastAckAt
 }
 
 // record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
@@ -35,15 +35,15 @@ func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.Appen
 	if a.last == nil {
 		a.last = map[raft.ServerID]FollowerAck{}
 	}
-	one := a.last[id]
-	one.MatchIndex = max(one.MatchIndex, resp.LastLog)
-	if one.LastAckAt = time.Now(); len(args.Entries) > 0 {
-		one.SentAt, one.Took = sent, one.LastAckAt.Sub(sent)
+	ack := a.last[id]
+	ack.MatchIndex = max(ack.MatchIndex, resp.LastLog)
+	if ack.LastAckAt = time.Now(); len(args.Entries) > 0 {
+		ack.SentAt, ack.Took = sent, ack.LastAckAt.Sub(sent)
 	}
-	a.last[id] = one
+	a.last[id] = ack
 }
 
-// Of returns what a follower has acknowledged; the zero value if it never did.
+// Of returns a follower's latest acknowledgements, or the zero value if there were none.
 func (a *FollowerAcks) Of(id raft.ServerID) FollowerAck {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -55,9 +55,9 @@ func (a *FollowerAcks) Of(id raft.ServerID) FollowerAck {
 func (a *FollowerAcks) Fastest() (d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, one := range a.last {
-		if one.Took > 0 && (d == 0 || one.Took < d) {
-			d = one.Took
+	for _, ack := range a.last {
+		if ack.Took > 0 && (d == 0 || ack.Took < d) {
+			d = ack.Took
 		}
 	}
 	return d

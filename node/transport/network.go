@@ -1,5 +1,6 @@
-// Package transport connects the members of a cluster. Each node has one listener for three kinds of traffic: the Raft
-// messages of all shards, status polls (see PeerInfo), and copying the keys that encrypt buyers' personal data.
+// Package transport connects the members of a cluster. Each node has one listener, the Mux, for three kinds of traffic:
+// the Raft messages of all shards, status polls (see Peers), and the exchange of the keys that encrypt buyers' personal
+// data. Start with transport.go.
 //
 // A Raft connection starts with the id of the node that it is meant for. A node that loses its data gets a new id, so
 // it is never mistaken for the old node at the same address.

@@ -12,22 +12,23 @@ import (
 
 // PeerInfo describes a node's identity and status. Nodes exchange it once a second.
 type PeerInfo struct {
-	ID              string                `json:"id"`
-	Name            string                `json:"name"`
-	Cluster         string                `json:"cluster"` // empty until the node has joined a cluster
-	Address         string                `json:"address"` // where other nodes connect
-	ClientAddress   string                `json:"client_address"`
-	BuildVersion    string                `json:"version"`
-	Zone            string                `json:"zone,omitempty"`
-	Shards          int                   `json:"shards"`
-	BootstrapExpect int                   `json:"expect"` // number of members needed to create the cluster
-	ConfiguredPeers []string              `json:"peers"`
-	ReachablePeers  []string              `json:"members,omitempty"` // addresses of the peers that recently responded
-	WallMicros      int64                 `json:"wall_us"`           // the node's wall clock when it answered
-	DiskLow         bool                  `json:"disk_low,omitempty"`
-	Draining        bool                  `json:"draining,omitempty"` // about to be stopped by an operator, so it should not lead
-	LeftCluster     bool                  `json:"left,omitempty"`     // an operator has removed the node from the cluster
-	RestoreEpoch    holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
+	ID              string   `json:"id"`
+	Name            string   `json:"name"`
+	Cluster         string   `json:"cluster"` // empty until the node has joined a cluster
+	Address         string   `json:"address"` // where other nodes connect
+	ClientAddress   string   `json:"client_address"`
+	BuildVersion    string   `json:"version"`
+	Zone            string   `json:"zone,omitempty"`
+	Shards          int      `json:"shards"`             // the cluster's initial number of shards
+	BootstrapExpect int      `json:"expect"`             // number of members that create the cluster
+	ConfiguredPeers []string `json:"peers"`              // addresses in the node's configuration
+	ReachablePeers  []string `json:"members,omitempty"`  // addresses of peers that recently answered
+	WallMicros      int64    `json:"wall_us"`            // the node's wall clock when it answered
+	DiskLow         bool     `json:"disk_low,omitempty"` // its disk is nearly full
+	Draining        bool     `json:"draining,omitempty"` // an operator keeps the node from leading
+	LeftCluster     bool     `json:"left,omitempty"`     // an operator has removed the node
+	// RestoreEpoch is when the cluster was last restored or recovered, as far as this node knows; 0: never.
+	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
 	// PersonKeysMissing is true until the node has copied the encryption keys of personal data from its peers.
 	PersonKeysMissing bool `json:"keys_missing,omitempty"`
 
@@ -40,7 +41,7 @@ const peerInfoBytesMax = 16 << 10
 
 // requestPeerInfo sends this node's info over an established connection and returns the peer's. Sending it lets the
 // peer discover nodes that its own configuration does not list.
-func requestPeerInfo(conn io.ReadWriter, own PeerInfo) (h PeerInfo, err error) {
+func requestPeerInfo(conn io.ReadWriter, own PeerInfo) (info PeerInfo, err error) {
 	if err := writePeerInfo(conn, own); err != nil {
 		return PeerInfo{}, err
 	}
@@ -55,7 +56,7 @@ func answerPeerInfo(conn io.ReadWriter, self func() PeerInfo) (peer PeerInfo, er
 	return peer, writePeerInfo(conn, self())
 }
 
-func readPeerInfo(r io.Reader) (h PeerInfo, err error) {
+func readPeerInfo(r io.Reader) (info PeerInfo, err error) {
 	var length [4]byte
 	if _, err := io.ReadFull(r, length[:]); err != nil {
 		return PeerInfo{}, err
@@ -68,12 +69,12 @@ func readPeerInfo(r io.Reader) (h PeerInfo, err error) {
 	if _, err := io.ReadFull(r, body); err != nil {
 		return PeerInfo{}, err
 	}
-	err = json.Unmarshal(body, &h)
-	return h, err
+	err = json.Unmarshal(body, &info)
+	return info, err
 }
 
-func writePeerInfo(w io.Writer, h PeerInfo) error {
-	body, err := json.Marshal(h)
+func writePeerInfo(w io.Writer, info PeerInfo) error {
+	body, err := json.Marshal(info)
 	if err != nil {
 		return err
 	}
@@ -81,4 +82,4 @@ func writePeerInfo(w io.Writer, h PeerInfo) error {
 	return err
 }
 
-func (h PeerInfo) wall() time.Time { return time.UnixMicro(h.WallMicros) }
+func (info PeerInfo) wall() time.Time { return time.UnixMicro(info.WallMicros) }

@@ -67,15 +67,15 @@ func NewPeers(self func() PeerInfo, addresses []string, m *Mux, clock Clock, tim
 }
 
 // add starts polling an address. The caller must hold p.mu.
-func (p *Peers) add(address string, learned bool) {
+func (p *Peers) add(address string, discovered bool) {
 	if _, known := p.table[address]; known || address == p.self().Address || p.closed || len(p.table) >= peersMax {
 		return
 	}
-	p.table[address] = &peerEntry{Peer: Peer{PeerInfo: PeerInfo{Address: address}}, answeredAt: p.clock.Monotonic(), discovered: learned}
+	p.table[address] = &peerEntry{Peer: Peer{PeerInfo: PeerInfo{Address: address}}, answeredAt: p.clock.Monotonic(), discovered: discovered}
 	p.running.Go(func() { p.poll(address) })
 }
 
-// Learn adds a node that has connected to this one: a new member, or one with a new address.
+// Learn starts polling a node that has connected to this one: a new member, or one with a new address.
 func (p *Peers) Learn(info PeerInfo) {
 	if _, _, err := net.SplitHostPort(info.Address); err != nil {
 		return
@@ -99,11 +99,11 @@ func (p *Peers) Close() error {
 
 // poll repeatedly fetches the info of the peer at address, until the peer is evicted or p is closed.
 func (p *Peers) poll(address string) {
-	pause := p.timing.PeerPoll / 4 // poll faster until the peer first responds
+	interval := p.timing.PeerPoll / 4 // poll faster until the peer first responds
 	for {
-		h, sent, rtt, err := p.mux.FetchPeerInfo(address, p.clock)
-		if err == nil && h.Address != address {
-			err = fmt.Errorf("node %s answers there, but its own address is %s", h.ID, h.Address)
+		info, sent, rtt, err := p.mux.FetchPeerInfo(address, p.clock)
+		if err == nil && info.Address != address {
+			err = fmt.Errorf("node %s answers there, but its own address is %s", info.ID, info.Address)
 		}
 		if err != nil {
 			p.log.Debug("a peer does not answer", "address", address, "error", err)
@@ -111,13 +111,13 @@ func (p *Peers) poll(address string) {
 				return
 			}
 		} else {
-			p.update(address, h, sent, rtt)
-			pause = p.timing.PeerPoll
+			p.update(address, info, sent, rtt)
+			interval = p.timing.PeerPoll
 		}
 		select {
 		case <-p.stop:
 			return
-		case <-time.After(pause):
+		case <-time.After(interval):
 		}
 	}
 }
@@ -135,17 +135,19 @@ func (p *Peers) evict(address string) bool {
 	return true
 }
 
-func (p *Peers) update(address string, h PeerInfo, sent time.Time, rtt time.Duration) {
+// update stores a peer's answer. To compute the clock offset, it assumes that the peer read its clock halfway through
+// the round trip.
+func (p *Peers) update(address string, info PeerInfo, sent time.Time, rtt time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	was := p.table[address]
-	if was.ID != h.ID || was.Cluster != h.Cluster {
-		p.log.Info("found a peer", "address", address, "peer", h.ID, "cluster", h.Cluster)
+	previous := p.table[address]
+	if previous.ID != info.ID || previous.Cluster != info.Cluster {
+		p.log.Info("found a peer", "address", address, "peer", info.ID, "cluster", info.Cluster)
 	}
-	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), discovered: was.discovered, Peer: Peer{PeerInfo: h, HasAnswered: true, ClockOffset: h.wall().Sub(sent.Add(rtt / 2))}}
-	if h.Cluster != "" && h.Cluster == p.self().Cluster {
+	p.table[address] = &peerEntry{answeredAt: p.clock.Monotonic(), discovered: previous.discovered, Peer: Peer{PeerInfo: info, HasAnswered: true, ClockOffset: info.wall().Sub(sent.Add(rtt / 2))}}
+	if info.Cluster != "" && info.Cluster == p.self().Cluster {
 		// Also poll the members that this peer knows, so that nodes that joined later discover each other.
-		for _, other := range h.ReachablePeers {
+		for _, other := range info.ReachablePeers {
 			p.add(other, true)
 		}
 	}
@@ -170,19 +172,25 @@ func (p *Peers) All() []Peer {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var others []Peer
-	for _, s := range p.table {
-		if p.hasMoved(s) {
+	for _, entry := range p.table {
+		if p.hasMoved(entry) {
 			continue
 		}
-		peer := s.Peer
+		peer := entry.Peer
 		if peer.HasAnswered {
-			peer.SinceAnswer = now - s.answeredAt
+			peer.SinceAnswer = now - entry.answeredAt
 		}
 		others = append(others, peer)
 	}
 	slices.SortFunc(others, func(a, b Peer) int { return strings.Compare(a.Address, b.Address) })
 	return append(all, others...)
 }
+
+// Self returns this node's own info.
+func (p *Peers) Self() PeerInfo { return p.self() }
+
+// Others is like All, but without this node.
+func (p *Peers) Others() []Peer { return p.All()[1:] }
 
 // hasMoved reports whether e is out of date because the same node has since answered at another address. The caller
 // must hold p.mu.
@@ -219,16 +227,16 @@ func (p *Peers) ByID(id raft.ServerID) (Peer, bool) {
 func (p *Peers) findOther(id raft.ServerID) (found *peerEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, s := range p.table {
-		if s.HasAnswered && s.ID == string(id) && (found == nil || s.answeredAt > found.answeredAt || s.answeredAt == found.answeredAt && s.Address < found.Address) {
-			found = s
+	for _, entry := range p.table {
+		if entry.HasAnswered && entry.ID == string(id) && (found == nil || entry.answeredAt > found.answeredAt || entry.answeredAt == found.answeredAt && entry.Address < found.Address) {
+			found = entry
 		}
 	}
 	return found
 }
 
-// ClockSkew returns how far the local wall clock is ahead of the median of all members that responded recently, this node
-// included. It is 0 with fewer than three members, because then it is unknown which clock is wrong.
+// ClockSkew returns how far the local wall clock is ahead of the median clock of all reachable members, this node
+// included. It is 0 with fewer than three members, because with two it is unknown whose clock is wrong.
 func (p *Peers) ClockSkew() time.Duration {
 	var offsets []time.Duration
 	for _, peer := range p.All() { // includes this node, with an offset of 0

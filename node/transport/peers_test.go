@@ -23,22 +23,22 @@ type wrongClock struct {
 
 func (c *wrongClock) Now() time.Time { return c.Clock.Now().Add(time.Duration(c.off.Load())) }
 
-// acquaintance is a minimal test node that exchanges PeerInfo with others but runs no Raft groups.
-type acquaintance struct {
+// pollingNode is a minimal test node that exchanges PeerInfo with others but runs no Raft groups.
+type pollingNode struct {
 	hello atomic.Pointer[transport.PeerInfo]
 	clock *wrongClock
 	mux   *transport.Mux
 	peers *transport.Peers
 }
 
-func meet(t *testing.T, network *sim.Network, names ...string) []*acquaintance {
-	var all []*acquaintance
+func meet(t *testing.T, network *sim.Network, names ...string) []*pollingNode {
+	var all []*pollingNode
 	var addresses []string
 	for _, name := range names {
 		addresses = append(addresses, name+":7000")
 	}
 	for i, name := range names {
-		a := &acquaintance{clock: &wrongClock{Clock: testClock{}}}
+		a := &pollingNode{clock: &wrongClock{Clock: testClock{}}}
 		a.hello.Store(&transport.PeerInfo{ID: name + "-1", Name: name, Address: addresses[i], ConfiguredPeers: addresses, BootstrapExpect: len(names), Shards: 1})
 		self := func() transport.PeerInfo {
 			h := *a.hello.Load()

@@ -13,14 +13,14 @@ import (
 type pipeline struct {
 	raft.AppendPipeline
 	muted   func() bool             // if it returns true, appends fail; see RaftTransport.Muted
-	onAck   func(raft.AppendFuture) // called for every successful answer
+	onAck   func(raft.AppendFuture) // called for every answer that arrived without an error
 	answers chan raft.AppendFuture  // answers for the Raft library to read; never closed
 	closed  chan struct{}           // closed by Close
 	once    sync.Once
 }
 
-func newPipeline(p raft.AppendPipeline, silent func() bool, ack func(raft.AppendFuture)) *pipeline {
-	out := &pipeline{AppendPipeline: p, muted: silent, onAck: ack, answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
+func newPipeline(p raft.AppendPipeline, muted func() bool, onAck func(raft.AppendFuture)) *pipeline {
+	out := &pipeline{AppendPipeline: p, muted: muted, onAck: onAck, answers: make(chan raft.AppendFuture), closed: make(chan struct{})}
 	go out.forward()
 	return out
 }

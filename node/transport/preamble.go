@@ -13,14 +13,14 @@ import (
 //
 //	magic [4] | version uint8 | purpose uint8 | shard uint32 | target length uint8 | target | source length uint8 | source
 //
-// target is the id of the intended node. Raft addresses a server only by its network address. Without the target, a
-// voter that lost its data and came back as a new server at the same address would vote and acknowledge entries in the
-// name of the old one.
+// target is the id of the intended node. It is needed because the Raft library identifies the other end of a connection
+// only by its network address. A node that has lost its data comes back with a new id, but at the same address. Without
+// the check of target, it would vote and acknowledge entries in the name of its old id.
 type preamble struct {
 	purpose purpose
 	shard   holdfast.ShardID
 	target  string // id of the node being dialed; empty if any node may answer
-	source  string
+	source  string // id of the dialing node
 }
 
 type purpose uint8
@@ -85,8 +85,8 @@ var (
 )
 
 // err returns nil if the connection was accepted.
-func (g handshakeReply) err() error {
-	switch g {
+func (r handshakeReply) err() error {
+	switch r {
 	case replyAccepted:
 		return nil
 	case replyOtherNode:
@@ -94,5 +94,5 @@ func (g handshakeReply) err() error {
 	case replyNoShard:
 		return ErrNoShard
 	}
-	return fmt.Errorf("unknown answer %d to the preamble", g)
+	return fmt.Errorf("unknown answer %d to the preamble", r)
 }

@@ -54,7 +54,7 @@ type Config struct {
 	AddressOf func(id raft.ServerID) string
 	// ServeKeySync answers a peer's request to sync the encryption keys of personal data, and closes the connection. It
 	// may be nil.
-	ServeKeySync func(net.Conn, string) error
+	ServeKeySync func(conn net.Conn, peerID string) error
 }
 
 // Mux multiplexes the Raft traffic of all of a node's shards over one listener. Each shard runs a standard
@@ -86,10 +86,10 @@ func Listen(cfg Config) (*Mux, error) {
 // transports first.
 func (m *Mux) Close() error {
 	m.mu.Lock()
-	was := m.closed
+	alreadyClosed := m.closed
 	m.closed = true
 	m.mu.Unlock()
-	if was {
+	if alreadyClosed {
 		return nil
 	}
 	err := m.listener.Close()
@@ -105,8 +105,8 @@ func (m *Mux) accept() {
 		conn, err := m.listener.Accept()
 		switch {
 		case err == nil:
-			if owned, ok := m.conns.add(conn, muxConnsMax, muxConnsPerPeer); ok {
-				m.running.Go(func() { m.handshake(owned) })
+			if tracked, ok := m.conns.add(conn, muxConnsMax, muxConnsPerPeer); ok {
+				m.running.Go(func() { m.handshake(tracked) })
 			}
 		case m.isClosed():
 			return
@@ -143,7 +143,7 @@ func (m *Mux) handshake(conn net.Conn) {
 		if err := m.cfg.ServeKeySync(conn, p.source); err != nil {
 			m.cfg.Log.Debug("could not answer a sync request for keys to personal data", "source", p.source, "error", err)
 		}
-	case layer == nil:
+	case layer == nil: // a request for peer info
 		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
 		conn.Close()
 		if err != nil {
@@ -201,15 +201,15 @@ func (m *Mux) dial(address string, p preamble, timeout time.Duration) (net.Conn,
 
 // FetchPeerInfo asks the node at address for its PeerInfo. sent is the local time of the request, rtt the duration
 // until the answer.
-func (m *Mux) FetchPeerInfo(address string, clock Clock) (h PeerInfo, sent time.Time, rtt time.Duration, err error) {
+func (m *Mux) FetchPeerInfo(address string, clock Clock) (info PeerInfo, sent time.Time, rtt time.Duration, err error) {
 	conn, err := m.dial(address, preamble{purpose: purposePeerInfo, source: m.cfg.ID}, m.cfg.Timing.PeerPoll)
 	if err != nil {
 		return PeerInfo{}, time.Time{}, 0, err
 	}
 	defer conn.Close()
 	sent, began := clock.Now(), clock.Monotonic()
-	h, err = requestPeerInfo(conn, m.cfg.OwnInfo())
-	return h, sent, clock.Monotonic() - began, err
+	info, err = requestPeerInfo(conn, m.cfg.OwnInfo())
+	return info, sent, clock.Monotonic() - began, err
 }
 
 // DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
@@ -223,7 +223,8 @@ type nodeAddr string
 func (nodeAddr) Network() string  { return "node" }
 func (a nodeAddr) String() string { return string(a) }
 
-// streamLayer is the raft.StreamLayer of one shard.
+// streamLayer is the raft.StreamLayer of one shard: the listener and dialer that the shard's raft.NetworkTransport
+// uses.
 type streamLayer struct {
 	mux      *Mux
 	shard    holdfast.ShardID
@@ -235,14 +236,14 @@ type streamLayer struct {
 
 // deliver passes a connection to the Raft library, or closes it if the backlog is full.
 func (l *streamLayer) deliver(conn net.Conn) {
-	owned, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
+	tracked, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
 	if !ok {
 		return
 	}
 	select {
-	case l.incoming <- owned:
+	case l.incoming <- tracked:
 	default:
-		owned.Close()
+		tracked.Close()
 	}
 }
 
@@ -261,20 +262,21 @@ func (l *streamLayer) Addr() net.Addr { return nodeAddr(l.mux.cfg.Address) }
 // lets a new node use the same host and port as the member that it replaces.
 const AddressSeparator = "/"
 
-// Dial opens a connection to a server. The address has the form id@host:port.
+// Dial opens a connection to a server. The address has the form id@host:port, as built by dialAddress. A suffix after
+// AddressSeparator is ignored.
 func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	id, at, _ := strings.Cut(string(address), "@")
-	at, _, _ = strings.Cut(at, AddressSeparator)
-	conn, err := l.mux.dial(at, preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
+	id, hostPort, _ := strings.Cut(string(address), "@")
+	hostPort, _, _ = strings.Cut(hostPort, AddressSeparator)
+	conn, err := l.mux.dial(hostPort, preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
 	if err != nil {
 		return nil, err
 	}
 	conn.SetDeadline(time.Time{})
-	owned, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
+	tracked, ok := l.conns.add(conn, streamConnsMax, streamConnsMax)
 	if !ok {
 		return nil, net.ErrClosed
 	}
-	return owned, nil
+	return tracked, nil
 }
 
 // Close closes this shard's connections and unregisters it from the Mux, which then refuses new ones for it.
@@ -323,8 +325,8 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 
 // dialAddress returns id@host:port for streamLayer.Dial. It prefers the server's current address to the configured one.
 func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddress) raft.ServerAddress {
-	if at := t.cfg.AddressOf(id); at != "" {
-		configured = raft.ServerAddress(at)
+	if hostPort := t.cfg.AddressOf(id); hostPort != "" {
+		configured = raft.ServerAddress(hostPort)
 	}
 	return raft.ServerAddress(id) + "@" + configured
 }
@@ -332,49 +334,50 @@ func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddr
 // errMuted is returned to the Raft library while the transport is muted. The library retries.
 var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
 
-func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, at raft.ServerAddress) (raft.AppendPipeline, error) {
+func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
 	if faultinject.Active(faultinject.MinorityWrite) {
 		return nil, raft.ErrPipelineReplicationNotSupported
 	}
-	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, at))
+	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, address))
 	if err != nil {
 		return nil, err
 	}
 	return newPipeline(p, t.Muted, func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) }), nil
 }
 
-func (t *RaftTransport) AppendEntries(id raft.ServerID, at raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+func (t *RaftTransport) AppendEntries(id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if faultinject.Active(faultinject.MinorityWrite) {
-		return assumeAck(t, id, at, args, resp)
+		return assumeAck(t, id, address, args, resp)
 	}
 	if t.Muted() {
 		return errMuted
 	}
 	began := time.Now()
-	err := t.NetworkTransport.AppendEntries(id, t.dialAddress(id, at), args, resp)
+	err := t.NetworkTransport.AppendEntries(id, t.dialAddress(id, address), args, resp)
 	if err == nil {
 		t.Acks.record(id, began, args, resp)
 	}
 	return err
 }
 
-func (t *RaftTransport) RequestVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *RaftTransport) RequestVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, at), args, resp) })
+	return t.retryVote(func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp) })
 }
 
-func (t *RaftTransport) RequestPreVote(id raft.ServerID, at raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+func (t *RaftTransport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, at), args, resp) })
+	return t.retryVote(func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp) })
 }
 
-// retryVote calls ask, which sends a vote request, and retries failures until the election times out. Up to raftPoolMax
-// pooled connections may have broken while idle, and the Raft library itself asks only once per election. Retrying is
-// safe, because a voter that is asked twice gives the same answer.
+// retryVote calls ask, which sends a vote request, and retries it if it fails. The Raft library asks only once per
+// election, so a single broken connection could cost the election. All raftPoolMax idle connections may be broken, so
+// it tries up to raftPoolMax+1 times, or until the election times out. Retrying is safe, because a voter that is asked
+// twice gives the same answer.
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {
@@ -385,13 +388,13 @@ func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	return err
 }
 
-func (t *RaftTransport) InstallSnapshot(id raft.ServerID, at raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *RaftTransport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	if t.Muted() {
 		return errMuted
 	}
-	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, at), args, resp, data)
+	return t.NetworkTransport.InstallSnapshot(id, t.dialAddress(id, address), args, resp, data)
 }
 
-func (t *RaftTransport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, at), args, resp)
+func (t *RaftTransport) TimeoutNow(id raft.ServerID, address raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, address), args, resp)
 }

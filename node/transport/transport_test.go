@@ -207,7 +207,8 @@ func TestGroupsShareOneListener(t *testing.T) {
 	})
 }
 
-// Without pre-votes, a node that was cut off comes back with a higher term and deposes the leader.
+// A node that was cut off must not depose the leader when it returns. Without pre-votes it would, because it would have
+// raised its term in the meantime.
 func TestPreVotePreventsNeedlessElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, members := newCluster(t, 1)

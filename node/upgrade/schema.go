@@ -9,8 +9,9 @@ import (
 	"sync"
 )
 
-// previousText has one line for each type that commands of version Previous use: its name, and then the fields of a
-// struct or the values of an enumeration. Everything else is new, so a new command or field needs no marker.
+// previousText describes the commands of cluster version Previous. Each line has the name of a type, followed by its
+// fields if it is a struct, or by its values if it is an enumeration. Anything that is not listed counts as new, so
+// adding a command or a field needs no change here.
 //
 //go:embed previous.txt
 var previousText string
@@ -49,6 +50,7 @@ func (s *schema) supports(cmd any) bool {
 	return c.(check) == nil || c.(check)(v)
 }
 
+// compile builds the check for type t.
 func (s *schema) compile(t reflect.Type) check {
 	switch t.Kind() {
 	case reflect.Struct:
@@ -68,7 +70,7 @@ func (s *schema) compile(t reflect.Type) check {
 				return true
 			}
 		}
-	case reflect.Uint8:
+	case reflect.Uint8: // enumerations; zero is always allowed
 		if values, ok := s.namesByType[t.String()]; ok {
 			var known [256]bool
 			for i := range known {
@@ -80,6 +82,7 @@ func (s *schema) compile(t reflect.Type) check {
 	return nil
 }
 
+// compileStruct builds the check for a struct. Fields that the schema does not list must be empty.
 func (s *schema) compileStruct(t reflect.Type) check {
 	fields := make([]check, t.NumField())
 	for i := range fields {
@@ -89,8 +92,8 @@ func (s *schema) compileStruct(t reflect.Type) check {
 		}
 	}
 	return func(v reflect.Value) bool {
-		for i, known := range fields {
-			if known != nil && !known(v.Field(i)) {
+		for i, fieldCheck := range fields {
+			if fieldCheck != nil && !fieldCheck(v.Field(i)) {
 				return false
 			}
 		}

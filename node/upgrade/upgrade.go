@@ -1,9 +1,10 @@
 // Package upgrade supports rolling upgrades, in which nodes with an old and a new build run side by side.
 //
-// The cluster version says which commands and rules the log may use. A leader writes the version into each log entry
-// (command.RulesVersion) and refuses commands that need a newer one. Old builds can therefore still execute every
-// entry, and a rollback stays possible. An operator raises the version once all members run the new build. See
-// docs/upgrades.md and decision 49.
+// The cluster version is a number that says which commands, and which rules of the state machine, the log may use. It
+// stays at the old value during an upgrade. A leader writes it into each log entry, and keeps commands that need a
+// newer version out of the log (Withhold). Old builds can therefore execute every entry, and a rollback stays possible.
+// An operator raises the version once all members run the new build. See docs/upgrades.md and decision 49 in
+// docs/decisions.
 package upgrade
 
 import (
@@ -28,34 +29,36 @@ type Version struct{ v atomic.Uint32 }
 
 func (v *Version) Get() uint8 { return max(uint8(v.v.Load()), Previous) }
 
-// Raise sets the version, unless it is higher already.
+// Raise sets the version to the given value, unless it is already higher.
 func (v *Version) Raise(to uint8) {
-	for now := v.v.Load(); now < uint32(to); now = v.v.Load() {
-		v.v.CompareAndSwap(now, uint32(to))
+	for current := v.v.Load(); current < uint32(to); current = v.v.Load() {
+		v.v.CompareAndSwap(current, uint32(to))
 	}
 }
 
-// placeholder is the command that Withhold substitutes for one that is too new. It is well-formed on every shard, but
-// is never executed, because its zero command id counts as expired.
+// placeholder is the command that Withhold substitutes for one that is too new. Every shard accepts it, but none
+// executes it: a command id contains an expiry time, and a zero id has always expired.
 var placeholder = (&command.HashState{}).Append(nil)
 
 // Withhold keeps commands that cluster version Previous does not support out of the log. It returns a copy of the
-// encoded batch with a placeholder in place of each such command, and the indexes of the replaced commands. The rest of
-// the batch still runs, since it may come from other callers. Withhold returns an error if a command is malformed.
+// encoded batch with a placeholder in place of each such command, and the indexes of the replaced commands. The other
+// commands are kept, because a batch can combine the commands of unrelated callers. Withhold returns an error if a
+// command is malformed.
 func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
-	var d command.Decoder
+	var decoder command.Decoder
 	allowed = make([]byte, 0, len(commands))
 	for i := 0; len(commands) > 0; i++ {
-		packed, rest, err := command.Split(commands)
+		encoded, rest, err := command.Split(commands)
 		if err != nil {
 			return nil, nil, err
 		}
-		cmd, err := d.Decode(packed)
+		cmd, err := decoder.Decode(encoded)
 		if err != nil {
 			return nil, nil, err
 		}
-		// Version Previous knows the field for idempotency keys, but not in commands that only prepare a request.
-		if previousSchema.supports(cmd) && !(command.HasKey(packed) && command.KindOf(packed).IsPreparatory()) {
+		// The schema misses one difference. Version Previous supports idempotency keys, but not on commands that merely
+		// prepare another command, such as PutPerson: see command.Kind.IsPreparatory.
+		if previousSchema.supports(cmd) && !(command.HasKey(encoded) && command.KindOf(encoded).IsPreparatory()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
 			allowed, withheld = append(allowed, placeholder...), append(withheld, i)
@@ -65,9 +68,9 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	return allowed, withheld, nil
 }
 
-// MarkUpgradePending rewrites the encoded results of a batch, so that each command that Withhold replaced gets the outcome
-// holdfast.UpgradePending. withheld is the list of indexes that Withhold returned.
-func MarkUpgradePending(results []byte, withheld []int) (changed []byte, err error) {
+// MarkUpgradePending rewrites the encoded results of a batch, so that each command that Withhold replaced gets the
+// outcome holdfast.UpgradePending. withheld is the list of indexes that Withhold returned.
+func MarkUpgradePending(results []byte, withheld []int) (rewritten []byte, err error) {
 	var r command.Result
 	for i := 0; len(withheld) > 0; i++ {
 		if results, err = command.DecodeResult(results, &r); err != nil {
@@ -76,7 +79,7 @@ func MarkUpgradePending(results []byte, withheld []int) (changed []byte, err err
 		if i == withheld[0] {
 			r, withheld = command.Result{Outcome: holdfast.UpgradePending}, withheld[1:]
 		}
-		changed = r.Append(changed)
+		rewritten = r.Append(rewritten)
 	}
-	return append(changed, results...), nil
+	return append(rewritten, results...), nil
 }

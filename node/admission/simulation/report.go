@@ -29,7 +29,7 @@ type Figures struct {
 	HoldP99            float64 `json:"hold_p99_ms"`
 	HoldMax            float64 `json:"hold_max_ms"`
 	ActiveMax          int     `json:"active_max"`
-	OverStockLimitMax  float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockRule allows
+	OverStockLimitMax  float64 `json:"over_stock_rule_max"` // most browsing visitors beyond what StockLimit allows
 	OrdersPerSecondMax float64 `json:"orders_per_s_max"`    // peak order rate over any ten seconds
 	Swing              float64 `json:"swing"`               // oscillation in browsing visitors: see run.swing
 	IdleS              int     `json:"idle_s"`              // longest needless pause in admission: see run.longestIdle

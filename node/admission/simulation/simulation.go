@@ -76,7 +76,7 @@ type Sample struct {
 	HoldP99     float64 `json:"hold_p99_ms"`
 	LimitedBy   string  `json:"why"` // what limited admission; see holdfast.LimitedBy
 	DuringFault bool    `json:"faulty"`
-	StockLimit  float64 `json:"rule"` // browsing visitors allowed by Controller.StockRule
+	StockLimit  float64 `json:"rule"` // browsing visitors allowed by Controller.StockLimit
 
 	controllerRan bool
 	couldAdmit    bool // visitors were waiting and tickets were available
