@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file has what tests do as a visitor, and the checks of the answers.
+// This file simulates visitors, and has helpers that check the responses they get.
 
 // browser is an HTTP client with a cookie jar that simulates one visitor.
 type browser struct {
@@ -169,7 +169,7 @@ func (b *browser) requestHold(s *testFrontend, in any, headers ...string) answer
 	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/holds", in, headers...)
 }
 
-// hold is a requestHold that must succeed.
+// hold calls requestHold, and fails the test if the request is refused.
 func (b *browser) hold(s *testFrontend, in createHoldRequest, headers ...string) holdResponse {
 	b.t.Helper()
 	return b.requestHold(s, in, headers...).want(201).hold()
@@ -182,7 +182,7 @@ func (b *browser) requestCheckout(s *testFrontend, h holdResponse, in checkoutRe
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", in)
 }
 
-// checkout is a requestCheckout that must succeed.
+// checkout calls requestCheckout, and fails the test if the request is refused.
 func (b *browser) checkout(s *testFrontend, h holdResponse, in checkoutRequest) (c checkoutResponse) {
 	b.t.Helper()
 	b.requestCheckout(s, h, in).want(200).into(&c)
@@ -195,7 +195,7 @@ func (b *browser) confirm(s *testFrontend, h holdResponse) answer {
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil)
 }
 
-// awaitOrder waits until an order has the given state. order is its id, and may end in the query of its link.
+// awaitOrder waits until an order has the given state. order is the order's id, optionally followed by "?t=<token>".
 func (b *browser) awaitOrder(s *testFrontend, order, state string) {
 	b.t.Helper()
 	until(b.t, "the order is "+state, func() bool {

@@ -93,7 +93,8 @@ func (q *cancellingBrowser) twice(name string, status int, request func() *http.
 	return a
 }
 
-// sendHalf sends a request without the end of its body, and closes the connection when the handler waits for the rest.
+// sendHalf sends a request with an incomplete body, and closes the connection while the handler is waiting for the
+// rest.
 func (q *cancellingBrowser) sendHalf(r *http.Request) {
 	q.t.Helper()
 	for _, c := range q.http.Jar.Cookies(r.URL) {

@@ -19,7 +19,7 @@ type checkoutRequest struct {
 	Mail   string `json:"mail"`
 	Name   string `json:"name"`
 	Method string `json:"method"` // "card" or empty; there is no other method yet
-	Promo  string `json:"promo"`
+	Promo  string `json:"promo"`  // promotion code
 	// Answers holds the buyer's answers to the event's questions, keyed by checkout.AnswerKey.
 	Answers map[string]string `json:"answers,omitempty"`
 }
@@ -51,30 +51,30 @@ type paymentStatusResponse struct {
 const paymentPollInterval = 1500 * time.Millisecond
 
 // buyer validates the fields of the request, and returns them as a checkout.Buyer.
-func (in *checkoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
-	address, err := parseAddress(in.Mail)
+func (body *checkoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
+	address, err := parseAddress(body.Mail)
 	switch {
 	case err != nil:
 		return checkout.BuyerDetails{}, err
-	case strings.TrimSpace(in.Name) == "" || len(in.Name) > 200:
+	case strings.TrimSpace(body.Name) == "" || len(body.Name) > 200:
 		return checkout.BuyerDetails{}, apierror.Invalid("name", "%s", locale.Message("a name of 1 to 200 bytes"))
-	case in.Method != "" && in.Method != "card":
+	case body.Method != "" && body.Method != "card":
 		return checkout.BuyerDetails{}, apierror.Invalid("method", "only card is supported")
-	case len(in.Promo) > 64:
+	case len(body.Promo) > 64:
 		return checkout.BuyerDetails{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
 	}
-	return checkout.BuyerDetails{Mail: address, Name: in.Name, PromoCode: in.Promo, Language: l.Tag, Answers: in.Answers}, nil
+	return checkout.BuyerDetails{Mail: address, Name: body.Name, PromoCode: body.Promo, Language: l.Tag, Answers: body.Answers}, nil
 }
 
 func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
 	if err := s.limitPayments(r); err != nil {
 		return err
 	}
-	var in checkoutRequest
-	if err := r.readJSON(&in); err != nil {
+	var body checkoutRequest
+	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	p, err := s.beginPayment(r, ref, &in)
+	p, err := s.beginPayment(r, ref, &body)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
 }
 
 // beginPayment begins the payment for a hold, and counts it under the limits for wrong codes and failed payments.
-func (s *Server) beginPayment(r *request, ref client.HoldRef, in *checkoutRequest) (checkout.BeginResult, error) {
-	details, err := in.buyer(s.locale(r))
+func (s *Server) beginPayment(r *request, ref client.HoldRef, body *checkoutRequest) (checkout.BeginResult, error) {
+	details, err := body.buyer(s.locale(r))
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
@@ -111,8 +111,8 @@ func (s *Server) checkoutResponse(event *eventcache.Event, p checkout.BeginResul
 		Provider: provider.Name, PublishableKey: provider.PublishableKey, TestMode: provider.TestMode}
 }
 
-// timeUntil returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider, so
-// that the result is current.
+// timeUntil returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider,
+// so that the result is current.
 func (s *Server) timeUntil(t time.Time) time.Duration { return max(t.Sub(s.now()), 0) }
 
 func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
@@ -126,16 +126,16 @@ func (s *Server) getPaymentStatus(r *request, ref client.HoldRef) error {
 }
 
 func (s *Server) paymentStatusResponse(r *request, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time) paymentStatusResponse {
-	out := paymentStatusResponse{State: "pending", RemainingMs: s.timeUntil(expires).Milliseconds(), NextPollMs: paymentPollInterval.Milliseconds()}
+	response := paymentStatusResponse{State: "pending", RemainingMs: s.timeUntil(expires).Milliseconds(), NextPollMs: paymentPollInterval.Milliseconds()}
 	switch {
 	case status.State == checkout.PaymentSold:
-		out = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}
+		response = paymentStatusResponse{State: "sold", Order: orderName(r.event.Ref.ID, order), URL: s.orderURL(r.event.Ref.ID, order, linkToken)}
 	case status.State == checkout.PaymentFailed:
-		out.State, out.Message, out.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
+		response.State, response.Message, response.NextPollMs = "failed", s.locale(r).Text("The payment did not go through. Nothing was charged."), 0
 	case status.DeclineCode != "":
-		out.State, out.Message, out.NextPollMs = "declined", declinedText(s.locale(r), status.DeclineCode), 0
+		response.State, response.Message, response.NextPollMs = "declined", declinedText(s.locale(r), status.DeclineCode), 0
 	}
-	return out
+	return response
 }
 
 // declineReasons explains the provider's most frequent decline codes to buyers. For other codes, buyers see no reason.
@@ -195,7 +195,8 @@ func (s *Server) webhook(r *request) error {
 	return r.noContent()
 }
 
-// serveSettlement handles payment requests from frontends that do not have the payment provider's secret key.
+// serveSettlement handles the payment requests that edge frontends forward, because they lack the provider's secret
+// key.
 func (s *Server) serveSettlement(r *request) error {
 	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())

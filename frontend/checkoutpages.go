@@ -122,9 +122,9 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	if !held {
 		return p.redirect("/checkout")
 	}
-	in := checkoutRequest{Mail: p.PostFormValue("mail"), Name: p.PostFormValue("name"), Promo: p.PostFormValue("promo")}
-	v := page.CheckoutView{State: page.CheckoutDetails, Mail: in.Mail, Name: in.Name, Promo: in.Promo}
-	in.Answers = p.answers(h.Seats)
+	body := checkoutRequest{Mail: p.PostFormValue("mail"), Name: p.PostFormValue("name"), Promo: p.PostFormValue("promo")}
+	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
+	body.Answers = p.answers(h.Seats)
 	h, changed, err := p.changePriceTypes(h)
 	if extras := p.changedExtras(h.Seats); err == nil && len(extras) > 0 {
 		h, err = p.setExtras(h, extras)
@@ -138,13 +138,13 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	if action := p.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		return p.writeCheckout(v, h)
 	}
-	payment, err := s.beginFormPayment(p, h, &in)
-	var wrong *holdfast.Error
+	payment, err := s.beginFormPayment(p, h, &body)
+	var invalid *holdfast.Error
 	switch {
 	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
 		return p.writeCheckout(v, h)
-	case errors.As(err, &wrong) && wrong.Kind == holdfast.Invalid && wrong.Field != "":
-		v.Errors = map[string]string{wrong.Field: errorText(p.locale, wrong)}
+	case errors.As(err, &invalid) && invalid.Kind == holdfast.Invalid && invalid.Field != "":
+		v.Errors = map[string]string{invalid.Field: errorText(p.locale, invalid)}
 		return p.writeCheckout(v, h)
 	case err != nil:
 		return p.redirectError(err, "/checkout")
@@ -155,40 +155,40 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	}
 }
 
-// extras returns the event's add-ons, such as parking, each with the quantity that the buyer holds. units lists the
-// seats and add-ons in the buyer's hold.
+// extras returns the event's extras, such as parking, each with the quantity that the buyer holds. units lists the
+// seats and extras in the buyer's hold.
 func (p *pageRequest) extras(units []holdfast.SeatIndex) (all []page.Extra) {
 	e := p.view.Event
 	for _, section := range e.Spec.Extras() {
 		tier := e.Spec.Sections[section].Tier
-		x := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
+		extra := page.Extra{Field: fmt.Sprint("extra-", section), Name: e.Spec.Tiers[tier].Name, Price: e.FullPrice(tier, 0)}
 		for _, unit := range units {
 			if e.Layout.Tier(unit) == tier {
-				x.Count++
+				extra.Count++
 			}
 		}
-		n := p.view.Tiers[tier]
-		x.Max = max(x.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), x.Count+n.Free))
-		// Omit an add-on whose entire stock is blocked, which means that the organizer has removed it from the event.
-		if n.Blocked < totalSeats(n) {
-			all = append(all, x)
+		stock := p.view.Tiers[tier]
+		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+stock.Free))
+		// Omit an extra whose entire stock is blocked, which means that the organizer has removed it from the event.
+		if stock.Blocked < totalSeats(stock) {
+			all = append(all, extra)
 		}
 	}
 	return all
 }
 
-// changedExtras returns the new quantity of each add-on, such as parking, that the buyer changed in the checkout form.
+// changedExtras returns the new quantity of each extra, such as parking, that the buyer changed in the checkout form.
 func (p *pageRequest) changedExtras(units []holdfast.SeatIndex) map[string]int {
 	changed := map[string]int{}
-	for _, x := range p.extras(units) {
-		if count, err := strconv.Atoi(p.PostFormValue(x.Field)); err == nil && count != x.Count {
-			changed[x.Name] = count
+	for _, extra := range p.extras(units) {
+		if count, err := strconv.Atoi(p.PostFormValue(extra.Field)); err == nil && count != extra.Count {
+			changed[extra.Name] = count
 		}
 	}
 	return changed
 }
 
-// setExtras sets the quantities of add-ons, such as parking, in a hold. On error it returns h unchanged.
+// setExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
 func (p *pageRequest) setExtras(h client.Hold, extras map[string]int) (client.Hold, error) {
 	body := createHoldRequest{Extras: extras}
 	claim, err := body.claim(p.event, client.HoldRef{Event: p.event.Ref, Buyer: h.Buyer, Hold: h.ID})
@@ -249,7 +249,7 @@ func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex]
 	return bySeat
 }
 
-func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutRequest) (checkout.BeginResult, error) {
+func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, body *checkoutRequest) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.request); err != nil {
 		return checkout.BeginResult{}, err
 	}
@@ -257,7 +257,7 @@ func (s *Server) beginFormPayment(p *pageRequest, h client.Hold, in *checkoutReq
 	if err != nil {
 		return checkout.BeginResult{}, err
 	}
-	return s.beginPayment(p.request, ref, in)
+	return s.beginPayment(p.request, ref, body)
 }
 
 // payAgainForm begins a new payment for an unpaid order, and redirects to payAgainPage, which asks for the card.

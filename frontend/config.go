@@ -36,7 +36,7 @@ type Config struct {
 	Client   *client.Client // required; Server.Close does not close it
 	Listener net.Listener   // required; Server.Close closes it
 	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
-	Secret   *Secrets       // secrets that all frontends share and derive keys from; required
+	Secret   *Secrets       // the cluster secret, which all frontends share; required
 
 	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
 	PublicURL string
@@ -47,21 +47,21 @@ type Config struct {
 	// ReturnTo lists the external origins, such as the organizer's own website, to which pages may link or redirect.
 	ReturnTo []string
 
-	// Identity is the certificate with which this frontend authenticates to the cluster, or nil. Organizers' staff can
-	// sign in here only if the certificate has the role "settlement".
+	// Identity is the certificate with which this frontend authenticates to the cluster, or nil if the cluster runs
+	// without certificates. If it is set, staff can sign in here only if it has the role "settlement".
 	Identity *identity.Identity
 
-	OIDC    *OIDCConfig
-	Shops   []ShopConfig
-	Captcha *queue.Captcha
-	Mail    Mailer
+	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
+	Shops   []ShopConfig   // outside shops that may sign their customers in
+	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
+	Mail    Mailer         // nil means that no mails are sent
 	// Persons stores names and mail addresses, encrypted; nil means they are not stored, and orders cannot be found by
 	// mail address.
 	Persons *person.Vault
 	// Payments processes payments. If nil, only free orders are possible.
 	Payments checkout.Payments
 	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
-	// queue.DrandRelays is used.
+	// queue.DefaultDrandRelays is used.
 	DrandRelays []string
 	// FetchRound, if set, is called instead of sending HTTP requests to DrandRelays. Simulations use it.
 	FetchRound queue.FetchFunc
@@ -106,31 +106,31 @@ func (c Config) withDefaults() Config {
 }
 
 func (c *Config) validate() error {
-	refused := func(field, message string) error {
+	invalid := func(field, message string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "frontend", Field: field, Message: message}
 	}
 	switch {
 	case c.Name == "":
-		return refused("name", "a frontend needs a name")
+		return invalid("name", "a frontend needs a name")
 	case c.Client == nil:
-		return refused("client", "a frontend needs a client of the cluster")
+		return invalid("client", "a frontend needs a client of the cluster")
 	case c.Listener == nil:
-		return refused("listener", "a frontend needs a listener")
+		return invalid("listener", "a frontend needs a listener")
 	case c.Secret == nil:
-		return refused("secret-file", "a frontend needs the cluster secret, which all frontends share")
+		return invalid("secret-file", "a frontend needs the cluster secret, which all frontends share")
 	case c.OIDC != nil && c.PublicURL == "":
-		return refused("public-url", "sign-in needs the address of this site")
+		return invalid("public-url", "sign-in needs the address of this site")
 	case c.Mail != nil && c.PublicURL == "":
-		return refused("public-url", "mailed links need the address of this site")
+		return invalid("public-url", "mailed links need the address of this site")
 	}
 	for _, shop := range c.Shops {
 		if shop.Issuer == "" || (shop.Ed25519 == nil) == (shop.HMAC == nil) || shop.HMAC != nil && len(shop.HMAC) < 32 {
-			return refused("shops", "a shop needs an issuer and one key: Ed25519, or HMAC of at least 32 bytes")
+			return invalid("shops", "a shop needs an issuer and one key: Ed25519, or HMAC of at least 32 bytes")
 		}
 	}
 	for _, relay := range c.DrandRelays {
 		if err := queue.CheckRelay(relay); err != nil {
-			return refused("drand_relays", err.Error())
+			return invalid("drand_relays", err.Error())
 		}
 	}
 	for _, list := range []struct {
@@ -140,7 +140,7 @@ func (c *Config) validate() error {
 		for _, o := range list.origins {
 			u, err := url.Parse(o)
 			if err != nil || u.Scheme+"://"+u.Host != o || u.Scheme != "https" && u.Scheme != "http" {
-				return refused(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
+				return invalid(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
 			}
 		}
 	}
@@ -238,8 +238,8 @@ const (
 	idleTimeout       = 75 * time.Second
 )
 
-// settingsFile is the schema of the settings file, which configures external services and limits. Secrets are kept in
-// separate files.
+// settingsFile is the schema of the settings file, which configures outside services and limits. It contains no
+// secrets, only the paths of files that do.
 type settingsFile struct {
 	OIDC *struct {
 		Issuer     string `yaml:"issuer"`
@@ -319,22 +319,22 @@ func (c *Config) readSecrets(s *settingsFile) error {
 		c.Captcha = &queue.Captcha{VerifyURL: s.Captcha.VerifyURL, Secret: secret.Reveal(), SiteKey: s.Captcha.SiteKey, ScriptURL: s.Captcha.Script, CSSClass: s.Captcha.Class}
 	}
 	for i, shop := range s.Shops {
-		known := ShopConfig{Issuer: shop.Issuer}
+		shopConfig := ShopConfig{Issuer: shop.Issuer}
 		var err error
 		switch {
 		case shop.Ed25519File != "" && shop.HMACFile == "":
-			known.Ed25519, err = readPublicKey(shop.Ed25519File)
+			shopConfig.Ed25519, err = readPublicKey(shop.Ed25519File)
 		case shop.HMACFile != "" && shop.Ed25519File == "":
 			var secret payment.Secret
 			secret, err = payment.ReadSecret(shop.HMACFile, "")
-			known.HMAC = []byte(secret.Reveal())
+			shopConfig.HMAC = []byte(secret.Reveal())
 		default:
 			err = errors.New("give either ed25519_file or hmac_file")
 		}
 		if err != nil {
 			return fmt.Errorf("shops[%d]: %w", i, err)
 		}
-		c.Shops = append(c.Shops, known)
+		c.Shops = append(c.Shops, shopConfig)
 	}
 	return nil
 }
@@ -361,13 +361,13 @@ func readPublicKey(path string) (ed25519.PublicKey, error) {
 
 // setColours sets the colours of a palette by their names.
 func setColours(p *page.Palette, colours map[string]string) error {
-	to := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
+	fields := map[string]*string{"page": &p.Page, "surface": &p.Surface, "text": &p.Text, "muted": &p.Muted, "border": &p.Border, "accent": &p.Accent,
 		"on_accent": &p.OnAccent, "good": &p.Good, "warn": &p.Warn, "bad": &p.Bad}
 	for name, colour := range colours {
-		if to[name] == nil {
+		if fields[name] == nil {
 			return fmt.Errorf("theme: there is no colour %q", strings.TrimSpace(name))
 		}
-		*to[name] = colour
+		*fields[name] = colour
 	}
 	return nil
 }

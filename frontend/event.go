@@ -129,30 +129,30 @@ func (s *Server) getEvent(r *request) error {
 func newEventResponse(v *eventcache.View, now time.Time) eventResponse {
 	spec := &v.Event.Spec
 	rules := spec.Rules.WithDefaults()
-	out := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
+	response := eventResponse{ID: v.Event.ID.String(), Name: spec.Name, Title: spec.Title, Details: newDetailsResponse(spec), Currency: string(spec.Currency), Sale: v.Sale.String(), OpensMs: spec.Queue.SaleMs,
 		Version: v.Event.Version, Revision: uint64(v.Revision), Free: v.Stock.Free, Held: v.Stock.Held, Paying: v.Stock.Paying, Sold: v.Stock.Sold,
 		Total: totalSeats(v.Event.Total), SeatsPerHold: int(rules.SeatsPerHold), SeatsPerBuyer: int(rules.SeatsPerBuyer),
 		Identity: identityNames[spec.Queue.Identity], IdentityStrength: identityStrength[spec.Queue.Identity], Challenge: queue.ChallengeNames[spec.Queue.Challenge], ServerTimeMs: now.UnixMilli()}
-	out.Tiers = eventcache.Tiers(v.Event)
-	for i := range out.Tiers {
-		out.Tiers[i].Free = &v.Tiers[i].Free
+	response.Tiers = eventcache.Tiers(v.Event)
+	for i := range response.Tiers {
+		response.Tiers[i].Free = &v.Tiers[i].Free
 	}
 	for i := range spec.Sections {
 		sec, n := &spec.Sections[i], &v.Sections[i]
-		out.Sections = append(out.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
+		response.Sections = append(response.Sections, eventcache.Section{Index: i, Name: sec.Name, Tier: int(sec.Tier), General: sec.General(), Free: &n.Free, Total: totalSeats(*n)})
 	}
 	for _, a := range spec.Allocations {
-		out.Allocations = append(out.Allocations, a.Name)
+		response.Allocations = append(response.Allocations, a.Name)
 	}
 	for _, q := range spec.Questions {
-		out.Questions = append(out.Questions, questionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
+		response.Questions = append(response.Questions, questionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
 	}
-	out.Phases = newPhaseResponses(spec, now)
+	response.Phases = newPhaseResponses(spec, now)
 	if spec.Queue.Enabled {
 		q := newQueueResponse(v)
-		out.Queue = &q
+		response.Queue = &q
 	}
-	return out
+	return response
 }
 
 // getMap serves the layout of an event's seats. It contains no seat states (see getSeats), so it rarely changes.
@@ -192,7 +192,7 @@ func (s *Server) getDraw(r *request) error {
 	return r.cacheable(`"`+hex.EncodeToString(sum[:8])+`"`, httpcache.NewBody(append(body, '\n')))
 }
 
-// cacheable answers with a document and its ETag, or with 304 if the browser already has this version.
+// cacheable responds with a document and its ETag, or with 304 if the browser already has this version.
 func (r *request) cacheable(etag string, body *httpcache.Body) error {
 	encoded := body.Encode(r.w.Header(), r.Request)
 	// The ETag is weak (W/) because the compressed and uncompressed responses share it.

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"))
 }
 
-// must ends the test if a step that prepares it has failed.
+// must fails the test at once if err is not nil.
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *testFrontend) draw() {
 	s.sees("the queue is drawn", func(q *client.QueueSummary) bool { return q.DrawnMs > 0 })
 }
 
-// admit runs the lottery, calls the first count visitors, and waits until the frontend has seen that.
+// admit runs the lottery, gives the first count visitors their turn, and waits until the frontend has seen that.
 func (s *testFrontend) admit(count int) {
 	s.g.t.Helper()
 	s.draw()

@@ -175,7 +175,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
 
-	// Three tries are earned, and no lookup ends.
+	// The bucket is empty now. Earn three tries with the valid code GOLD, then start lookups that never finish. GOLD
+	// costs no try, and a, b and c cost one each. After that, every code is refused.
 	r := &request{address: netip.MustParseAddr("127.0.0.1")}
 	s.creditOnce(s.wrongCodes, r.address, command.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
@@ -200,7 +201,7 @@ func TestEveryFailedAttemptCounts(t *testing.T) {
 	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = unpaidPayments{}, 2 })
 	b := newBrowser(t)
 	hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
-	// An attempt counts when the next one begins.
+	// An unfinished attempt counts as failed when the next attempt begins.
 	for _, status := range []int{200, 200, 200, 429} {
 		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
 		b.api(s, "PATCH", hold, oneGeneralTicket).want(200)
@@ -215,13 +216,14 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
 	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
 	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
-	// The order's hold is sold, but that earns no credit.
+	// Asking for the status of the original hold reports "sold". That must not count as a successful payment.
 	_, id, _ := strings.Cut(name, "_")
 	b.api(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).want(200)
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(429)
 }
 
-// A payment begins at one frontend. At another, either its buyer pays, or releases the seat and a second buyer pays.
+// A payment begins at frontend one, which never sees its result. At frontend two, either the same buyer pays, or they
+// release the seat and another buyer pays for it. Frontend one must count only the first case as a success.
 func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
 		g := newTestCluster(t, pricedSpec())
@@ -245,8 +247,8 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	}
 }
 
-// A network may hold 20 of these 80 places. A hold counts with its current size, also after a repeat of the request
-// that made it smaller.
+// One network may hold 20 of the event's 80 places. Each visitor holds 1 place, changes the hold to 8, and then repeats
+// the first request. The repeat must not make the hold count as 1 place again.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	s := newTestCluster(t, floorSpec(80)).serve()
 	for i, status := range []int{200, 200, 429} {

@@ -28,8 +28,8 @@ import (
 // person with two identities could buy twice the limit.
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
-// identityStrength explains, for each way of identifying buyers, how reliably it enforces the per-person ticket limit.
-// The text is shown next to that limit.
+// identityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
+// The API returns this text with the limit.
 var identityStrength = map[command.Identity]string{
 	command.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
 	command.ByLink:      "counts mail addresses: one person with several addresses counts several times",
@@ -38,7 +38,7 @@ var identityStrength = map[command.Identity]string{
 }
 
 const (
-	accountLife = 12 * time.Hour
+	accountLife = 12 * time.Hour // how long a sign-in lasts
 	// visitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
 	// of the sale.
 	visitorLife = 30 * 24 * time.Hour
@@ -151,8 +151,8 @@ func (s *Server) ownsToken(r *request, t *queue.Token) bool {
 }
 
 func errIdentityRequired(kind command.Identity) error {
-	how := map[command.Identity]string{command.ByLink: "request a link by mail first", command.ByAccount: "sign in first", command.ByAssertion: "come from the shop that sells this event"}[kind]
-	return &apierror.Error{Status: http.StatusUnauthorized, Code: "identity_required", Field: "identity", Message: fmt.Sprintf("this event requires an identity (%s); %s", identityNames[kind], how)}
+	advice := map[command.Identity]string{command.ByLink: "request a link by mail first", command.ByAccount: "sign in first", command.ByAssertion: "come from the shop that sells this event"}[kind]
+	return &apierror.Error{Status: http.StatusUnauthorized, Code: "identity_required", Field: "identity", Message: fmt.Sprintf("this event requires an identity (%s); %s", identityNames[kind], advice)}
 }
 
 // queueKey returns the key that identifies the visitor in the event's queue.
@@ -193,7 +193,7 @@ func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
 }
 
 // holdRef identifies the buyer who sent a request, applies the per-buyer rate limit, and returns a reference to that
-// buyer's hold. id is zero for a hold that is yet to be made.
+// buyer's hold. id is zero if the hold does not exist yet.
 func (s *Server) holdRef(r *request, id holdfast.HoldID) (client.HoldRef, error) {
 	key, err := s.buyerKey(r)
 	if err != nil {
@@ -212,11 +212,11 @@ func (s *Server) buyerKey(r *request) (holdfast.QueueKey, error) {
 	if r.visitor.token == "" {
 		return s.queueKey(r)
 	}
-	q, err := s.queueEntry(r)
+	entry, err := s.queueEntry(r)
 	if err != nil {
 		return holdfast.QueueKey{}, err
 	}
-	return q.token.Key, s.verifyToken(r, &q)
+	return entry.token.Key, s.verifyToken(r, &entry)
 }
 
 // csrf returns the CSRF token for a browser's forms. Only pages of this site can read it.
@@ -233,67 +233,67 @@ func (s *Server) checkCSRF(r *request) error {
 	return nil
 }
 
-// queueEntry is a visitor's place in the waiting room of the request's event.
+// queueEntry is a visitor's entry in the waiting room of the request's event.
 type queueEntry struct {
 	token       queue.Token
 	tokenText   string // the token as it was in the request
 	justCreated bool   // true if the current request created the entry
 }
 
-func (q *queueEntry) entryRef(r *request) client.QueueEntryRef {
-	ref := q.token.EntryRef(r.event.Ref)
+func (entry *queueEntry) entryRef(r *request) client.QueueEntryRef {
+	ref := entry.token.EntryRef(r.event.Ref)
 	ref.IdempotencyKey = r.idempotencyKey
 	return ref
 }
 
 // queueEntry reads the entry from the request's token.
-func (s *Server) queueEntry(r *request) (q queueEntry, err error) {
-	q.tokenText = queueTokenText(r)
-	if q.tokenText == "" {
-		return q, errTokenMissing
+func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
+	entry.tokenText = queueTokenText(r)
+	if entry.tokenText == "" {
+		return entry, errTokenMissing
 	}
-	q.token, err = s.parseQueueToken(q.tokenText, r.event)
+	entry.token, err = s.parseQueueToken(entry.tokenText, r.event)
 	switch {
-	case err == nil && !s.ownsToken(r, &q.token):
+	case err == nil && !s.ownsToken(r, &entry.token):
 		err = errTokenMissing
-	case err == nil && q.token.Expired(s.now()):
+	case err == nil && entry.token.Expired(s.now()):
 		err = errTokenExpired
-	}
-	return q, err
-}
-
-// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
-// the leader.
-func (s *Server) readEntry(r *request, q *queueEntry) (client.QueueEntry, error) {
-	entry, err := s.cfg.Client.QueueEntry(r.Context(), q.entryRef(r), client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) {
-		return s.cfg.Client.QueueEntry(r.Context(), q.entryRef(r))
 	}
 	return entry, err
 }
 
-// confirmEntry asks the shard whether the visitor still has a place in the queue. It works even if q.token has expired.
-// It also resets the queue status cached in the token, so that the next poll recomputes it.
-func (s *Server) confirmEntry(r *request, q *queueEntry) error {
-	entry, err := s.readEntry(r, q)
-	if err == nil && entry.State == holdfast.EntryLeft {
+// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
+// the leader.
+func (s *Server) readEntry(r *request, entry *queueEntry) (client.QueueEntry, error) {
+	stored, err := s.cfg.Client.QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) {
+		return s.cfg.Client.QueueEntry(r.Context(), entry.entryRef(r))
+	}
+	return stored, err
+}
+
+// confirmEntry asks the shard whether the visitor's queue entry is still valid. It works even if the token has expired.
+// It also resets the token's state and position, so that the next poll determines them again.
+func (s *Server) confirmEntry(r *request, entry *queueEntry) error {
+	stored, err := s.readEntry(r, entry)
+	if err == nil && stored.State == holdfast.EntryLeft {
 		return queue.ErrTokenInvalid
 	}
 	if err == nil {
-		q.token.State, q.token.Position = queue.TokenWaiting, queue.NotRequeued
+		entry.token.State, entry.token.Position = queue.TokenWaiting, queue.NotRequeued
 	}
 	return err
 }
 
 // verifyToken checks a queue token's public-key signature; the caller has already checked its MAC. If the frontend that
 // signed the token has not published its key, verifyToken asks the shard to confirm the queue entry instead, so that
-// the visitor does not lose their place.
-func (s *Server) verifyToken(r *request, q *queueEntry) error {
-	err := s.signingKeys.Verify(r.Context(), &q.token, q.tokenText)
+// the visitor does not lose their entry.
+func (s *Server) verifyToken(r *request, entry *queueEntry) error {
+	err := s.signingKeys.Verify(r.Context(), &entry.token, entry.tokenText)
 	if !errors.Is(err, queue.ErrSignerUnknown) {
 		return err
 	}
-	if err = s.confirmEntry(r, q); errors.Is(err, holdfast.NotFound) {
+	if err = s.confirmEntry(r, entry); errors.Is(err, holdfast.NotFound) {
 		return queue.ErrTokenInvalid
 	}
 	return err
@@ -301,14 +301,15 @@ func (s *Server) verifyToken(r *request, q *queueEntry) error {
 
 const (
 	cookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
-	// mailQueueMax limits the backlog of unsent mails from mailRecoveryLink. Further mails are dropped, but their
-	// recipients keep their places in the waiting room.
+	// mailQueueMax limits the backlog of unsent mails from mailRecoveryLink. Further mails are dropped; the queue
+	// entries stay valid.
 	mailQueueMax = 4096
-	mailSenders  = 4
+	mailSenders  = 4 // number of goroutines that send these mails
 	mailTimeout  = 20 * time.Second
 )
 
-// encryptAddress encrypts a mail address for storage in a link or cookie. Decrypting it requires the same account.
+// encryptAddress encrypts a mail address for storage in a link or cookie. Only decryptAddress with the same account can
+// decrypt it.
 func (s *Server) encryptAddress(a account, address string) string {
 	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
 	return b64.EncodeToString(aead.Seal(nil, nil, []byte(address), a.hash[:]))

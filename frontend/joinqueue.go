@@ -16,8 +16,8 @@ import (
 
 // joinQueueRequest is the body of a request to join the waiting room.
 type joinQueueRequest struct {
-	// Secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps
-	// it in a cookie.
+	// Secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and
+	// keeps it in a cookie.
 	Secret string `json:"secret"`
 	// Assertion is a signed token in which an external shop vouches for the identity of its customer.
 	Assertion string `json:"assertion"`
@@ -30,112 +30,113 @@ const joinTimeout = 10 * time.Second
 
 var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
 
-// identifyJoiner identifies the joining visitor, and sets the visitor cookie if it is missing. The boolean result is
-// true if the visitor already has their own queue token for this event, even an expired one.
-func (s *Server) identifyJoiner(r *request, in *joinQueueRequest) (q queueEntry, known bool, err error) {
+// identifyJoiner finds the queue key of a visitor who wants to join, and returns it in entry.token.Key. It sets the
+// visitor cookie if that is missing. hasToken is true if the request has the visitor's own queue token for this event,
+// even an expired one. entry then contains the whole token.
+func (s *Server) identifyJoiner(r *request, body *joinQueueRequest) (entry queueEntry, hasToken bool, err error) {
 	v := &r.visitor
-	if in.Secret != "" {
-		if v.secret, v.hasSecret = parseSecret(in.Secret); !v.hasSecret {
-			return q, false, apierror.Invalid("secret", "32 bytes in base64url or hex")
+	if body.Secret != "" {
+		if v.secret, v.hasSecret = parseSecret(body.Secret); !v.hasSecret {
+			return entry, false, apierror.Invalid("secret", "32 bytes in base64url or hex")
 		}
 		v.ownSecret = true
 	}
-	if in.Assertion != "" {
-		if v.account, err = s.checkAssertion(in.Assertion, r.event.Ref.Name); err != nil {
-			return q, false, err
+	if body.Assertion != "" {
+		if v.account, err = s.checkAssertion(body.Assertion, r.event.Ref.Name); err != nil {
+			return entry, false, err
 		}
 		s.setAccount(r.w, v.account)
 	}
-	if q.tokenText = queueTokenText(r); q.tokenText != "" {
-		q.token, err = s.parseQueueToken(q.tokenText, r.event)
+	if entry.tokenText = queueTokenText(r); entry.tokenText != "" {
+		entry.token, err = s.parseQueueToken(entry.tokenText, r.event)
 		if v.token != "" {
-			return q, err == nil, err
+			return entry, err == nil, err
 		}
-		known = err == nil
+		hasToken = err == nil
 	}
 	if r.event.Spec().Queue.Identity == command.Anonymous {
 		s.ensureSecret(r)
 	}
 	key, err := s.queueKey(r)
-	known = known && q.token.Key == key
-	q.token.Key = key
-	return q, known, err
+	hasToken = hasToken && entry.token.Key == key
+	entry.token.Key = key
+	return entry, hasToken, err
 }
 
-// join puts the visitor in the queue and sets q.token. A visitor who already has a valid place keeps it, even if their
-// token has expired. known says whether the request came with the visitor's own token.
-func (s *Server) join(r *request, q *queueEntry, known bool, in *joinQueueRequest) error {
+// join puts the visitor in the queue and sets entry.token. A visitor who already has an entry keeps it, even if their
+// token has expired. entry and hasToken are the results of identifyJoiner.
+func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQueueRequest) error {
 	r.event.ArrivalSpike.Prolong(s.now())
 	view := r.event.Summary(s.now())
-	if known && (!q.token.Expired(s.now()) || view.SaleEnded()) {
+	if hasToken && (!entry.token.Expired(s.now()) || view.SaleEnded()) {
 		return nil
 	}
-	if known {
+	if hasToken {
 		// The token has expired, so ask the shard whether its entry is still valid.
-		if err := s.confirmEntry(r, q); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
+		if err := s.confirmEntry(r, entry); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
 	}
-	earlier, err := s.findEarlierEntry(r, q)
+	earlier, err := s.findEarlierEntry(r, entry)
 	switch {
 	case err != nil:
 		return err
 	case earlier.State == holdfast.EntryLeft:
 		return errEntryLeft
 	case earlier.State == holdfast.EntryAdmitted, earlier.State == holdfast.EntryOffered, earlier.State == holdfast.EntryFinished:
-		q.token = queue.Token{Event: r.event.Ref.ID, Number: earlier.Number, Position: earlier.Position, State: queue.TokenAdmitted, Key: q.token.Key}
+		entry.token = queue.Token{Event: r.event.Ref.ID, Number: earlier.Number, Position: earlier.Position, State: queue.TokenAdmitted, Key: entry.token.Key}
 		return nil
 	}
-	if err := s.mayJoin(r, q, in); err != nil {
+	if err := s.mayJoin(r, entry, body); err != nil {
 		return err
 	}
-	entry, err := s.addEntry(r, q)
+	added, err := s.addEntry(r, entry)
 	if err != nil {
 		return err
 	}
-	q.token = queue.Token{Event: r.event.Ref.ID, Number: entry.QueueNumber, IndexInBatch: entry.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: q.token.Key, Proof: entry.Path}
+	entry.token = queue.Token{Event: r.event.Ref.ID, Number: added.QueueNumber, IndexInBatch: added.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: entry.token.Key, Proof: added.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
-		// Keep that position. The entry just added serves only to make the new token verifiable.
-		q.token.State, q.token.Position = queue.TokenRequeued, earlier.Position
+		// Keep that position. The entry was added only because the new token needs a Merkle proof.
+		entry.token.State, entry.token.Position = queue.TokenRequeued, earlier.Position
 	}
-	q.justCreated = true
+	entry.justCreated = true
 	return nil
 }
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
-// that it recognises a retry from any frontend.
-func (s *Server) addEntry(r *request, q *queueEntry) (queue.Entry, error) {
-	entry, err := r.event.Joins.Join(r.Context(), q.token.Key, r.idempotencyKey != "")
+// that a retry at any frontend gets the same entry. During an upgrade, the shard may not support that yet.
+func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
+	added, err := r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
 	if errors.Is(err, holdfast.UpgradePending) {
-		return r.event.Joins.Join(r.Context(), q.token.Key, false)
+		return r.event.Joins.Join(r.Context(), entry.token.Key, false)
 	}
-	return entry, err
+	return added, err
 }
 
 // findEarlierEntry looks up whether a signed-in visitor without a queue token has been in the queue before. The shard
 // records a visitor only once their turn has come. For anyone else, the result is the zero Visitor, whose state is
 // holdfast.EntryWaiting.
-func (s *Server) findEarlierEntry(r *request, q *queueEntry) (client.Visitor, error) {
+func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor, error) {
 	if r.event.Spec().Queue.Identity == command.Anonymous {
 		return client.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
-	known, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
+	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
 		return client.Visitor{}, nil
 	}
-	return known, err
+	return record, err
 }
 
 const tooManyFromAddress = "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
 
-// mayJoin checks the join rate limits and the proof-of-work challenge.
-func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error {
+// mayJoin returns an error if the visitor may not join. It checks the access code, the rate limits and the challenge.
+func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) error {
 	if s.draining.Load() {
 		return errDraining
 	}
-	if err := s.checkAudience(r, in.Code); err != nil {
+	if err := s.checkAudience(r, body.Code); err != nil {
 		return err
 	}
 	address, rules := r.address, s.challengeRules(r)
@@ -150,15 +151,15 @@ func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error 
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetryAfter), Message: queue.TooManyJoinsMessage}
 	}
 	check := func(ctx context.Context) error {
-		return r.event.Challenger.Check(ctx, &rules, q.token.Key, &in.ChallengeAnswer, address.String(), s.now())
+		return r.event.Challenger.Check(ctx, &rules, entry.token.Key, &body.ChallengeAnswer, address.String(), s.now())
 	}
-	if ask := check; rules.Challenge == command.ChallengeCaptcha {
-		check = func(ctx context.Context) error { return s.external.captcha.Do(ctx, ask) }
+	if unlimited := check; rules.Challenge == command.ChallengeCaptcha {
+		check = func(ctx context.Context) error { return s.external.captcha.Do(ctx, unlimited) }
 	}
 	if err := check(r.Context()); err != nil {
 		return err
 	}
-	if r.event.Spec().Queue.Challenge != command.ChallengeNone && in.WaitToken != "" {
+	if r.event.Spec().Queue.Challenge != command.ChallengeNone && body.WaitToken != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
 			return s.limitExceeded(wait, "many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}
@@ -167,44 +168,44 @@ func (s *Server) mayJoin(r *request, q *queueEntry, in *joinQueueRequest) error 
 }
 
 func (s *Server) getChallenge(r *request) error {
-	q, _, err := s.identifyJoiner(r, &joinQueueRequest{Secret: r.FormValue("secret")})
+	entry, _, err := s.identifyJoiner(r, &joinQueueRequest{Secret: r.FormValue("secret")})
 	if err != nil {
 		return err
 	}
 	rules := s.challengeRules(r)
-	return r.json(http.StatusOK, r.event.Challenger.Issue(&rules, q.token.Key, s.now()))
+	return r.json(http.StatusOK, r.event.Challenger.Issue(&rules, entry.token.Key, s.now()))
 }
 
 // joinQueue adds the visitor to the queue, or returns their existing entry.
 func (s *Server) joinQueue(r *request) error {
-	var in joinQueueRequest
-	if err := r.readJSON(&in); err != nil {
+	var body joinQueueRequest
+	if err := r.readJSON(&body); err != nil {
 		return err
 	}
-	q, known, err := s.identifyJoiner(r, &in)
+	entry, hasToken, err := s.identifyJoiner(r, &body)
 	if err != nil {
 		return err
 	}
 	r, cancel := r.withTimeout(joinTimeout)
 	defer cancel()
-	if err := s.join(r, &q, known, &in); err != nil {
+	if err := s.join(r, &entry, hasToken, &body); err != nil {
 		return err
 	}
-	s.setCodeCookie(r, in.Code)
+	s.setCodeCookie(r, body.Code)
 	view := r.event.Summary(s.now())
-	status := q.token.Status(view.Queue)
+	status := entry.token.Status(view.Queue)
 	if view.SaleEnded() {
-		if status, _, err = s.advanceEntry(r, &q); err != nil {
+		if status, _, err = s.advanceEntry(r, &entry); err != nil {
 			return err
 		}
 	}
-	out := s.queueEntryResponse(r, &q, status)
-	out.Token = s.issueToken(r, &q)
-	if q.justCreated {
-		s.mailRecoveryLink(r, &q, out.Token)
+	response := s.queueEntryResponse(r, &entry, status)
+	response.Token = s.issueToken(r, &entry)
+	if entry.justCreated {
+		s.mailRecoveryLink(r, &entry, response.Token)
 	}
-	out.Key, out.BatchIndex, out.Proof = hex.EncodeToString(q.token.Key[:]), &q.token.IndexInBatch, hexHashes(q.token.Proof)
-	return r.json(http.StatusOK, out)
+	response.Key, response.BatchIndex, response.Proof = hex.EncodeToString(entry.token.Key[:]), &entry.token.IndexInBatch, hexHashes(entry.token.Proof)
+	return r.json(http.StatusOK, response)
 }
 
 func hexHashes(hashes [][32]byte) []string {

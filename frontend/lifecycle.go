@@ -26,18 +26,18 @@ import (
 
 // This file starts and stops a frontend.
 
-// New makes a frontend. It does not contact the cluster yet.
+// New creates a frontend. It does not contact the cluster or accept requests until Open is called.
 func New(cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	outside := newExternalServices(int64(cfg.Limits.InFlightMax))
+	external := newExternalServices(int64(cfg.Limits.InFlightMax))
 	if cfg.Payments != nil {
-		bounded := checkout.LimitConcurrency(cfg.Payments, outside.callsMax)
-		cfg.Payments, outside.payments, outside.webhooks = bounded, bounded.Buyers, bounded.Webhooks
+		bounded := checkout.LimitConcurrency(cfg.Payments, external.callsMax)
+		cfg.Payments, external.payments, external.webhooks = bounded, bounded.Buyers, bounded.Webhooks
 	}
-	s := &Server{external: outside, cfg: cfg, log: cfg.Logger, now: cfg.Now, mailQueue: make(chan email, mailQueueMax), serveResult: make(chan error, 1),
+	s := &Server{external: external, cfg: cfg, log: cfg.Logger, now: cfg.Now, mailQueue: make(chan email, mailQueueMax), serveResult: make(chan error, 1),
 		checkout: checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now}}
 	var err error
 	if s.pages, err = page.New(page.Config{Theme: cfg.Theme, Locale: cfg.Locale}); err != nil {
@@ -99,11 +99,11 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.signingKeys.Run(s.ctx) })
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
-	orders := 0.0
+	ordersPerSecond := 0.0
 	if s.cfg.Payments != nil {
-		orders = s.cfg.Payments.ProviderInfo().OrdersPerSecond
+		ordersPerSecond = s.cfg.Payments.ProviderInfo().OrdersPerSecond
 	}
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, orders, s.gate.Observe) })
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, ordersPerSecond, s.gate.Observe) })
 	s.wg.Go(s.runOrderSearches)
 	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {
@@ -150,25 +150,25 @@ func (s *Server) Close() error {
 	if e := s.listener.Close(); err == nil && e != nil && !errors.Is(e, net.ErrClosed) {
 		err = e
 	}
-	if late := s.handlers.close(closeTimeout); late != nil {
+	if waitErr := s.handlers.close(closeTimeout); waitErr != nil {
 		// Some handlers are still running and could add to s.wg, so it is not safe to wait on it.
-		return errors.Join(err, late)
+		return errors.Join(err, waitErr)
 	}
 	s.wg.Wait()
 	return err
 }
 
-// newExternalServices limits the concurrent calls to each external service to an eighth of Limits.InFlightMax, so that one
-// slow service cannot occupy all request slots.
-func newExternalServices(inFlight int64) externalServices {
-	o := externalServices{callsMax: max(inFlight/8, 1)}
+// newExternalServices limits the concurrent calls to each outside service to an eighth of Limits.InFlightMax, so that
+// one slow service cannot block all other requests.
+func newExternalServices(inFlightMax int64) externalServices {
+	e := externalServices{callsMax: max(inFlightMax/8, 1)}
 	service := func(name string, timeout time.Duration, busy error) *overload.ServiceLimiter {
-		return &overload.ServiceLimiter{Name: name, CallsMax: o.callsMax, Timeout: timeout, ErrBusy: busy}
+		return &overload.ServiceLimiter{Name: name, CallsMax: e.callsMax, Timeout: timeout, ErrBusy: busy}
 	}
-	o.signIn = service("sign_in", signInTimeout, errSignInUnavailable)
-	o.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
-	o.mailer = service("mail", mailTimeout, errMailUnavailable)
-	return o
+	e.signIn = service("sign_in", signInTimeout, errSignInUnavailable)
+	e.captcha = service("captcha", queue.CaptchaTimeout, queue.ErrChallengeUnavailable)
+	e.mailer = service("mail", mailTimeout, errMailUnavailable)
+	return e
 }
 
 // newStaff returns the staff sign-in service, or nil if this frontend does not support staff sign-in.

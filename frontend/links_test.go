@@ -168,8 +168,8 @@ func (c *crawler) submit() {
 	}
 }
 
-// prepare brings the visitor and the event into a state, by steps that are separated by spaces. It returns the path at
-// which the crawl starts.
+// prepare puts the visitor and the event into the state to be tested. steps is a space-separated list of step names. It
+// returns the path at which the crawl starts.
 func (c *crawler) prepare(money *bank, steps string) (start string) {
 	s, g, ctx := c.s, c.s.g, c.t.Context()
 	var h holdResponse
@@ -213,7 +213,7 @@ func newDraft(t testing.TB, spec command.EventSpec) *testCluster {
 	return g
 }
 
-// No link, form or button leads to a page that does not exist, in any state of an event, for any visitor.
+// No link, form or button may lead to a missing page, whatever the state of the event and the visitor.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	if testing.Short() {
 		t.Skip("renders every page, one at a time")

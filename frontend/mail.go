@@ -16,12 +16,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// When a visitor with a verified mail address joins a queue, they are mailed a recovery link that restores their place
-// on any device. The link does not expire. Frontends do not store the address for this mail: it travels encrypted in
+// When a visitor with a verified mail address joins a queue, they are mailed a recovery link that restores their queue
+// entry on any device. The link does not expire. Frontends do not store the address for this mail: it is encrypted in
 // the visitor's sign-in link and cookie.
 
 // mailRecoveryLink mails the visitor a link that restores their new queue entry.
-func (s *Server) mailRecoveryLink(r *request, q *queueEntry, token string) {
+func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
 		return
 	}
@@ -148,15 +148,15 @@ func (s *Server) runOrderSearches() {
 		select {
 		case <-s.ctx.Done():
 			return
-		case q := <-s.orderSearches:
-			if err := s.mailOrderLinks(q); err != nil {
+		case search := <-s.orderSearches:
+			if err := s.mailOrderLinks(search); err != nil {
 				s.log.Warn("the orders of a mail address could not be found", "err", err)
 			}
 		}
 	}
 }
 
-func (s *Server) mailOrderLinks(q orderSearch) error {
+func (s *Server) mailOrderLinks(search orderSearch) error {
 	ctx, cancel := context.WithTimeout(s.ctx, orderSearchTimeout)
 	defer cancel()
 	events, err := s.events.List(ctx)
@@ -165,7 +165,7 @@ func (s *Server) mailOrderLinks(q orderSearch) error {
 	}
 	var links []string
 	for _, e := range events {
-		contact := s.checkout.ContactID(e.ID, q.address)
+		contact := s.checkout.ContactID(e.ID, search.address)
 		if contact == (holdfast.ContactID{}) {
 			continue // a zero contact would match all orders without an address
 		}
@@ -182,6 +182,6 @@ func (s *Server) mailOrderLinks(q orderSearch) error {
 	if len(links) == 0 {
 		return nil
 	}
-	return s.cfg.Mail.Send(ctx, q.address, q.locale.Text("Your orders"),
-		q.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
+	return s.cfg.Mail.Send(ctx, search.address, search.locale.Text("Your orders"),
+		search.locale.Text("You asked for your orders. These links work for one hour:")+"\n\n"+strings.Join(links, "\n\n")+"\n")
 }

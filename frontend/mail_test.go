@@ -75,7 +75,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 		t.Fatalf("%q", mails)
 	}
 	link := box.link(0)
-	// The page that opened for an hour must not contain a link that does not end.
+	// The mailed link is valid for only an hour, so its page must not contain the order's permanent link.
 	lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0)
 	newBrowser(t).get(s, link).want(200).wantNoText(lasting)
 	var order orderResponse

@@ -55,9 +55,9 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// orderToken returns the access token for an order's link. Anyone with the link can open the order. Changing the
-// order's mail address increments serial, which revokes older links. Do not change the MAC's input: that would
-// invalidate all mailed links.
+// orderToken returns the access token for an order's link. Anyone with the link can open the order. serial is a counter
+// in the order. Changing the order's mail address increments it, which revokes older links. Do not change the MAC's
+// input: that would invalidate all mailed links.
 func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendSerial(nil, serial), []byte("order link"),
 		appendSerial(id[:], serial)))
@@ -127,7 +127,8 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
 func (s *Server) linkToken(r *request, o client.Order) string {
-	// The token may have expired since readOrder accepted it, so check it at a time before the request began.
+	// readOrder has accepted the token, but it may have expired since. So check it as of a time before this request
+	// began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
 	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && serial == o.Serial {
 		return t
@@ -199,8 +200,8 @@ func (s *Server) getOrder(r *request, order client.Order) error {
 		URL: s.orderURL(r.event.Ref.ID, order.ID, s.linkToken(r, order))})
 }
 
-// promisedRefunds returns the amount that the buyer has got back, or will get without anyone's action. Money that the
-// organizer has yet to return by hand does not count.
+// promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
+// that the organizer still has to return by hand.
 func promisedRefunds(o client.Order, spec *command.EventSpec) int64 {
 	if o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled() {
 		return o.RefundedMinor
@@ -249,10 +250,10 @@ func (s *Secrets) TicketSigner() (*ticket.Signer, error) {
 func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketResponse, error) {
 	tickets := make([]ticketResponse, 0, len(o.Seats))
 	sold := sales.Order{Seats: o.Seats, Prices: o.Prices, LineItems: o.LineItems}
-	paid := sold.FullPrices(event.Spec, event.Layout)
+	paidPrices := sold.FullPrices(event.Spec, event.Layout)
 	for i, seat := range o.Seats {
 		t := ticketResponse{Seat: describeSeat(event, seat, o.Prices[i]), Reason: invalidReasons[o.State]}
-		t.Seat.PriceMinor = paid[i]
+		t.Seat.PriceMinor = paidPrices[i]
 		switch {
 		case event.Spec.Stage == command.StageCancelled:
 			t.Reason = locale.Message("cancelled")
@@ -275,12 +276,12 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 	return tickets, nil
 }
 
-// returnForm supports refunds for postponed events. It returns the URL of the form with which the buyer gives the
-// tickets back, and the deadline for doing so. Both are empty if this order is not eligible.
-func (p *pageRequest) returnForm(o client.Order) (action, until string) {
+// returnForm returns the URL of the form with which a buyer gives back the tickets of a postponed event, and the
+// deadline for doing so. Both are empty if the order cannot be returned.
+func (p *pageRequest) returnForm(o client.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
-	s := ordersummary.New(o, *spec, p.view.Event.Layout)
-	if !s.TicketsValid() || s.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
+	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
+	if !summary.TicketsValid() || summary.PaidExternally || p.s.now().UnixMilli() >= spec.Postponed.RefundUntilMs {
 		return "", ""
 	}
 	action = "/o/" + orderName(o.Event.ID, o.ID) + "/return?t=" + p.s.linkToken(p.request, o)

@@ -177,20 +177,20 @@ func (p *pageRequest) openHold() (client.Hold, bool) {
 	if err != nil || p.isFirstVisit {
 		return client.Hold{}, false
 	}
-	open := func(id holdfast.HoldID) (client.Hold, bool) {
+	ifOpen := func(id holdfast.HoldID) (client.Hold, bool) {
 		h, err := p.s.checkout.HoldOfBuyer(p.Context(), p.event.Ref, key.Buyer(), id)
 		return h, err == nil && h.State != holdfast.HoldSold
 	}
 	if id, ok := p.lastHold(); ok {
-		if h, ok := open(id); ok {
+		if h, ok := ifOpen(id); ok {
 			return h, true
 		}
 	}
-	known, err := p.s.cfg.Client.Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
-	if err != nil || len(known.Holds) == 0 {
+	record, err := p.s.cfg.Client.Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+	if err != nil || len(record.Holds) == 0 {
 		return client.Hold{}, false
 	}
-	h, ok := open(known.Holds[0])
+	h, ok := ifOpen(record.Holds[0])
 	if ok {
 		p.s.setCookie(p.w, cookieHold, holdName(p.event.Ref.ID, h.ID), visitorLife)
 	}
@@ -206,44 +206,44 @@ func (p *pageRequest) lastHold() (holdfast.HoldID, bool) {
 // joinFormView returns the form with which the visitor joins the queue.
 func (p *pageRequest) joinFormView() page.JoinForm {
 	rules, now := p.s.challengeRules(p.request), p.s.now()
-	j := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.eventHead().Zone, NeedsCode: p.needsCode()}
+	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: p.eventHead().Zone, NeedsCode: p.needsCode()}
 	if q := p.view.Queue; q != nil {
-		j.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
+		form.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
 	}
-	if !j.Open && rules.OpensMs > 0 {
-		j.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
+	if !form.Open && rules.OpensMs > 0 {
+		form.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
 	}
 	path := "/e/" + url.PathEscape(p.event.Ref.Name)
 	signedIn := p.visitor.account.kind == rules.Identity
 	switch rules.Identity {
 	case command.ByLink:
-		j.NeedsMail = !signedIn
+		form.NeedsMail = !signedIn
 	case command.ByAccount:
-		j.NeedsAccount, j.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
+		form.NeedsAccount, form.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
 	case command.ByAssertion:
-		j.NeedsAccount = !signedIn
+		form.NeedsAccount = !signedIn
 	}
 	key, err := p.s.queueKey(p.request)
 	if err != nil && !p.frame.IsShared() {
-		return j
+		return form
 	}
-	// A challenge is tied to one visitor's key. On a page cached for all visitors, this one is only a placeholder, and
-	// the browser later fetches its own.
-	c := p.event.Challenger.Issue(&rules, key, now)
+	// A challenge is valid only for one visitor's key. If this page is cached for all visitors, its challenge is only a
+	// placeholder, and each browser later fetches its own.
+	challenge := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:
-		j.Challenge = page.Challenge{Kind: "work", Value: c.Value, Bits: c.ZeroBits,
-			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(c.DelayMs)), URL: path + "/delay"}}
+		form.Challenge = page.Challenge{Kind: "work", Value: challenge.Value, Bits: challenge.ZeroBits,
+			Other: &page.Link{Text: p.locale.Text("wait {time} instead", "time", p.locale.Duration(challenge.DelayMs)), URL: path + "/delay"}}
 	case command.ChallengeCaptcha:
-		j.Challenge = page.Challenge{Kind: "captcha", Script: c.ScriptURL, SiteKey: c.SiteKey}
+		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
 		if p.s.cfg.Captcha != nil {
-			j.Challenge.Class = p.s.cfg.Captcha.CSSClass
+			form.Challenge.Class = p.s.cfg.Captcha.CSSClass
 		}
-		if u, err := url.Parse(c.ScriptURL); err == nil && u.Host != "" {
+		if u, err := url.Parse(challenge.ScriptURL); err == nil && u.Host != "" {
 			p.policy.Captcha = []string{u.Scheme + "://" + u.Host}
 		}
 	}
-	return j
+	return form
 }
 
 // phases returns the current and the next phases of the sale.

@@ -69,7 +69,8 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	b.confirm(s, h).wantPayment("sold")
 }
 
-// A request that only continued an attempt must not begin another one when it is repeated after that attempt failed.
+// A request to pay again may find an attempt in progress and return that. If the request is repeated after the attempt
+// has failed, it must not begin a new one.
 func TestRepeatedRequestToPayAgainBeginsNoAttempt(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec())
 	b := newBrowser(t)

@@ -74,7 +74,7 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	return b.shared
 }
 
-// payments makes a frontend take payments at the bank.
+// payments configures a frontend to use the bank as its payment provider.
 func (b *bank) payments(c *Config) { c.Payments = b.settlement() }
 
 // newPaidShop starts a cluster with the event, a bank, and a frontend that takes payments there.

@@ -266,8 +266,8 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).want(200)
 }
 
-// For a day after the sale, every frontend reports an entry's final state from the shard, even if its token has
-// expired.
+// For a day after the sale, any frontend can tell a visitor the final state of their queue entry, even if their token
+// has expired.
 func TestFinalStateOfEveryEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()

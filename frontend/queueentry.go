@@ -16,17 +16,17 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// queueResponse is the public state of a queue.
+// queueResponse is the public state of a queue. queue.StatusDocument explains the fields that both have.
 type queueResponse struct {
 	State        string `json:"state"`
 	Paused       bool   `json:"paused"`
 	Leaderless   bool   `json:"leaderless"`
 	Joined       uint32 `json:"joined"`
 	CalledUpTo   uint32 `json:"called_up_to"`
-	Sessions     uint32 `json:"sessions"`
+	Sessions     uint32 `json:"sessions"` // number of visitors in the shop
 	DrawnEntries uint32 `json:"drawn_entries,omitempty"`
-	OpensMs      int64  `json:"opens_ms,omitempty"`
-	DrawMs       int64  `json:"draw_ms,omitempty"`
+	OpensMs      int64  `json:"opens_ms,omitempty"` // when the queue opens, in Unix milliseconds
+	DrawMs       int64  `json:"draw_ms,omitempty"`  // when the draw takes place
 	Commitment   string `json:"commitment,omitempty"`
 	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins; fixed once the queue is frozen
 	Seed         string `json:"seed,omitempty"`
@@ -34,15 +34,15 @@ type queueResponse struct {
 
 func newQueueResponse(v *eventcache.View) queueResponse {
 	rules := &v.Event.Spec.Queue
-	out := queueResponse{State: holdfast.QueueUnopened.String(), Leaderless: v.Leaderless, OpensMs: rules.OpensMs, DrawMs: rules.DrawMs}
+	response := queueResponse{State: holdfast.QueueUnopened.String(), Leaderless: v.Leaderless, OpensMs: rules.OpensMs, DrawMs: rules.DrawMs}
 	if q := v.Queue; q != nil {
-		out.State, out.Paused, out.Joined, out.CalledUpTo, out.Sessions, out.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(q.CalledUpTo), q.Sessions, q.DrawnEntries
-		out.Commitment, out.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
+		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(q.CalledUpTo), q.Sessions, q.DrawnEntries
+		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
 		if q.DrawnMs != 0 {
-			out.Seed = hexHash(q.Seed)
+			response.Seed = hexHash(q.Seed)
 		}
 	}
-	return out
+	return response
 }
 
 // hexHash returns the hash in hex, or "" if it is zero.
@@ -56,9 +56,9 @@ func hexHash(hash [32]byte) string {
 // queueEntryResponse is a visitor's queue entry. The browser reloads its page when Page, Paused, Leaderless or Sale
 // changes.
 type queueEntryResponse struct {
-	Number       uint32   `json:"number"`
+	Number       uint32   `json:"number"` // order of arrival
 	State        string   `json:"state"`
-	Page         string   `json:"page"`
+	Page         string   `json:"page"`     // the screen to show: see chooseScreen
 	Position     *uint32  `json:"position"` // null before the draw
 	Ahead        int64    `json:"ahead"`    // -1 before the draw
 	CalledUpTo   uint32   `json:"called_up_to"`
@@ -80,16 +80,16 @@ type queueEntryResponse struct {
 
 	Tiers []queue.TierStock `json:"tiers"` // in the order of the event's price categories
 
-	CallRemainingMs    int64  `json:"call_remaining_ms,omitempty"`
+	CallRemainingMs    int64  `json:"call_remaining_ms,omitempty"` // time left in the visitor's turn
 	SessionRemainingMs int64  `json:"session_remaining_ms,omitempty"`
 	Hold               string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
 
-	waitReasonCode queue.WaitReason
+	waitReasonCode queue.WaitReason // WaitReason as a code instead of translated text
 }
 
 // chooseScreen chooses which waiting room screen to show for a queue entry's status.
-func chooseScreen(s queue.Status, v *eventcache.View) page.Screen {
-	switch s.State {
+func chooseScreen(status queue.Status, view *eventcache.View) page.Screen {
+	switch status.State {
 	case holdfast.EntryAdmitted, holdfast.EntryOffered:
 		return page.ScreenAdmitted
 	case holdfast.EntryFinished:
@@ -98,12 +98,12 @@ func chooseScreen(s queue.Status, v *eventcache.View) page.Screen {
 		return page.ScreenLeft
 	}
 	switch {
-	case v.SaleEnded():
+	case view.SaleEnded():
 		return page.ScreenSaleClosed
-	case v.SoldOut():
+	case view.SoldOut():
 		return page.ScreenSoldOut
 	}
-	switch s.State {
+	switch status.State {
 	case holdfast.EntryCalled, holdfast.EntryNoShow:
 		return page.ScreenTurn
 	case holdfast.EntryRequeued:
@@ -111,7 +111,7 @@ func chooseScreen(s queue.Status, v *eventcache.View) page.Screen {
 	case holdfast.EntrySessionExpired:
 		return page.ScreenBackOfQueue
 	}
-	if !s.Drawn {
+	if !status.Drawn {
 		return page.ScreenBeforeDraw
 	}
 	return page.ScreenWaiting
@@ -120,58 +120,58 @@ func chooseScreen(s queue.Status, v *eventcache.View) page.Screen {
 // getQueueEntry answers a poll. It does not contact the cluster while the visitor is still waiting. When their turn has
 // come, it starts their session.
 func (s *Server) getQueueEntry(r *request) error {
-	q, err := s.queueEntry(r)
+	entry, err := s.queueEntry(r)
 	if err != nil {
 		return err
 	}
-	status, changed, err := s.advanceEntry(r, &q)
+	status, changed, err := s.advanceEntry(r, &entry)
 	if err != nil {
 		return err
 	}
-	out := s.queueEntryResponse(r, &q, status)
-	if changed || q.token.NeedsRenewal(s.now()) {
-		out.Token = s.issueToken(r, &q)
+	response := s.queueEntryResponse(r, &entry, status)
+	if changed || entry.token.NeedsRenewal(s.now()) {
+		response.Token = s.issueToken(r, &entry)
 	}
-	return r.json(http.StatusOK, out)
+	return r.json(http.StatusOK, response)
 }
 
 // issueToken gives the visitor a new token with the entry's current state.
-func (s *Server) issueToken(r *request, q *queueEntry) string {
-	text := q.token.Issue(s.cfg.Secret.keys(forQueueTokens, r.event.Ref.ID), s.signingKeys.Signer(), s.now())
+func (s *Server) issueToken(r *request, entry *queueEntry) string {
+	text := entry.token.Issue(s.cfg.Secret.keys(forQueueTokens, r.event.Ref.ID), s.signingKeys.Signer(), s.now())
 	if r.visitor.token == "" {
 		s.setToken(r, text)
 	}
 	return text
 }
 
-// advanceEntry determines the entry's current status. If it is the visitor's turn, it starts their session. changed reports
-// whether q.token has changed, so that the visitor needs a new one.
-func (s *Server) advanceEntry(r *request, q *queueEntry) (status queue.Status, changed bool, err error) {
-	view, before := r.event.Summary(s.now()), q.token
-	status = q.token.Status(view.Queue)
+// advanceEntry returns the entry's current status. If it is the visitor's turn, it starts their session. changed
+// reports whether entry.token has changed, in which case the caller must issue the token again.
+func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Status, changed bool, err error) {
+	view, before := r.event.Summary(s.now()), entry.token
+	status = entry.token.Status(view.Queue)
 	if before.State != queue.TokenAdmitted && view.SaleEnded() {
-		status, err = s.finalStatus(r, q, status)
+		status, err = s.finalStatus(r, entry, status)
 		return status, false, err
 	}
 	if status.State == holdfast.EntryAdmitted {
-		if status, err = s.sessionStatus(r, q, status); err != nil || view.SaleEnded() {
+		if status, err = s.sessionStatus(r, entry, status); err != nil || view.SaleEnded() {
 			return status, false, err
 		}
 		if status.State == holdfast.EntryCalled {
 			// The session has ended, and the visitor has been given another turn.
-			q.token.State, q.token.Position = queue.TokenRequeued, status.Position
+			entry.token.State, entry.token.Position = queue.TokenRequeued, status.Position
 		}
 	}
 	switch status.State {
 	case holdfast.EntryCalled:
 		// Starting a session requires the token's signature, not just its MAC. The shard then checks the Merkle proof.
-		if err := s.verifyToken(r, q); err != nil {
+		if err := s.verifyToken(r, entry); err != nil {
 			return status, false, err
 		}
-		status, err = s.startSession(r, q, status)
+		status, err = s.startSession(r, entry, status)
 	case holdfast.EntryWaiting, holdfast.EntryRequeued:
 		if before.State == queue.TokenWaitlisted {
-			status, err = s.findOffer(r, q, status)
+			status, err = s.findOffer(r, entry, status)
 		}
 		if before.State != queue.TokenAdmitted {
 			return status, false, err
@@ -179,28 +179,28 @@ func (s *Server) advanceEntry(r *request, q *queueEntry) (status queue.Status, c
 	}
 	switch status.State {
 	case holdfast.EntryAdmitted, holdfast.EntryOffered:
-		q.token.State = queue.TokenAdmitted
+		entry.token.State = queue.TokenAdmitted
 	case holdfast.EntryRequeued, holdfast.EntrySessionExpired:
-		q.token.State, q.token.Position = queue.TokenRequeued, status.Position
+		entry.token.State, entry.token.Position = queue.TokenRequeued, status.Position
 	}
-	return status, before.State != q.token.State || before.Position != q.token.Position, err
+	return status, before.State != entry.token.State || before.Position != entry.token.Position, err
 }
 
 // finalStatus reads an entry's final state from the shard after the queue has closed. The event cache does not have it.
-func (s *Server) finalStatus(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
-	entry, err := s.readEntry(r, q)
+func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
+	stored, err := s.readEntry(r, entry)
 	if errors.Is(err, holdfast.NotFound) {
 		return status, queue.ErrTokenInvalid
 	} else if err != nil {
 		return status, err
 	}
-	status.State, status.Position = entry.State, entry.Position
+	status.State, status.Position = stored.State, stored.Position
 	return status, nil
 }
 
 // startSession asks the shard to admit a visitor whose turn has come.
-func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
-	turn, err := s.cfg.Client.StartSession(r.Context(), q.entryRef(r))
+func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
+	turn, err := s.cfg.Client.StartSession(r.Context(), entry.entryRef(r))
 	var refused *client.Refusal
 	switch {
 	case err == nil:
@@ -222,10 +222,10 @@ func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (q
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
-	case holdfast.QueueEntryUsed: // the visitor has bought or left
-		v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
+	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
+		record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 		if err == nil {
-			status.State = v.State
+			status.State = record.State
 		}
 		return status, err
 	case holdfast.QueueProofInvalid:
@@ -238,67 +238,67 @@ func (s *Server) startSession(r *request, q *queueEntry, status queue.Status) (q
 
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
 // the number of sessions is limited.
-func (s *Server) sessionStatus(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
-	v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer(), client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) || err == nil && (v.State == holdfast.EntryWaiting || v.State == holdfast.EntryCalled) {
+func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
+	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) || err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
 		// The token says that the visitor was admitted. The member that answered may be lagging, so ask the leader.
-		v, err = s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer())
+		record, err = s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
 	}
 	if err != nil {
 		return status, err
 	}
-	status.State, status.Position = v.State, v.Position
-	if v.Session != 0 {
-		status.Remaining = r.event.HoldClock(s.now()).Until(min(v.Session, v.Latest))
+	status.State, status.Position = record.State, record.Position
+	if record.Session != 0 {
+		status.Remaining = r.event.HoldClock(s.now()).Until(min(record.Session, record.Latest))
 	}
-	if len(v.Holds) > 0 {
-		status.Hold = v.Holds[0]
+	if len(record.Holds) > 0 {
+		status.Hold = record.Holds[0]
 	}
 	return status, nil
 }
 
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
-func (s *Server) findOffer(r *request, q *queueEntry, status queue.Status) (queue.Status, error) {
-	v, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, q.token.Key.Buyer(), client.AllowStale())
+func (s *Server) findOffer(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
+	record, err := s.cfg.Client.Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
-	if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) > 0 {
-		status.State, status.Hold = holdfast.EntryOffered, v.Holds[0]
+	if err == nil && record.State == holdfast.EntryOffered && len(record.Holds) > 0 {
+		status.State, status.Hold = holdfast.EntryOffered, record.Holds[0]
 	}
 	return status, err
 }
 
-func (s *Server) queueEntryResponse(r *request, q *queueEntry, status queue.Status) queueEntryResponse {
-	v := r.event.Summary(s.now())
-	d, state := r.event.QueueDocument(&v, s.now(), s.pollBudget(&v)), chooseScreen(status, &v)
+func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.Status) queueEntryResponse {
+	view := r.event.Summary(s.now())
+	document, screen := r.event.QueueDocument(&view, s.now(), s.pollBudget(&view)), chooseScreen(status, &view)
 	if !status.Drawn {
-		// status was computed before the draw and has no position, but d may be newer. Clear its seed, so that Outlook
-		// also treats the draw as not yet made.
-		d.Seed = ""
+		// status was computed before the draw and has no position, but the document may be newer. Clear its seed, so
+		// that Outlook also treats the draw as not yet made.
+		document.Seed = ""
 	}
-	o, number := d.Outlook(status.Position), uint32(q.token.Number)
-	out := queueEntryResponse{Number: number, State: status.State.String(), Page: state.String(), Ahead: o.Ahead, Availability: string(o.Availability),
-		WaitMinMs: o.WaitMin.Milliseconds(), WaitMaxMs: o.WaitMax.Milliseconds(), waitReasonCode: d.WaitReason, Message: d.Message,
-		Joined:     max(d.Joined, number+1), // the cached event may not include this entry yet
-		CalledUpTo: d.CalledUpTo, Paused: d.Paused, Leaderless: d.Leaderless, Sale: d.SaleState, JoinLogHash: d.JoinLogHash, Tiers: d.Tiers}
+	outlook, number := document.Outlook(status.Position), uint32(entry.token.Number)
+	response := queueEntryResponse{Number: number, State: status.State.String(), Page: screen.String(), Ahead: outlook.Ahead, Availability: string(outlook.Availability),
+		WaitMinMs: outlook.WaitMin.Milliseconds(), WaitMaxMs: outlook.WaitMax.Milliseconds(), waitReasonCode: document.WaitReason, Message: document.Message,
+		Joined:     max(document.Joined, number+1), // the cached event may not include this entry yet
+		CalledUpTo: document.CalledUpTo, Paused: document.Paused, Leaderless: document.Leaderless, Sale: document.SaleState, JoinLogHash: document.JoinLogHash, Tiers: document.Tiers}
 	if status.Drawn {
-		out.Position = new(uint32(status.Position))
+		response.Position = new(uint32(status.Position))
 	}
-	if d.WaitReason != queue.WaitNormal {
-		out.WaitReason = s.locale(r).Text(d.WaitReason.Text())
+	if document.WaitReason != queue.WaitNormal {
+		response.WaitReason = s.locale(r).Text(document.WaitReason.Text())
 	}
-	switch state {
+	switch screen {
 	case page.ScreenTurn:
-		out.CallRemainingMs = status.Remaining.Milliseconds()
+		response.CallRemainingMs = status.Remaining.Milliseconds()
 	case page.ScreenAdmitted:
-		out.SessionRemainingMs = status.Remaining.Milliseconds()
+		response.SessionRemainingMs = status.Remaining.Milliseconds()
 	}
 	if !status.Hold.IsZero() {
-		out.Hold = holdName(r.event.Ref.ID, status.Hold)
+		response.Hold = holdName(r.event.Ref.ID, status.Hold)
 	}
-	out.NextPollMs = nextPoll(&v, q, status, state, o.NextPoll).Milliseconds()
-	return out
+	response.NextPollMs = nextPoll(&view, entry, status, screen, outlook.NextPoll).Milliseconds()
+	return response
 }
 
 // Poll intervals, depending on the state of the visitor's queue entry.
@@ -309,21 +309,24 @@ const (
 	pollAfterEnd   = 30 * time.Second
 )
 
-func nextPoll(v *eventcache.View, q *queueEntry, status queue.Status, state page.Screen, planned time.Duration) time.Duration {
-	spread := binary.LittleEndian.Uint32(q.token.Key[len(q.token.Key)-4:]) ^ uint32(v.Revision)*2654435761
+// nextPoll returns how long the visitor should wait before the next poll. planned is the interval for their position.
+func nextPoll(view *eventcache.View, entry *queueEntry, status queue.Status, screen page.Screen, planned time.Duration) time.Duration {
+	// Derive the jitter from the key and the revision, so that it differs between visitors and changes over time. The
+	// factor is that of Knuth's multiplicative hash.
+	random := binary.LittleEndian.Uint32(entry.token.Key[len(entry.token.Key)-4:]) ^ uint32(view.Revision)*2654435761
 	switch {
 	case status.RetryAfter > 0:
 		return status.RetryAfter
-	case q.token.State == queue.TokenWaitlisted:
+	case entry.token.State == queue.TokenWaitlisted:
 		return pollWaitlisted
-	case state == page.ScreenTurn:
+	case screen == page.ScreenTurn:
 		return pollDuringTurn
-	case state == page.ScreenAdmitted:
+	case screen == page.ScreenAdmitted:
 		return pollAdmitted
-	case state == page.ScreenSaleClosed, state == page.ScreenPurchased, state == page.ScreenLeft, state == page.ScreenSoldOut:
+	case screen == page.ScreenSaleClosed, screen == page.ScreenPurchased, screen == page.ScreenLeft, screen == page.ScreenSoldOut:
 		return max(pollAfterEnd, planned)
 	}
-	return queue.Jitter(max(planned, pollDuringTurn), spread)
+	return queue.Jitter(max(planned, pollDuringTurn), random)
 }
 
 // getQueue serves the document that all waiting visitors poll.
@@ -342,32 +345,32 @@ func (s *Server) getQueue(r *request) error {
 
 // isStillWaiting reports whether the entry has not had its turn and is not on the waitlist. The shard keeps no
 // individual record of such an entry.
-func (q *queueEntry) isStillWaiting(event *eventcache.Event) bool {
-	return q.token.State == queue.TokenWaiting && q.token.Status(event.Queue()).State == holdfast.EntryWaiting
+func (entry *queueEntry) isStillWaiting(event *eventcache.Event) bool {
+	return entry.token.State == queue.TokenWaiting && entry.token.Status(event.Queue()).State == holdfast.EntryWaiting
 }
 
-// leave removes the visitor from the queue. If the visitor is still waiting, no command is sent to the shard. Their
-// turn will simply go unused, and admission control expects some unused turns.
-func (s *Server) leave(r *request, q *queueEntry) error {
+// leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no
+// command is sent. Their turn simply goes unused, as it would if they had closed the tab.
+func (s *Server) leave(r *request, entry *queueEntry) error {
 	// Check this first, because verifyToken may reset the token's state.
-	recorded := !q.isStillWaiting(r.event)
-	err := s.verifyToken(r, q)
-	if err == nil && recorded {
-		err = s.cfg.Client.LeaveQueue(r.Context(), q.entryRef(r))
+	shardHasRecord := !entry.isStillWaiting(r.event)
+	err := s.verifyToken(r, entry)
+	if err == nil && shardHasRecord {
+		err = s.cfg.Client.LeaveQueue(r.Context(), entry.entryRef(r))
 	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil
 	}
 	if err == nil {
-		r.event.Joins.EvictEntry(q.token.Key)
+		r.event.Joins.EvictEntry(entry.token.Key)
 	}
 	return err
 }
 
 func (s *Server) leaveQueue(r *request) error {
-	q, err := s.queueEntry(r)
+	entry, err := s.queueEntry(r)
 	if err == nil {
-		err = s.leave(r, &q)
+		err = s.leave(r, &entry)
 	}
 	if err != nil {
 		return err

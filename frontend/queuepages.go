@@ -24,41 +24,41 @@ import (
 
 // ownEntry returns the visitor's queue entry, if they have a token for this event. The token may have expired.
 func (p *pageRequest) ownEntry() (queueEntry, bool) {
-	q, err := p.s.queueEntry(p.request)
-	return q, err == nil || errors.Is(err, errTokenExpired)
+	entry, err := p.s.queueEntry(p.request)
+	return entry, err == nil || errors.Is(err, errTokenExpired)
 }
 
-// renewedEntry is like entry, but renews an expired token if the shard confirms the entry. Visitors therefore keep their
-// position while their phone sleeps.
+// renewedEntry is like ownEntry, but renews an expired token if the shard confirms the entry. Visitors therefore keep
+// their position while their phone sleeps.
 func (p *pageRequest) renewedEntry() (queueEntry, bool) {
-	q, ok := p.ownEntry()
-	if !ok || !q.token.Expired(p.s.now()) {
-		return q, ok
+	entry, ok := p.ownEntry()
+	if !ok || !entry.token.Expired(p.s.now()) {
+		return entry, ok
 	}
-	if err := p.s.confirmEntry(p.request, &q); err != nil {
-		return q, false
+	if err := p.s.confirmEntry(p.request, &entry); err != nil {
+		return entry, false
 	}
-	q.tokenText = p.s.issueToken(p.request, &q)
-	return q, true
+	entry.tokenText = p.s.issueToken(p.request, &entry)
+	return entry, true
 }
 
-// entryStatus returns the state of the visitor's queue entry. Unlike Server.advance, it never starts a shopping session,
-// because the page may have been requested by an automatic link checker rather than by the visitor.
-func (p *pageRequest) entryStatus(q *queueEntry) (queue.Status, error) {
-	status := q.token.Status(p.view.Queue)
+// entryStatus returns the state of the visitor's queue entry. Unlike Server.advanceEntry, it never starts a shopping
+// session, because the page may have been requested by an automatic link checker rather than by the visitor.
+func (p *pageRequest) entryStatus(entry *queueEntry) (queue.Status, error) {
+	status := entry.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
 		// The session may have ended, and the visitor may have another turn.
 		var err error
-		if status, err = p.s.sessionStatus(p.request, q, status); err != nil || status.State != holdfast.EntryCalled {
+		if status, err = p.s.sessionStatus(p.request, entry, status); err != nil || status.State != holdfast.EntryCalled {
 			return status, err
 		}
 	}
 	if status.State == holdfast.EntryCalled {
-		entry, err := p.s.readEntry(p.request, q)
+		stored, err := p.s.readEntry(p.request, entry)
 		if err != nil {
 			return status, err
 		}
-		status.State, status.Position, status.Remaining = entry.State, entry.Position, entry.Remaining
+		status.State, status.Position, status.Remaining = stored.State, stored.Position, stored.Remaining
 		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
 			// Show the "your turn" screen anyway. Submitting its form starts the session, or explains why that is not
 			// possible.
@@ -66,8 +66,8 @@ func (p *pageRequest) entryStatus(q *queueEntry) (queue.Status, error) {
 		}
 		return status, nil
 	}
-	if q.token.State == queue.TokenWaitlisted {
-		return p.s.findOffer(p.request, q, status)
+	if entry.token.State == queue.TokenWaitlisted {
+		return p.s.findOffer(p.request, entry, status)
 	}
 	return status, nil
 }
@@ -77,19 +77,19 @@ func (s *Server) queuePage(p *pageRequest) error {
 		return p.recoverEntry(token, false)
 	}
 	v := p.waitingRoom()
-	if q, ok := p.renewedEntry(); ok {
-		status, err := p.entryStatus(&q)
+	if entry, ok := p.renewedEntry(); ok {
+		status, err := p.entryStatus(&entry)
 		if err != nil {
 			return err
 		}
-		out := s.queueEntryResponse(p.request, &q, status)
-		v.Screen, v.Entry = chooseScreen(status, &p.view), queueEntryView(&out)
-		v.Refresh = int((out.NextPollMs + 999) / 1000)
+		response := s.queueEntryResponse(p.request, &entry, status)
+		v.Screen, v.Entry = chooseScreen(status, &p.view), queueEntryView(&response)
+		v.Refresh = int((response.NextPollMs + 999) / 1000)
 		if _, err := s.queueKey(p.request); err != nil {
 			v.Join, v.SignIn = p.joinFormView(), true
 			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
-		} else if q.isStillWaiting(p.event) {
-			v.Entry.Key = hex.EncodeToString(q.token.Key[:])
+		} else if entry.isStillWaiting(p.event) {
+			v.Entry.Key = hex.EncodeToString(entry.token.Key[:])
 		}
 	}
 	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
@@ -119,11 +119,12 @@ func (s *Server) sharedQueuePage(r *request) error {
 	})
 }
 
-// sharedPage serves an event page that is the same for everyone, so a CDN may cache it. The render callback gets a
-// blank request without headers or cookies, so that no visitor's data can leak to others.
-func (s *Server) sharedPage(r *request, below string, l *locale.Locale, render func(*pageRequest, io.Writer) error) error {
-	out, err := r.event.Pages.Get(l.Tag+below, func() (httpcache.Response, error) {
-		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.event.Ref.Name + below}}
+// sharedPage serves an event page that is the same for everyone, so a CDN may cache it. subpath is the part of the path
+// after the event's name. The render callback gets a blank request without headers or cookies, so that no visitor's
+// data can leak to others.
+func (s *Server) sharedPage(r *request, subpath string, l *locale.Locale, render func(*pageRequest, io.Writer) error) error {
+	response, err := r.event.Pages.Get(l.Tag+subpath, func() (httpcache.Response, error) {
+		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.event.Ref.Name + subpath}}
 		blank := &request{Request: get.WithContext(r.Context()), event: r.event}
 		p := &pageRequest{request: blank, s: s, locale: l, view: r.event.View(s.now()), isFirstVisit: true,
 			frame: page.Frame{Locale: l, Languages: s.languages(blank), CSRF: page.SharedCSRF}, policy: page.PolicyOptions{Ancestors: s.cfg.Origins}}
@@ -135,7 +136,7 @@ func (s *Server) sharedPage(r *request, below string, l *locale.Locale, render f
 		return err
 	}
 	r.w.Header().Set("Cache-Control", httpcache.ForOneSecond)
-	return r.html(http.StatusOK, out)
+	return r.html(http.StatusOK, response)
 }
 
 // legacyQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
@@ -151,37 +152,37 @@ var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
 
 // recoverEntry stores the queue token from a mailed link in a cookie, then redirects to the queue page to remove the
-// token from the URL. If the browser already has a different entry, it is replaced only if agreed is true.
-func (p *pageRequest) recoverEntry(text string, agreed bool) error {
+// token from the URL. If the browser already has a different entry, it is replaced only if confirmed is true.
+func (p *pageRequest) recoverEntry(text string, confirmed bool) error {
 	token, err := p.s.parseQueueToken(text, p.event)
-	q := queueEntry{token: token}
+	entry := queueEntry{token: token}
 	if err == nil && !p.s.ownsToken(p.request, &token) {
 		err = errEntryNotYours
 	}
 	if err == nil && token.Expired(p.s.now()) {
-		err = p.s.confirmEntry(p.request, &q)
+		err = p.s.confirmEntry(p.request, &entry)
 	}
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if own, ok := p.ownEntry(); ok && own.token.Key != token.Key && !agreed {
+	if own, ok := p.ownEntry(); ok && own.token.Key != token.Key && !confirmed {
 		v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Use this place in the queue?"), Button: p.locale.Text("Use the place from the link"),
 			Message: p.locale.Text("This browser has another place in the queue. If someone sent you the link, keep your own place."),
 			Action:  "/e/" + url.PathEscape(p.event.Ref.Name) + "/queue", Fields: []page.Field{{Name: "token", Value: text}}}
 		return p.write(http.StatusOK, func(w io.Writer) error { return p.s.pages.Confirm(w, v) })
 	}
-	p.s.issueToken(p.request, &q)
+	p.s.issueToken(p.request, &entry)
 	return p.redirect("/queue")
 }
 
 var pageAvailability = map[queue.Availability]page.Availability{queue.AvailabilityUnknown: page.AvailabilityUnknown, queue.AvailabilityLikely: page.AvailabilityLikely,
 	queue.AvailabilityPossible: page.AvailabilityPossible, queue.AvailabilityUnlikely: page.AvailabilityUnlikely, queue.AvailabilityNone: page.AvailabilityUnlikely}
 
-func queueEntryView(out *queueEntryResponse) page.QueueEntry {
-	p := page.QueueEntry{Number: out.Number, Ahead: out.Ahead, CalledUpTo: out.CalledUpTo, Joined: out.Joined, WaitMinMs: out.WaitMinMs, WaitMaxMs: out.WaitMaxMs,
-		Availability: pageAvailability[queue.Availability(out.Availability)], DelayReason: out.WaitReason, DelayCode: string(out.waitReasonCode), CallRemainingMs: out.CallRemainingMs, SessionRemainingMs: out.SessionRemainingMs, NextPollMs: out.NextPollMs}
-	if out.Position != nil {
-		p.Drawn, p.Position = true, *out.Position
+func queueEntryView(response *queueEntryResponse) page.QueueEntry {
+	p := page.QueueEntry{Number: response.Number, Ahead: response.Ahead, CalledUpTo: response.CalledUpTo, Joined: response.Joined, WaitMinMs: response.WaitMinMs, WaitMaxMs: response.WaitMaxMs,
+		Availability: pageAvailability[queue.Availability(response.Availability)], DelayReason: response.WaitReason, DelayCode: string(response.waitReasonCode), CallRemainingMs: response.CallRemainingMs, SessionRemainingMs: response.SessionRemainingMs, NextPollMs: response.NextPollMs}
+	if response.Position != nil {
+		p.Drawn, p.Position = true, *response.Position
 	}
 	return p
 }
@@ -225,7 +226,8 @@ func (s *Server) joinForm(r *request) error {
 	if token := p.PostFormValue("token"); token != "" {
 		return p.recoverEntry(token, true)
 	}
-	// The route has the priority of waiting visitors, who also submit this form. Newcomers are shed earlier.
+	// Waiting visitors also submit this form, so the route has their priority. Check the lower priority of new visitors
+	// here.
 	if _, waiting := p.ownEntry(); !waiting {
 		if err := s.gate.Enter(overload.Arrival, r.address); err != nil {
 			return err
@@ -236,22 +238,22 @@ func (s *Server) joinForm(r *request) error {
 		p.Form.Set("to", "/e/"+url.PathEscape(p.event.Ref.Name)+"/queue")
 		return s.mailSignInLink(r)
 	}
-	in := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Nonce: p.PostFormValue("work"), WaitToken: p.PostFormValue("delay")}}
+	body := joinQueueRequest{Code: p.PostFormValue("code"), ChallengeAnswer: queue.ChallengeAnswer{Challenge: p.PostFormValue("challenge"), Nonce: p.PostFormValue("work"), WaitToken: p.PostFormValue("delay")}}
 	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
-		in.Captcha = cmp.Or(in.Captcha, r.PostFormValue(field))
+		body.Captcha = cmp.Or(body.Captcha, r.PostFormValue(field))
 	}
 	r, cancel := r.withTimeout(joinTimeout)
 	defer cancel()
-	q, err := s.joinByForm(r, &in)
+	entry, err := s.joinByForm(r, &body)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	status, changed, err := s.advanceEntry(r, &q)
+	status, changed, err := s.advanceEntry(r, &entry)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
 	if changed {
-		s.issueToken(r, &q)
+		s.issueToken(r, &entry)
 	}
 	if status.State == holdfast.EntryAdmitted {
 		return p.redirect("/seats")
@@ -260,27 +262,27 @@ func (s *Server) joinForm(r *request) error {
 }
 
 // joinByForm joins the queue and gives the browser its token.
-func (s *Server) joinByForm(r *request, in *joinQueueRequest) (queueEntry, error) {
-	q, known, err := s.identifyJoiner(r, in)
+func (s *Server) joinByForm(r *request, body *joinQueueRequest) (queueEntry, error) {
+	entry, hasToken, err := s.identifyJoiner(r, body)
 	if err != nil {
-		return q, err
+		return entry, err
 	}
-	if err := s.join(r, &q, known, in); err != nil {
-		return q, err
+	if err := s.join(r, &entry, hasToken, body); err != nil {
+		return entry, err
 	}
-	s.setCodeCookie(r, in.Code)
-	if q.tokenText == "" || !known {
-		q.tokenText = s.issueToken(r, &q)
+	s.setCodeCookie(r, body.Code)
+	if entry.tokenText == "" || !hasToken {
+		entry.tokenText = s.issueToken(r, &entry)
 	}
-	if q.justCreated {
-		s.mailRecoveryLink(r, &q, q.tokenText)
+	if entry.justCreated {
+		s.mailRecoveryLink(r, &entry, entry.tokenText)
 	}
-	return q, nil
+	return entry, nil
 }
 
 func (s *Server) leaveForm(p *pageRequest) error {
-	if q, ok := p.renewedEntry(); ok {
-		if err := s.leave(p.request, &q); err != nil {
+	if entry, ok := p.renewedEntry(); ok {
+		if err := s.leave(p.request, &entry); err != nil {
 			return p.redirectError(err, "/queue")
 		}
 		s.dropToken(p.request)
@@ -292,29 +294,29 @@ func (s *Server) leaveForm(p *pageRequest) error {
 // delayPage lets browsers without JavaScript join by waiting instead of solving the proof of work. The first visit
 // starts the delay. When it is over, the page reloads itself and joins.
 func (s *Server) delayPage(p *pageRequest) error {
-	in := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: p.FormValue("t")}}
-	q, _, err := s.identifyJoiner(p.request, &in)
+	body := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: p.FormValue("t")}}
+	entry, _, err := s.identifyJoiner(p.request, &body)
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	left, valid := p.event.Challenger.CheckWaitToken(q.token.Key, in.WaitToken, s.now())
+	remaining, valid := p.event.Challenger.CheckWaitToken(entry.token.Key, body.WaitToken, s.now())
 	if !valid {
-		c := p.event.Challenger.Issue(&p.event.Spec().Queue, q.token.Key, s.now())
-		if c.WaitToken == "" {
+		challenge := p.event.Challenger.Issue(&p.event.Spec().Queue, entry.token.Key, s.now())
+		if challenge.WaitToken == "" {
 			return p.redirect("/queue")
 		}
-		return p.redirect("/delay?" + url.Values{"t": {c.WaitToken}}.Encode())
+		return p.redirect("/delay?" + url.Values{"t": {challenge.WaitToken}}.Encode())
 	}
 	if wait, ok := s.delayedJoins.Check(p.address); !ok {
-		left = max(left, wait)
+		remaining = max(remaining, wait)
 	}
-	if left > 0 {
+	if remaining > 0 {
 		v := page.ErrorView{Frame: p.frame, Status: http.StatusOK, Title: p.locale.Text("One moment, please"),
-			Message: p.locale.Text("You join the queue when this delay is over. Leave this page open; it continues by itself."), Code: "challenge_wait", RetryAfterMs: ceilMs(left)}
-		v.Refresh = int((left + time.Second - 1) / time.Second)
+			Message: p.locale.Text("You join the queue when this delay is over. Leave this page open; it continues by itself."), Code: "challenge_wait", RetryAfterMs: ceilMs(remaining)}
+		v.Refresh = int((remaining + time.Second - 1) / time.Second)
 		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Error(w, v) })
 	}
-	if _, err := s.joinByForm(p.request, &in); err != nil {
+	if _, err := s.joinByForm(p.request, &body); err != nil {
 		return p.redirectError(err, "/queue")
 	}
 	return p.redirect("/queue")
@@ -336,8 +338,8 @@ func (s *Server) drawPage(p *pageRequest) error {
 	for _, limit := range drawCaveats {
 		v.Limits = append(v.Limits, p.locale.Text(limit))
 	}
-	if q, ok := p.ownEntry(); ok {
-		v.Own = &page.OwnEntry{Number: uint32(q.token.Number), Key: hex.EncodeToString(q.token.Key[:]), Path: hexHashes(q.token.Proof)}
+	if entry, ok := p.ownEntry(); ok {
+		v.Own = &page.OwnEntry{Number: uint32(entry.token.Number), Key: hex.EncodeToString(entry.token.Key[:]), Path: hexHashes(entry.token.Proof)}
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Draw(w, v) })
 }

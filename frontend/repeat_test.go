@@ -65,7 +65,8 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
 }
 
-// A request cancels or joins a payment, and the buyer goes on. A late duplicate must leave the later state alone.
+// Each case sends some requests that begin, continue or cancel a payment, and then repeats one of the earlier requests.
+// This late duplicate must not change the hold, its payment or the buyer's details.
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
 	bob := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "bob@example.org", Name: "Bob"}}
@@ -99,7 +100,7 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 			}
 			w.cluster.Advance(time.Second)
 			before := w.state()
-			for range 10 { // more often than a hold has encryption keys
+			for range 10 { // enough to use up the encryption keys of a hold, if each duplicate took one
 				if a := send(c.duplicate); a.status != 200 && a.code() != "payment_over" {
 					t.Fatalf("the duplicate was answered with %s", a.body)
 				}
@@ -111,7 +112,8 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	}
 }
 
-// A checkout that is refused must leave the payment under way alone, and its key must not begin a payment later.
+// A refused checkout must not affect a payment in progress. A later request with the same idempotency key must not
+// begin a payment either.
 func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
 	s := w.frontends[0]
@@ -148,7 +150,7 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 			b.header.Set("Authorization", "Visitor "+hex.EncodeToString(secret[:]))
 			w.buyers = append(w.buyers, b)
 		}
-		for range 8 { // begin with a history that is worth repeating
+		for range 8 { // send some requests first, so that there is something to repeat
 			w.request(t)
 		}
 		t.Repeat(map[string]func(*rapid.T){
@@ -168,14 +170,15 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 // request sends a new request.
 func (w *repeatWorld) request(t *rapid.T) {
 	r := sentRequest{buyer: rapid.IntRange(0, len(w.buyers)-1).Draw(t, "buyer"), key: fmt.Sprint("request ", len(w.sent))}
-	// Seats 0 and 1 have a price, and 20 and 21 cost nothing. Only the latter are ever sold.
+	// Seats 0 and 1 have a price, and 20 and 21 are free of charge. No payment succeeds here, so only 20 and 21 are
+	// ever sold.
 	seats := createHoldRequest{Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).Draw(t, "seats")}
 	kind := "hold"
 	if len(w.holds) > 0 {
 		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).Draw(t, "kind")
 		hold := rapid.SampledFrom(w.holds).Draw(t, "hold")
 		r.path = "/api/v1/holds/" + hold
-		// Most requests come from the hold's owner, or few runs would reach a second payment.
+		// Send most requests as the hold's owner. Otherwise few runs would get as far as a second payment.
 		if kind != "hold" && rapid.IntRange(0, 9).Draw(t, "stranger") < 9 {
 			r.buyer = w.owners[hold]
 		}
@@ -229,7 +232,7 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
 	// hold's current state.
 	refused := strings.HasSuffix(r.path, "/checkout") && r.first.status >= 400 && again.status >= 400
-	// A checkout that began a payment is answered with the state of the hold's payments now.
+	// A repeated checkout reports the current state of the payment, which may have ended since the first response.
 	began := strings.HasSuffix(r.path, "/checkout") && r.first.status == 200 && first.Order == ""
 	movedOn := began && (again.code() == "payment_over" || now.Order != "")
 	if !ended && !refused && !movedOn && (again.status != r.first.status || again.code() != r.first.code() || first != now) {
@@ -289,7 +292,8 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	}
 }
 
-// Many visitors join at two frontends at once, so the copies of a request meet in the same and in different batches.
+// Each visitor sends three copies of a join at once, to two frontends. Some copies land in the same batch and others in
+// different ones. Each visitor must get exactly one entry.
 func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	const visitors = 2*holdfast.JoinLeavesMax + 1
 	g := newTestCluster(t, queuedSpec("evening"))
@@ -323,8 +327,9 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	}
 }
 
-// Each copy of a request can stall before any of its steps. The steps that prepare a checkout are sent here as a copy
-// would send them after the buyer has gone on.
+// Before it begins a payment, a checkout sends two commands: one cancels the previous payment, and one stores the
+// buyer's details. This test sends both again after a second checkout, as a delayed duplicate of the first would. The
+// shard must refuse them.
 func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
 	s := w.frontends[0]

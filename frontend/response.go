@@ -90,13 +90,13 @@ var internalMessage = locale.Message("an internal error occurred and was logged;
 // addresses. Pass 0 as the event if the request is not about one.
 func httpError(err error, event holdfast.EventID) (status int, body errorBody) {
 	var (
-		own     *apierror.Error
+		apiErr  *apierror.Error
 		refused *client.Refusal
 		failed  *holdfast.Error
 	)
 	switch {
-	case errors.As(err, &own):
-		return own.Status, errorBody{Code: own.Code, Message: own.Message, Field: own.Field, RetryAfterMs: own.RetryAfter.Milliseconds()}
+	case errors.As(err, &apiErr):
+		return apiErr.Status, errorBody{Code: apiErr.Code, Message: apiErr.Message, Field: apiErr.Field, RetryAfterMs: apiErr.RetryAfter.Milliseconds()}
 	case errors.As(err, &refused):
 		status = cmp.Or(outcomeStatus[refused.Outcome], http.StatusConflict)
 		body = errorBody{Code: refused.Outcome.String(), Message: refused.Outcome.Error(), RetryAfterMs: ceilMs(refused.RetryAfter),
@@ -189,9 +189,9 @@ func (r *request) json(status int, v any) error {
 }
 
 // bytes writes a response. Caches may not keep it unless the handler set Cache-Control.
-func (r *request) bytes(status int, kind string, body []byte) error {
+func (r *request) bytes(status int, contentType string, body []byte) error {
 	h := r.w.Header()
-	h.Set("Content-Type", kind)
+	h.Set("Content-Type", contentType)
 	h.Set("Content-Length", strconv.Itoa(len(body)))
 	if h.Get("Cache-Control") == "" {
 		h.Set("Cache-Control", "no-store")
@@ -224,7 +224,7 @@ func holdName(event holdfast.EventID, hold holdfast.HoldID) string {
 	return hold.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// The rest of this file handles HTML responses: their frame, notices and error pages.
+// The rest of this file handles HTML responses: the frame that all pages share, notices and error pages.
 
 // pageRequest is a request for an HTML page, with the state needed to render it.
 type pageRequest struct {
@@ -234,7 +234,7 @@ type pageRequest struct {
 	view         eventcache.View // zero if the page does not belong to an event
 	frame        page.Frame
 	policy       page.PolicyOptions
-	isFirstVisit bool // first visit: the browser sent no identifying cookie, so it has no hold
+	isFirstVisit bool // the browser sent no identifying cookie, so it has no hold
 }
 
 // pageRequest collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
@@ -303,13 +303,13 @@ func (s *Server) setErrorNotice(r *request, err error) {
 	s.setNotice(r.w, kind, errorText(s.locale(r), err))
 }
 
-// errorText returns err's message in the visitor's language. Only fixed messages have translations; those that contain
-// variable values stay in English.
+// errorText returns err's message in the visitor's language.
 func errorText(l *locale.Locale, err error) string {
 	status, body := httpError(err, 0)
 	return errorSentence(l, status, body.Message)
 }
 
+// errorSentence translates an error message. A message without a translation is replaced with a general one.
 func errorSentence(l *locale.Locale, status int, message string) string {
 	switch {
 	case message == "":
@@ -376,8 +376,8 @@ func (s *Server) errorPage(r *request, status int, body errorBody) error {
 	return p.write(status, func(w io.Writer) error { return s.pages.Error(w, v) })
 }
 
-// redirectTarget validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL of
-// a configured origin.
+// redirectTarget validates a redirect target, to prevent open redirects. It accepts only a path on this site or a URL
+// of a configured origin.
 func (s *Server) redirectTarget(to string) (string, error) {
 	if to == "" {
 		return "/", nil

@@ -116,16 +116,17 @@ func (s *Server) pageRoutes() []route {
 
 // handler builds the server's root HTTP handler.
 func (s *Server) handler() http.Handler {
-	mux, known := http.NewServeMux(), http.NewServeMux()
+	// routesOnly lacks the catch-all pattern below, so it can tell an unknown path (404) from a wrong method (405).
+	mux, routesOnly := http.NewServeMux(), http.NewServeMux()
 	for _, r := range s.routes() {
 		handler := s.serve(r)
 		mux.HandleFunc(r.pattern, handler)
-		known.HandleFunc(r.pattern, handler)
+		routesOnly.HandleFunc(r.pattern, handler)
 	}
 	mux.Handle("GET /static/", s.pages.Static())
 	mux.HandleFunc("OPTIONS /api/", s.preflight)
 	mux.HandleFunc("/", s.withMetrics("/", s.guard(overload.Arrival, func(r *request) error {
-		if allowed := allowedMethods(known, r.Request); allowed != "" {
+		if allowed := allowedMethods(routesOnly, r.Request); allowed != "" {
 			r.w.Header().Set("Allow", allowed)
 			return errMethod
 		}
@@ -152,8 +153,8 @@ func (s *Server) handler() http.Handler {
 	})
 }
 
-// serve returns the HTTP handler of a route. It does what all routes have in common, in this order: guard parses
-// the request and applies the limits, then the headers are checked and the event in the path is looked up.
+// serve returns the HTTP handler of a route, which first does what all routes have in common. It parses the request and
+// applies the limits (in guard), checks the headers, and looks up the event that the path names.
 func (s *Server) serve(route route) http.HandlerFunc {
 	return s.withMetrics(route.pattern, s.guard(route.class, func(r *request) (err error) {
 		if err := s.checkOrigin(r); err != nil {
@@ -174,11 +175,11 @@ func (s *Server) serve(route route) http.HandlerFunc {
 var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed", "this address does not take that method; the header Allow lists those that it takes")
 
 // allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
-func allowedMethods(known *http.ServeMux, r *http.Request) string {
+func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete} {
 		other := http.Request{Method: method, URL: r.URL, Host: r.Host}
-		if _, pattern := known.Handler(&other); pattern != "" {
+		if _, pattern := routesOnly.Handler(&other); pattern != "" {
 			allowed = append(allowed, method)
 		}
 	}

@@ -73,7 +73,7 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 			t.Errorf("%s: %v, want %v", c.what, all, c.want)
 		}
 	}
-	// The page must ask who needs a wheelchair space, without a code.
+	// The page must have the checkbox for wheelchair spaces, and must not ask for an access code.
 	newBrowser(t).get(s, "/e/handball/seats").want(200).wantText(`name="accessible"`).wantNoText(`name="code"`)
 	newBrowser(t).api(s, "GET", "/api/v1/events/handball/map", nil).want(200)
 }

@@ -23,8 +23,8 @@ import (
 type Secrets struct {
 	current func() *secretfile.Set
 
-	mu          sync.RWMutex // guards the fields below
-	derivedFrom *secretfile.Set
+	mu          sync.RWMutex    // guards the fields below
+	derivedFrom *secretfile.Set // the secrets from which the cached keys below were derived
 	derived     map[keyID]derivedKeys
 }
 
@@ -33,9 +33,9 @@ type keyID struct {
 	event   holdfast.EventID
 }
 
-// derivedKeys holds the keys for one purpose, one key per cluster secret. Both lists contain the same keys, and differ
-// in which comes first and is therefore used for signing. In "newest", it is the newest key. In "before", it is the
-// second newest; this list is used until a new secret has had time to reach all frontends.
+// derivedKeys holds the keys for one purpose, one key per cluster secret, in two orders. The first key of a list signs,
+// and all keys verify. Normally newestFirst is used. For some minutes after a secret is added, other frontends may not
+// have it yet. During that time previousFirst is used, which starts with the second newest key.
 type derivedKeys struct{ newestFirst, previousFirst mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.
@@ -47,8 +47,8 @@ func NewSecrets(secrets ...secretfile.Secret) *Secrets {
 	return &Secrets{current: func() *secretfile.Set { return set }}
 }
 
-// ReadSecrets reads the cluster secrets from a file, and again when the file changes; see package secretfile. Without a file
-// they come from HOLDFAST_SECRET.
+// ReadSecrets reads the cluster secrets from a file, and again whenever the file changes (see package secretfile). If
+// path is empty, it reads them from SecretEnv.
 func ReadSecrets(path string, log *slog.Logger) (*Secrets, error) {
 	set, err := secretfile.Open(path, SecretEnv, "secret-file", log)
 	return &Secrets{current: set}, err
@@ -141,10 +141,10 @@ func (s *Secrets) addMAC(purpose string, body []byte) []byte {
 }
 
 // DashboardLink returns a URL that signs the user with the given mail address in to the dashboard. site is the
-// frontend's base URL, and life is how long the link is valid. own is an operator's TLS identity, or nil if the cluster
-// runs without certificates.
-func (s *Secrets) DashboardLink(own *identity.Identity, site, mail string, life time.Duration) (string, error) {
-	signer := staff.Service{Config: staff.Config{Identity: own, AddMAC: s.addMAC, Now: time.Now}}
+// frontend's base URL, and life is how long the link is valid. operator is the TLS identity of the operator who creates
+// the link, or nil if the cluster runs without certificates.
+func (s *Secrets) DashboardLink(operator *identity.Identity, site, mail string, life time.Duration) (string, error) {
+	signer := staff.Service{Config: staff.Config{Identity: operator, AddMAC: s.addMAC, Now: time.Now}}
 	link, err := signer.Link(mail, life)
 	return strings.TrimSuffix(site, "/") + dashboard.Path + "/signin/" + link, err
 }

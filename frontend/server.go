@@ -1,27 +1,32 @@
 // Package frontend is the HTTP server that visitors see: the waiting room, the seat map, the checkout and the orders,
-// as pages and as an API. It stores nothing. A visitor's queue entry, session, hold and payment are either in the shard
-// or in a signed token that the visitor sends with each request. So when a frontend stops, any other one with the same
-// cluster secret can continue.
+// as pages and as an API. It stores nothing. A visitor's queue entry, session, hold and payment are either in the
+// event's shard or in a signed token that the visitor sends with each request. All frontends derive their keys from one
+// cluster secret (secret.go). So when a frontend stops, any other one can continue.
 //
 // # From the queue to the order
 //
-//	join      visitors who join together are recorded by one command                 joinqueue.go, package queue
-//	wait      the browser polls; its position is compared with the cached queue      queueentry.go, package eventcache
-//	admitted  the first poll in the visitor's turn starts a session: time to shop    queueentry.go
-//	hold      the shard reserves the seats for the visitor                           hold.go
-//	pay       the shard records the attempt, then the provider creates the payment   checkout.go, package checkout
-//	order     a link in the receipt opens the order and its tickets                  order.go
+//	join   the visitor gets a queue entry, in a signed queue token                 joinqueue.go, package queue
+//	wait   the browser polls until it is the visitor's turn                        queueentry.go, package eventcache
+//	enter  the first poll during the turn starts a session: time to choose seats   queueentry.go
+//	hold   the shard reserves the seats for the visitor                            hold.go
+//	pay    the shard records a payment attempt; the provider creates the payment   checkout.go, package checkout
+//	order  a link in the receipt opens the order and its tickets                   order.go
 //
-// While a visitor waits, a poll needs no request to the cluster: the frontend only verifies the MAC of the token.
+// These files serve the JSON API. openapi.yaml describes it, and a test compares that description with the handlers.
+// The files named *pages.go serve the same steps as HTML.
 //
 // # Handling a request
 //
 // routes.go lists all routes with their priorities. Under load, package overload refuses new visitors first, then
-// polls, and buyers last. limits.go has the rate limits per IP address. Server.serve parses the visitor and finds the
-// event in the cache, once for each request (request.go). The handler reads the body, calls the cluster, and returns
-// any error. response.go translates it. Every refusal says what it means for the visitor's seats and when to retry.
+// polls, and buyers last. limits.go has the rate limits per IP address. Before a handler runs, Server.serve reads the
+// visitor's credentials (request.go) and finds the event in the cache. The handler reads the body, calls the cluster,
+// and writes the response. If it returns an error, response.go translates that to an HTTP status and a message, which
+// says what happened to the visitor's seats and when to retry.
 //
-// openapi.yaml describes the API, and a test compares it with the handlers.
+// # Two roles
+//
+// A settlement frontend has the payment provider's secret key, and serves the organizers' dashboard. An edge frontend
+// serves only buyers, and forwards payment requests to a settlement frontend.
 package frontend
 
 import (
@@ -58,22 +63,22 @@ type Server struct {
 	log         *slog.Logger
 	now         func() time.Time
 	pages       *page.Pages
-	openAPIJSON []byte // the OpenAPI document, as JSON
+	openAPIJSON []byte
 
 	events        *eventcache.Cache
-	beaconFetcher queue.BeaconFetcher // sources of public randomness for the draw
+	beaconFetcher queue.BeaconFetcher // fetches public randomness for draws
 	signingKeys   *queue.SigningKeys  // keys for signing queue tokens; set by Open
 	checkout      checkout.Service
 
 	ticketSigner  *ticket.Signer
-	staff         *staff.Service // nil if staff sign-in is disabled
-	mailQueue     chan email
-	orderSearches chan orderSearch
+	staff         *staff.Service   // nil if staff sign-in is disabled
+	mailQueue     chan email       // recovery links that wait to be sent
+	orderSearches chan orderSearch // "find my orders" requests that wait to be processed
 
 	oidc          atomic.Pointer[oidcProvider] // nil until first used
 	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
 
-	dashboard *dashboard.Dashboard // nil on edge frontends, which serve only buyers
+	dashboard *dashboard.Dashboard // nil on edge frontends
 
 	http          *http.Server
 	listener      *overload.Listener
@@ -83,7 +88,7 @@ type Server struct {
 	uploads       atomic.Int64  // requests whose body is being read
 	streams       atomic.Int64  // open streams of changes
 	overLimit     atomic.Uint64 // requests refused by a per-IP or per-buyer limit
-	proxyWarning  sync.Once
+	proxyWarning  sync.Once     // warns once about a proxy that is not in Config.TrustedProxies
 	metrics       *metrics
 
 	// Limits for each client network: see limits.go.
@@ -110,7 +115,8 @@ type Server struct {
 	serveResult chan error     // delivers the error that stopped the HTTP server: see Failed
 }
 
-// handlerCounter counts the running HTTP handlers. Close waits for them first, since they can start background work.
+// handlerCounter counts the running HTTP handlers. Close waits for them before it waits for Server.wg, because a
+// handler can start background goroutines.
 type handlerCounter struct {
 	mu       sync.Mutex // guards the fields below
 	running  int
@@ -161,16 +167,15 @@ type metrics struct {
 	holds    prometheus.Histogram
 }
 
-// externalServices limit how many requests wait for each external service. The limits are far below InFlightMax, so
-// that a slow service does not block other requests.
+// externalServices limit how many requests may wait for each outside service at a time.
 type externalServices struct {
-	callsMax                                    int64
+	callsMax                                    int64 // the limit for each service
 	payments, webhooks, signIn, captcha, mailer *overload.ServiceLimiter
 }
 
 // all returns the services that are configured.
-func (o *externalServices) all() []*overload.ServiceLimiter {
-	return slices.DeleteFunc([]*overload.ServiceLimiter{o.payments, o.webhooks, o.signIn, o.captcha, o.mailer}, func(s *overload.ServiceLimiter) bool { return s == nil })
+func (e *externalServices) all() []*overload.ServiceLimiter {
+	return slices.DeleteFunc([]*overload.ServiceLimiter{e.payments, e.webhooks, e.signIn, e.captcha, e.mailer}, func(s *overload.ServiceLimiter) bool { return s == nil })
 }
 
 type oidcProvider struct {
@@ -194,7 +199,7 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 
 type email struct{ to, subject, text string }
 
-// orderSearch asks for the order links of a mail address. The mail uses the language of the requesting page.
+// orderSearch is a buyer's request to be mailed the links to their orders. locale is the language for that mail.
 type orderSearch struct {
 	address string
 	locale  *locale.Locale

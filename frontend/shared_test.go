@@ -110,7 +110,8 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	a.wantText(`<html lang="de">`).wantNoText("data-entry-key")
 }
 
-// Behind a CDN, a frontend sees the joins of new visitors, but not their requests for the page.
+// Once a CDN caches the event page, the frontend sees only the joins of new visitors. These must keep the page
+// cacheable.
 func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	began := time.Now()
@@ -175,7 +176,8 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 		}
 	}
 	s := g.serve(func(c *Config) { c.Limits.PollsPerSecond = 800 })
-	// Half of a queue's share goes to the back: 100 and 300 polls a second. So every visitor polls every 10 s.
+	// The queues get 200 and 600 polls a second. Half of that is for visitors far from the front: 100 polls for 1,000
+	// visitors, and 300 for 3,000. In both queues, that is one poll every 10 s.
 	until(t, "both queues have the same interval", func() bool {
 		var evening, matinee queue.StatusDocument
 		newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).into(&evening)

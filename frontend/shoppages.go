@@ -227,11 +227,11 @@ func readBestSeatsForm(r *request) bestRequest {
 		}
 		return nil
 	}
-	in := bestRequest{Tier: number("tier"), Section: number("section")}
+	best := bestRequest{Tier: number("tier"), Section: number("section")}
 	if n := number("count"); n != nil {
-		in.Count = *n
+		best.Count = *n
 	}
-	return in
+	return best
 }
 
 // holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,

@@ -33,8 +33,8 @@ func (s *Server) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	if c == nil {
 		return nil, apierror.NotFound("way to sign in")
 	}
-	if known := s.oidc.Load(); known != nil {
-		return known, nil
+	if cached := s.oidc.Load(); cached != nil {
+		return cached, nil
 	}
 	select {
 	case s.discoveryLock <- struct{}{}:
@@ -42,8 +42,8 @@ func (s *Server) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, ctx.Err())
 	}
-	if known := s.oidc.Load(); known != nil {
-		return known, nil
+	if cached := s.oidc.Load(); cached != nil {
+		return cached, nil
 	}
 	scopes := []string{oidc.ScopeOpenID}
 	if s.cfg.Mail != nil {
@@ -55,10 +55,10 @@ func (s *Server) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
-	read := &oidcProvider{failures: failures, verifier: p.Verifier(&oidc.Config{ClientID: c.ClientID}), oauth: oauth2.Config{ClientID: c.ClientID, ClientSecret: c.ClientSecret,
+	provider := &oidcProvider{failures: failures, verifier: p.Verifier(&oidc.Config{ClientID: c.ClientID}), oauth: oauth2.Config{ClientID: c.ClientID, ClientSecret: c.ClientSecret,
 		Endpoint: p.Endpoint(), RedirectURL: s.cfg.PublicURL + "/signin/oidc/callback", Scopes: scopes}}
-	s.oidc.Store(read)
-	return read, nil
+	s.oidc.Store(provider)
+	return provider, nil
 }
 
 var (
@@ -129,6 +129,7 @@ func (s *Server) oidcCallback(r *request) error {
 // finishOIDC completes a sign-in. It returns the account, its mail address if the provider has verified one, and the
 // URL to redirect the visitor to.
 func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address, to string, err error) {
+	// The parts are the state, the nonce, the PKCE verifier, the expiry time and the return URL: see beginOIDC.
 	parts := strings.SplitN(string(s.openCookie("sign in", r.cookie(cookieSignIn))), "\n", 5)
 	var until int64
 	if len(parts) == 5 {
@@ -268,8 +269,9 @@ func normalizeAddress(address string) string { return strings.ToLower(strings.Tr
 
 const mailLinkLife = 30 * time.Minute
 
-// signInLink returns a link that signs in the owner of a mail address. It works once, and only in the browser that
-// requested it, which has the secret in a cookie.
+// signInLink returns a link that signs in the owner of a mail address. The link is bound to secret, which the
+// requesting browser keeps in a cookie. So it works only in that browser, and only once, because signing in deletes the
+// cookie.
 func (s *Server) signInLink(address, to string, secret []byte) string {
 	a := s.newAccount(command.ByLink, normalizeAddress(address))
 	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.now().Add(mailLinkLife).Unix())), a.hash[:]...)
@@ -361,13 +363,13 @@ func (s *Server) signInByLink(r *request) error {
 		}
 		return r.seeOther(to) // the target page has a form to request a new link
 	}
-	address, known := s.decryptAddress(a, r.FormValue("m"))
+	address, hasAddress := s.decryptAddress(a, r.FormValue("m"))
 	if !bound && r.Method == http.MethodGet {
 		l := s.locale(r)
 		return s.confirmPage(r, page.ConfirmView{Title: l.Text("Is this your address?"), Button: l.Text("Yes, sign in"),
 			Message: l.Text("This link signs you in as {address}. If it is not your address, the tickets that you buy will not be yours.", "address", address)})
 	}
-	if known {
+	if hasAddress {
 		s.setCookie(r.w, cookieMail, r.FormValue("m"), accountLife)
 	}
 	s.dropCookie(r.w, cookieLink)

@@ -96,7 +96,7 @@ func (i *issuer) signIn(b *browser, s *testFrontend) answer {
 	return b.get(s, callback+i.begin(b, s, "/signin/oidc?to=/e/evening/queue").Get("state"))
 }
 
-// callback is the address to which the provider sends a browser back, without the value of the state.
+// callback is the URL to which the provider redirects a browser after the sign-in. Tests append the OAuth state.
 const callback = "/signin/oidc/callback?code=c1&state="
 
 // A sign-in can begin at one frontend and end at another. Two devices signed in to one account share a queue entry.
@@ -236,8 +236,8 @@ func TestTamperedSignInIsRefused(t *testing.T) {
 	newBrowser(t).get(s, "/signin/oidc?to=https://evil.test/").want(400)
 }
 
-// If the sign-in provider or the shop's configuration has a fault, the answer is 503 instead of 403. The visitor can load
-// the same page again after the fault was repaired.
+// If the sign-in provider fails or the shop is misconfigured, the status is 503, not 403. Once the problem is fixed,
+// the visitor can finish the sign-in by reloading the page.
 func TestSignInSaysWhoseFaultItIs(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, hallSpec("evening"))

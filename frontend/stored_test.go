@@ -49,8 +49,10 @@ var storedFile = filepath.Join("testdata", "stored.json")
 // and other frontends. It catches changes, such as a renamed cookie, that would invalidate them in an upgrade during a
 // sale.
 //
-// If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. To create the
-// whole fixture again, without the values of earlier builds: go test ./frontend -run TestStoredLinks -rewrite
+// If API paths change on purpose, edit the fixture by hand. The paths of mailed links must never change. This command
+// regenerates the fixture, but discards the values of earlier builds:
+//
+//	go test ./frontend -run TestStoredLinks -rewrite
 func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	who := command.QueueRules{Enabled: true, Identity: command.ByLink, Challenge: command.ChallengeWork, WorkBits: 8}

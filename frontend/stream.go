@@ -15,9 +15,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// This file streams seat, sale and queue changes to browsers as server-sent events. Each message's id is the event's
-// revision, so a browser can resume at any frontend with Last-Event-ID. A browser that is too far behind gets a "reset"
-// message and must reload all seats.
+// This file streams seat, sale and queue changes to browsers as server-sent events. Each message's id is the revision
+// (version number) of the seat states, so a browser can resume at any frontend with Last-Event-ID. A browser that is
+// too far behind gets a "reset" message and must reload all seats.
 
 const (
 	// streamPause is the minimum time between two writes to one stream; changes in between are combined.
@@ -33,8 +33,8 @@ const (
 	streamLife = 15 * time.Minute
 )
 
-// seatsMessage is the message that reports seat changes. Each element of Seats is a seat index and its new state, oldest
-// change first.
+// seatsMessage is the message that reports seat changes. Each element of Seats is a seat index and its new state,
+// oldest change first.
 type seatsMessage struct {
 	Revision holdfast.Revision `json:"revision"`
 	Seats    [][2]uint32       `json:"seats"`
@@ -79,7 +79,7 @@ func (s *Server) streamEvent(r *request) error {
 	return nil
 }
 
-// lastRevision is the last revision that the browser has seen.
+// lastRevision returns the last revision that the browser has seen, or false if the request names none.
 func lastRevision(r *request) (holdfast.Revision, bool, error) {
 	text := cmp.Or(r.Header.Get("Last-Event-ID"), r.FormValue("from"))
 	if text == "" {
@@ -92,22 +92,23 @@ func lastRevision(r *request) (holdfast.Revision, bool, error) {
 	return holdfast.Revision(n), true, nil
 }
 
+// stream is the connection to one browser. It remembers what it sent last, so that it sends only changes.
 type stream struct {
 	s            *Server
 	event        *eventcache.Event
 	w            http.ResponseWriter
 	control      *http.ResponseController
-	sentRevision holdfast.Revision // the last revision that was sent
-	sendsSeats   bool              // whether to send seat changes
-	sentSale     string            // the last sale state sent
-	sentQueue    queueResponse     // the last queue state sent
+	sentRevision holdfast.Revision
+	sendsSeats   bool // false if the browser asked only for sale and queue changes
+	sentSale     string
+	sentQueue    queueResponse
 	buf          []byte
 }
 
 func (st *stream) run(r *request) {
 	end, tick := time.After(streamLife), time.Tick(streamCheckInterval)
 	st.buf = append(st.buf, ": stream\nretry: 2000\n\n"...)
-	wrote := st.s.now()
+	lastWriteAt := st.s.now()
 	for first := true; !st.s.draining.Load(); first = false {
 		changes, current, next, ok := st.event.ChangesSince(st.sentRevision)
 		st.addState(first)
@@ -116,14 +117,14 @@ func (st *stream) run(r *request) {
 			st.sentRevision = current
 		}
 		st.addSeats(changes)
-		if len(st.buf) == 0 && st.s.now().Sub(wrote) >= streamKeepAlive {
+		if len(st.buf) == 0 && st.s.now().Sub(lastWriteAt) >= streamKeepAlive {
 			st.buf = append(st.buf, ": alive\n\n"...)
 		}
 		if len(st.buf) > 0 {
 			if !st.flush() {
 				return
 			}
-			wrote = st.s.now()
+			lastWriteAt = st.s.now()
 			if !timing.Sleep(r.Context(), streamPause) {
 				return
 			}
@@ -141,15 +142,15 @@ func (st *stream) run(r *request) {
 	}
 }
 
-// addState buffers a message each for the sale's and the queue's state, if that state has changed. With both=true it
-// buffers them even if they are unchanged.
-func (st *stream) addState(both bool) {
+// addState buffers one message for the sale's state and one for the queue's state. It omits a state that has not
+// changed, unless always is set.
+func (st *stream) addState(always bool) {
 	v := st.event.Summary(st.s.now())
-	if sale := v.Sale.String(); both || sale != st.sentSale {
+	if sale := v.Sale.String(); always || sale != st.sentSale {
 		st.sentSale = sale
 		st.add("sale", st.sentRevision, saleMessage{sale})
 	}
-	if q := newQueueResponse(&v); both || q != st.sentQueue {
+	if q := newQueueResponse(&v); always || q != st.sentQueue {
 		st.sentQueue = q
 		st.add("queue", st.sentRevision, q)
 	}

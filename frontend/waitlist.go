@@ -38,80 +38,80 @@ const waitlistJoinsPerMinute = 10
 // joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
 // visitor's identity.
 func (s *Server) waitlistVisitor(r *request) (queueEntry, error) {
-	q, err := s.queueEntry(r)
-	if errors.Is(err, errTokenMissing) && q.tokenText == "" {
-		q.token.Key, err = s.queueKey(r)
+	entry, err := s.queueEntry(r)
+	if errors.Is(err, errTokenMissing) && entry.tokenText == "" {
+		entry.token.Key, err = s.queueKey(r)
 	}
-	return q, err
+	return entry, err
 }
 
 func (s *Server) joinWaitlist(r *request) error {
-	q, err := s.waitlistVisitor(r)
-	var in joinWaitlistRequest
+	entry, err := s.waitlistVisitor(r)
+	var body joinWaitlistRequest
 	if err == nil {
-		err = r.readJSON(&in)
+		err = r.readJSON(&body)
 	}
 	if err != nil {
 		return err
 	}
-	out, err := s.addToWaitlist(r, &q, in)
+	response, err := s.addToWaitlist(r, &entry, body)
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, out)
+	return r.json(http.StatusOK, response)
 }
 
-func (s *Server) addToWaitlist(r *request, q *queueEntry,
-	in joinWaitlistRequest) (out waitlistResponse, err error) {
-	ctx, queued := r.Context(), q.tokenText != ""
-	if queued {
-		if err := s.verifyToken(r, q); err != nil {
-			return out, err
+func (s *Server) addToWaitlist(r *request, entry *queueEntry,
+	body joinWaitlistRequest) (response waitlistResponse, err error) {
+	ctx, hasToken := r.Context(), entry.tokenText != ""
+	if hasToken {
+		if err := s.verifyToken(r, entry); err != nil {
+			return response, err
 		}
 	}
-	best := bestRequest{Count: in.Count, Tier: in.Tier, Section: in.Section}
+	best := bestRequest{Count: body.Count, Tier: body.Tier, Section: body.Section}
 	if best.Section == nil {
-		best.Section = standingSection(r.event.Spec(), in.Tier)
+		best.Section = standingSection(r.event.Spec(), body.Tier)
 	}
 	want, err := best.selection()
 	if err != nil {
-		return out, err
+		return response, err
 	}
 	if tiers := r.event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
-		return out, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
 	}
-	join := client.JoinWaitlistRequest{QueueEntryRef: q.entryRef(r), WithoutEntry: !queued, Count: int(want.Count),
+	join := client.JoinWaitlistRequest{QueueEntryRef: entry.entryRef(r), WithoutEntry: !hasToken, Count: int(want.Count),
 		Tier: want.Tier, Section: want.Section}
-	if !queued || in.Mail != "" {
-		if err := s.addMailAddress(r, &join, in.Mail); err != nil {
-			return out, err
+	if !hasToken || body.Mail != "" {
+		if err := s.addMailAddress(r, &join, body.Mail); err != nil {
+			return response, err
 		}
 	}
 	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
 	// A cluster that is not fully upgraded cannot mail offers. Join without the address: this visitor will see the
 	// offer on the waiting room page.
-	if queued && errors.Is(err, holdfast.UpgradePending) {
+	if hasToken && errors.Is(err, holdfast.UpgradePending) {
 		join.Offer, join.Person = holdfast.HoldID{}, nil
 		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
 	}
 	if err != nil {
-		return out, err
+		return response, err
 	}
-	if queued {
+	if hasToken {
 		// Mark the token as waitlisted, so that the visitor's polls check the shard for offered seats. An admitted
 		// visitor's polls check the shard anyway, so their token stays as it is.
-		if q.token.State != queue.TokenAdmitted {
-			q.token.State = queue.TokenWaitlisted
+		if entry.token.State != queue.TokenAdmitted {
+			entry.token.State = queue.TokenWaitlisted
 		}
-		out.Token = s.issueToken(r, q)
+		response.Token = s.issueToken(r, entry)
 	}
-	v, err := s.cfg.Client.Visitor(ctx, r.event.Ref, q.token.Key.Buyer())
+	record, err := s.cfg.Client.Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
 	// Not an error: this can be a retry of a join whose waitlist entry has since been removed.
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
-	out.Joined, out.Rank = v.Waitlisted, v.WaitlistRank
-	return out, err
+	response.Joined, response.Rank = record.Waitlisted, record.WaitlistRank
+	return response, err
 }
 
 // standingSection returns the first standing section of a tier (nil means any tier), or nil if the tier has numbered
@@ -156,9 +156,9 @@ func (s *Server) addMailAddress(r *request, join *client.JoinWaitlistRequest, ad
 }
 
 func (s *Server) leaveWaitlist(r *request) error {
-	q, err := s.waitlistVisitor(r)
+	entry, err := s.waitlistVisitor(r)
 	if err == nil {
-		err = s.removeFromWaitlist(r, &q)
+		err = s.removeFromWaitlist(r, &entry)
 	}
 	if err != nil {
 		return err
@@ -167,14 +167,14 @@ func (s *Server) leaveWaitlist(r *request) error {
 }
 
 // removeFromWaitlist takes the visitor off the waitlist.
-func (s *Server) removeFromWaitlist(r *request, q *queueEntry) error {
-	if q.tokenText != "" {
-		if err := s.verifyToken(r, q); err != nil {
+func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
+	if entry.tokenText != "" {
+		if err := s.verifyToken(r, entry); err != nil {
 			return err
 		}
 	}
 	err := s.cfg.Client.LeaveWaitlist(r.Context(), client.BuyerRef{IdempotencyKey: r.idempotencyKey, Event: r.event.Ref,
-		Buyer: q.token.Key.Buyer()})
+		Buyer: entry.token.Key.Buyer()})
 	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
 	if errors.Is(err, holdfast.QueueNotOpen) {
 		return nil
@@ -184,8 +184,8 @@ func (s *Server) removeFromWaitlist(r *request, q *queueEntry) error {
 
 // waitlistVisitor is like Server.waitlistVisitor, but for page requests.
 func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
-	if q, ok := p.renewedEntry(); ok {
-		return q, nil
+	if entry, ok := p.renewedEntry(); ok {
+		return entry, nil
 	}
 	key, err := p.s.queueKey(p.request)
 	return queueEntry{token: queue.Token{Key: key}}, err
@@ -198,12 +198,12 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 	if p.view.Queue != nil {
 		v.Length = int(p.view.Queue.Waitlisted)
 	}
-	q, err := p.waitlistVisitor()
-	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || q.tokenText != "")
+	entry, err := p.waitlistVisitor()
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.tokenText != "")
 	if err == nil && !p.isFirstVisit {
-		if known, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, q.token.Key.Buyer()); err == nil {
-			v.Joined, v.Ahead, v.AheadKnown = known.Waitlisted, int(known.WaitlistRank), known.Waitlisted
-			if len(known.Holds) > 0 && (known.State == holdfast.EntryOffered || known.Holds[0].IsMailedOffer()) {
+		if record, err := s.cfg.Client.Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
+			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
+			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
 				if h, ok := p.openHold(); ok {
 					v.Offer = p.holdView(h)
 				}
@@ -214,15 +214,15 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 }
 
 func (s *Server) waitlistForm(p *pageRequest) error {
-	q, err := p.waitlistVisitor()
+	entry, err := p.waitlistVisitor()
 	if err != nil {
 		return p.redirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
 	}
 	if p.PostFormValue("action") == "leave" {
-		err = s.removeFromWaitlist(p.request, &q)
+		err = s.removeFromWaitlist(p.request, &entry)
 	} else {
 		best := readBestSeatsForm(p.request)
-		_, err = s.addToWaitlist(p.request, &q, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+		_, err = s.addToWaitlist(p.request, &entry, joinWaitlistRequest{Count: best.Count, Tier: best.Tier,
 			Section: best.Section, Mail: p.PostFormValue("mail")})
 	}
 	switch {

@@ -38,7 +38,7 @@ type Event struct {
 	settings     atomic.Pointer[settings]
 	queueSummary atomic.Pointer[client.QueueSummary] // nil if not received yet
 
-	mu              sync.RWMutex         // guards the fields below
+	mu              sync.RWMutex         // guards the fields from here to seatsDocument
 	seatStates      []holdfast.SeatState // by seat index; nil if not received yet
 	revision        holdfast.Revision    // version number of seatStates
 	sale            holdfast.SaleState
@@ -89,7 +89,7 @@ const (
 	// leaderCheckInterval is how often watchLeader polls for a lost leader. The loss shows only as silence, so there is
 	// no message to wait for.
 	leaderCheckInterval = 100 * time.Millisecond
-	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every member.
+	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every node.
 	watchRetryPause = time.Second
 	// staleMax is how long a node may go without hearing from its leader before its messages count as out of date.
 	staleMax = 1200 * time.Millisecond
@@ -134,8 +134,8 @@ func (e *Event) published() bool {
 // Queue returns the state of the event's queue, or nil if it has not been received yet.
 func (e *Event) Queue() *client.QueueSummary { return e.queueSummary.Load() }
 
-// followChanges streams the event's changes from the cluster and applies them, until ctx is cancelled. The client switches to
-// another member if one fails, so the outer loop repeats only after all members have failed.
+// followChanges streams the event's changes from the cluster and applies them, until ctx is cancelled. The client
+// switches to another node if one fails, so the outer loop repeats only after all nodes have failed.
 func (e *Event) followChanges(ctx context.Context, c *client.Client, now func() time.Time) {
 	for ctx.Err() == nil {
 		e.mu.RLock()
@@ -211,7 +211,7 @@ func (e *Event) updateSettings(event client.Event, now time.Time) {
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
 	if outdated || event.Version == old.Version && slices.Equal(event.Prices, old.Prices) && !changeDue {
-		return // unchanged, or an older version from a lagging member
+		return // unchanged, or an older version from a lagging node
 	}
 	s := newSettings(event, now)
 	if s.phase != old.phase && e.Joins != nil {
@@ -343,8 +343,8 @@ func addTo(counts *client.Counts, state holdfast.SeatState, delta int) {
 	}
 }
 
-// accessibleOnGeneralSale reports whether anyone may now buy the wheelchair and companion seats. This happens once all other seats are
-// sold, unless the organizer has disabled it. The caller must hold e.mu.
+// accessibleOnGeneralSale reports whether anyone may now buy the wheelchair and companion seats. This happens once all
+// other seats are sold, unless the organizer has disabled it. The caller must hold e.mu.
 func (e *Event) accessibleOnGeneralSale() bool {
 	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != command.ReleaseNever
 }

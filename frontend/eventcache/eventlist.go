@@ -17,8 +17,9 @@ import (
 // still unknown, this result is cached briefly.
 type EventList struct {
 	readCluster func(context.Context, ...client.ReadOption) ([]client.EventSummary, error) // Client.Events
-	ctx         context.Context                                                            // cancelled when the server closes
-	now         func() time.Time
+
+	ctx context.Context // cancelled when the server closes
+	now func() time.Time
 
 	readLock    chan struct{} // held during a read from the cluster; take it before mu
 	readEndedAt time.Time     // when the last read finished; guarded by readLock
@@ -41,8 +42,8 @@ const (
 	// listTimeout is the time limit for reading the event list. It is short because the /readyz health check waits for
 	// that read.
 	listTimeout = 2 * time.Second
-	// reloadIntervalMin is the minimum time between list reloads caused by unknown event names. It keeps requests with wrong
-	// names from overloading the cluster.
+	// reloadIntervalMin is the minimum time between list reloads caused by unknown event names. It keeps requests with
+	// wrong names from overloading the cluster.
 	reloadIntervalMin = 200 * time.Millisecond
 	// notFoundLifetime is how long a not-found result is cached.
 	notFoundLifetime = time.Second
@@ -93,7 +94,7 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 	fresh, leaderErr := l.readCluster(leaderCtx)
 	stop()
 	err := leaderErr
-	// The leader did not answer, so accept a possibly stale list from any member.
+	// The leader did not answer, so accept a possibly stale list from any node.
 	if leaderErr != nil {
 		fresh, err = l.readCluster(ctx, client.AllowStale())
 	}
@@ -118,7 +119,7 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 }
 
 // mergeEvents returns the freshly read list plus any previously known events that it lacks. Events are never deleted,
-// so a missing event only means that the list came from a lagging member.
+// so a missing event only means that the list came from a lagging node.
 func mergeEvents(fresh, known []client.EventSummary) []client.EventSummary {
 	all := append([]client.EventSummary{}, fresh...)
 	for _, e := range known {

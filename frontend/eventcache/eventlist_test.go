@@ -172,7 +172,7 @@ func TestCancelledRequestIsNoFailureOfTheCluster(t *testing.T) {
 	})
 }
 
-// A member that has just restarted may return an outdated event list. Events that are already known must not disappear.
+// A node that has just restarted may return an outdated event list. Events that are already known must not disappear.
 func TestOutdatedListHidesNoEvent(t *testing.T) {
 	event := func(id holdfast.EventID, title string) client.EventSummary {
 		return client.EventSummary{EventRef: client.EventRef{ID: id}, Title: title}

@@ -110,7 +110,7 @@ type Row struct {
 	Aisles      []int    `json:"aisles,omitempty"`      // positions of the seats that follow an aisle
 	Wheelchairs []int    `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
 	Companions  []int    `json:"companions,omitempty"`  // positions of the seats for companions
-	X           []int32  `json:"x,omitempty"`           // coordinates of each seat in the seating plan; neighbours are 25 apart
+	X           []int32  `json:"x,omitempty"`           // each seat's coordinates in the plan; neighbours are 25 apart
 	Y           []int32  `json:"y,omitempty"`
 }
 
@@ -307,7 +307,8 @@ func RowTier(sectionTier, rowTier holdfast.TierIndex) holdfast.TierIndex {
 	return rowTier
 }
 
-// SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was built.
+// SectionAndTier returns a seat's section and tier. It returns false if the seat was added after this Geometry was
+// built.
 func (g *Geometry) SectionAndTier(unit holdfast.SeatIndex) (section holdfast.SectionIndex, tier holdfast.TierIndex, ok bool) {
 	if int(unit) >= len(g.section) {
 		return 0, 0, false

@@ -160,8 +160,8 @@ type seatsDocument struct {
 	body     *httpcache.Body
 }
 
-// seatsDocumentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a large
-// venue. Browsers learn of more recent changes through their update streams.
+// seatsDocumentInterval is the minimum time between rebuilds of the seats document, because a rebuild is costly for a
+// large venue. Browsers learn of more recent changes through their update streams.
 const seatsDocumentInterval = 200 * time.Millisecond
 
 // SeatsDocument returns the JSON document that shows visitors the state of every seat, and its revision. The document

@@ -16,8 +16,8 @@ type Listener struct {
 	net.Listener
 	ConnsMax  int64
 	Plaintext bool // true without TLS; only then can the listener itself write the 503 response
-	// IsTrustedProxy reports whether an address is a trusted proxy. These have no limit per network, since they forward the
-	// requests of many visitors. nil means there are no trusted proxies.
+	// IsTrustedProxy reports whether an address is a trusted proxy. These have no limit per network, since they forward
+	// the requests of many visitors. nil means there are no trusted proxies.
 	IsTrustedProxy func(netip.Addr) bool
 
 	open           atomic.Int64

@@ -28,8 +28,8 @@ func networks(addr netip.Addr) (list [prefixLevels]netip.Prefix, count int) {
 	return list, prefixLevels
 }
 
-// NetworkUsage counts how much of a shared resource each network uses, such as connections, streams or seats, so that no
-// network can use up all of it. The zero value is ready to use and safe for concurrent use.
+// NetworkUsage counts how much of a shared resource each network uses, such as connections, streams or seats, so that
+// no network can use up all of it. The zero value is ready to use and safe for concurrent use.
 type NetworkUsage struct {
 	mu   sync.Mutex // guards the fields below
 	used map[netip.Prefix]int64

@@ -6,8 +6,8 @@
 //     arrival. The visitor keeps the entry in a signed token, and sends the token with later requests.
 //  2. At a fixed time a lottery, the draw, puts all entries in random order. An entry's rank in this order is its
 //     position. Visitors who join after the draw go to the back.
-//  3. They poll until their turn comes: a limited time in which they may enter the shop. The cluster gives out turns in
-//     the order of positions. A visitor who has been given a turn is "called".
+//  3. They poll until their turn comes: a limited time in which they may enter the shop. The cluster gives out turns
+//     ("calls" visitors) in the order of positions.
 //  4. They enter the shop, which starts a session: a limited time to choose seats.
 //
 // A visitor is identified by a queue key (holdfast.QueueKey). It is the hash of a secret in their browser or, if the

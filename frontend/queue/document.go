@@ -14,7 +14,7 @@ import (
 // Outlook), and contacts a frontend only when its turn has come. frontend/page/static/outlook.js has the same formulas
 // in JavaScript.
 type StatusDocument struct {
-	Screen     string `json:"page"`              // what waiting visitors see: before_draw, waiting, sold_out or sale_over
+	Screen     string `json:"page"`              // before_draw, waiting, sold_out or sale_over
 	SaleState  string `json:"sale"`              // the name of a holdfast.SaleState
 	Paused     bool   `json:"paused"`            // the organizer has paused the queue
 	Leaderless bool   `json:"leaderless"`        // the event's shard has no leader, so the sale is interrupted
@@ -56,7 +56,8 @@ const (
 	// PollBudgetDefault is the default poll budget: how many polls per second all waiting visitors may send in total.
 	// The queues of all events share it.
 	PollBudgetDefault = 5000
-	// PollIntervalMax caps the poll interval regardless of the budget, so that visitors notice the end of a sale in time.
+	// PollIntervalMax caps the poll interval regardless of the budget, so that visitors notice the end of a sale in
+	// time.
 	PollIntervalMax = 5 * time.Minute
 	// pollIntervalMin is the poll interval at the front of the queue. Visitors there see an outage within two seconds.
 	pollIntervalMin = 500 * time.Millisecond

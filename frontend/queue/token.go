@@ -92,7 +92,8 @@ func (t *Token) appendPayload(b []byte) []byte {
 	return b
 }
 
-// decodePayload parses a token's payload into t and reports whether it is well-formed. The caller must have verified the MAC.
+// decodePayload parses a token's payload into t and reports whether it is well-formed. The caller must have verified
+// the MAC.
 func (t *Token) decodePayload(b []byte) bool {
 	if len(b) < payloadBytesMin || len(b) > payloadBytesMax {
 		return false

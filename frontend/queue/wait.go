@@ -68,11 +68,12 @@ const (
 func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if n := len(e.samples); n > 0 && (now.Sub(e.samples[n-1].at) < sampleInterval || turns < e.samples[n-1].turns) {
-		if turns >= e.samples[n-1].turns {
+	if n := len(e.samples); n > 0 {
+		if last := e.samples[n-1]; turns < last.turns {
+			e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
+		} else if now.Sub(last.at) < sampleInterval {
 			return
 		}
-		e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples
 	}
 	if stopReason != WaitNormal {
 		// The queue has stopped. Discard the samples, so that the idle time does not lower the rate measured after it
