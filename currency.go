@@ -13,7 +13,7 @@ import (
 // convert between the two.
 type CurrencyRule struct {
 	Decimals              int   // digits after the decimal point: 0, 2 or 3
-	ProviderUnitsPerMinor int64 // how many of Stripe's units make one minor unit: 1 or 100
+	ProviderUnitsPerMinor int64 // Stripe's units in one minor unit: 1 or 100
 	ChargeStep            int64 // a charge must be a multiple of this many minor units
 	ChargeMin             int64 // the smallest total that can be charged, in minor units
 	ChargeMax             int64 // the largest total that can be charged, in minor units
@@ -28,8 +28,8 @@ type CurrencyRule struct {
 // providerAmountMax is Stripe's general limit for an amount, in Stripe's units: eight digits.
 const providerAmountMax = 99_999_999
 
-// currencyRules lists the currencies that need special rules; twoDecimalCurrencies lists the rest. Currency.Rule fills in
-// defaults for zero fields. The sources are ISO 4217 and docs.stripe.com/currencies (2026).
+// currencyRules lists the currencies that need special rules; twoDecimalCurrencies lists the rest. Currency.Rule fills
+// in defaults for zero fields. The sources are ISO 4217 and docs.stripe.com/currencies (2026).
 //
 // MGA has two decimals in ISO 4217, but none here, because shops and Stripe use whole amounts. HUF and TWD keep their
 // decimals, because Stripe requires whole amounts only for payouts, not for charges.
@@ -60,8 +60,8 @@ var currencyRules = map[Currency]CurrencyRule{
 	"hrk": {Decimals: 2, Successor: "eur"},                 // Croatia adopted the euro in 2023
 }
 
-// twoDecimalCurrencies lists the known currencies that are not in currencyRules. They have two decimals, and Stripe states no
-// minimum charge for them.
+// twoDecimalCurrencies lists the known currencies that are not in currencyRules. They have two decimals, and Stripe
+// states no minimum charge for them.
 const twoDecimalCurrencies = " " +
 	"afn all amd ang aoa ars awg azn bam bbd bdt bmd bnd bob bsd btn bwp byn bzd cdf cny crc cup cve dop dzd " +
 	"egp ern etb fjd fkp gel ghs gip gmd gtq gyd hnl htg ils irr jmd kes kgs khr kpw kyd kzt lak lkr lrd lsl " +
@@ -69,8 +69,8 @@ const twoDecimalCurrencies = " " +
 	"sdg shp sle sos srd ssp std stn svc syp szl tjs tmt top try ttd twd tzs uah uyu uzs ves wst xcd xcg yer " +
 	"zar zmw zwg "
 
-// unsupportedCurrencies lists the known currencies that Stripe does not support. They were missing from the list of valid
-// currencies in Stripe's "Invalid currency" error in 2026.
+// unsupportedCurrencies lists the known currencies that Stripe does not support. They were missing from the list of
+// valid currencies in Stripe's "Invalid currency" error in 2026.
 const unsupportedCurrencies = " cup ern iqd irr kpw lyd mru sdg ssp stn syp tmt ves zwg "
 
 // Rule returns the rules of a currency. known is false for a code that is not in the table, which is then treated as a

@@ -2,17 +2,17 @@
 // error type. It imports the standard library only.
 //
 // holdfast sells event tickets. Each event's seats live in a Raft-replicated shard, which sells every seat at most
-// once, whatever fails. A command passes through the first four of these folders, in this order:
+// once, even when nodes fail. These are the main folders. A command passes through the first four, in this order:
 //
 //	client/         Go client: batches concurrent commands, finds the shard's leader, retries with the same id
 //	rpc/            gRPC services and their wire format
 //	node/           one cluster member: packs commands into log entries, replicates and applies them
 //	fsm/            the shard's state machine: pure and deterministic; decides every command
-//	fsm/command/    the packed form of commands and results, shared by client, rpc and node
+//	fsm/command/    the binary encoding of commands and results, shared by client, rpc and node
 //	fsm/directory/  the state machine that assigns events to shards
 //	payment/        payment providers: Stripe, and a test provider with Stripe's HTTP API
 //	cmd/holdfast/   the command line
 //	jepsen/         fault injection tests and simulations
 //
-// Read docs/architecture.md next, then fsm/machine.go.
+// Start with holdfast.go and outcome.go. Then read docs/architecture.md and fsm/machine.go.
 package holdfast

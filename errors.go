@@ -31,13 +31,14 @@ const (
 	// Halted: the shard stopped on this node because an assertion failed. Other nodes may still serve it. An operator
 	// has to look into it.
 	Halted Kind = 8
-	// Compacted: the caller asked for changes that are too old to be available. Read the current state instead.
+	// Compacted: the caller tried to watch an event from a Revision so old that the node no longer has the changes.
+	// Read the current state instead.
 	Compacted Kind = 9
 	// Internal: a bug in holdfast. Report it.
 	Internal Kind = 10
 )
 
-// Kinds returns every kind once.
+// Kinds lists all kinds of errors.
 func Kinds() []Kind {
 	return []Kind{Invalid, NotFound, Denied, NotLeader, Unavailable, Overloaded, Unknown, Halted, Compacted, Internal}
 }
@@ -84,9 +85,9 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Unwrap returns the first underlying cause that is not itself an Error, so that errors.Is matches only the outermost
-// Kind. Otherwise an Unknown error that wraps NotLeader would match NotLeader, and the caller would wrongly conclude
-// that the command was never executed.
+// Unwrap returns the cause, but skips causes that are themselves of type Error, so that errors.Is matches only the
+// outermost Kind. Otherwise an Unknown error that wraps NotLeader would match NotLeader, and the caller would wrongly
+// conclude that the command was never executed.
 func (e *Error) Unwrap() error {
 	var inner *Error
 	if errors.As(e.Err, &inner) {
@@ -101,10 +102,10 @@ func (e *Error) Is(target error) bool {
 	return ok && k == e.Kind
 }
 
-// MovedError returns the error for a request about an event that has moved or is moving to another shard. The second
-// argument is the shard that the client should try next.
-func MovedError(event EventID, ask ShardID) *Error {
-	return &Error{Kind: Unavailable, Field: "shard", Shard: ask, Message: event.String() +
+// MovedError returns the error for a request about an event that has moved or is moving to another shard. nextShard is
+// the shard that the client should try next.
+func MovedError(event EventID, nextShard ShardID) *Error {
+	return &Error{Kind: Unavailable, Field: "shard", Shard: nextShard, Message: event.String() +
 		" is moving to another shard; nothing was changed. If this lasts, repeat the command holdfast event move"}
 }
 

@@ -9,17 +9,28 @@ import (
 	"time"
 )
 
-// ShardID names a shard: one Raft group that owns a set of events. Shard 0 is the directory.
+// This file defines the basic types: ids, time, money, and the states of seats, holds and sales.
+//
+// An event, such as a concert, is stored in one shard, which is a Raft group. Clients change the event by sending
+// commands to that shard. A buyer first gets a hold, which reserves seats for a limited time. When the buyer has paid,
+// the hold becomes an order.
+
+// ShardID identifies a shard. The shards that store events are numbered from 1.
 type ShardID uint32
 
-// Directory is the shard that assigns events to the other shards.
+func (id ShardID) String() string { return strconv.FormatUint(uint64(id), 10) }
+
+// Directory is the id of a special shard that stores no seats. It records which shard has which event.
 const Directory ShardID = 0
 
 // EventID is the number that the directory assigned to an event. String prints it as evt_7.
 type EventID uint32
 
-// SeatIndex numbers the things that an event sells, from 0 without gaps: seats, places in general admission, and extras
-// such as parking. Comments call all three units. The seats of a row are consecutive.
+func (id EventID) String() string { return "evt_" + strconv.FormatUint(uint64(id), 10) }
+
+// SeatIndex identifies one unit of an event. A unit is anything that can be sold: a numbered seat, a place in a
+// general-admission section, or an extra such as a parking space. Units are numbered from 0 without gaps, and the seats
+// of a row have consecutive indexes.
 type SeatIndex uint32
 
 // SectionIndex is a zero-based index into an event's list of sections.
@@ -38,20 +49,22 @@ type AllocationIndex uint8
 // Public is the allocation of all seats that are not reserved for a group.
 const Public AllocationIndex = 0
 
-// AnySection and AnyTier in a seat selection accept every section or tier.
+// AnySection and AnyTier are wildcards, for a buyer who asks for the best seats in any section or at any price.
 const (
 	AnySection SectionIndex = 0xFFFF
 	AnyTier    TierIndex    = 0xFF
 )
 
-// Clock is an instant on a shard's hold clock, in microseconds. The hold clock advances only while the shard has a
-// leader. Instants of different shards cannot be compared.
+// Clock is an instant on a shard's hold clock, in microseconds. The hold clock measures the deadlines of holds. It is a
+// counter in the shard's replicated state, to which each log entry adds the time since the previous entry. Without a
+// leader there are no entries, so an outage does not use up a buyer's time. Each shard has its own hold clock, so
+// instants of different shards cannot be compared.
 type Clock uint64
 
 // Add returns the instant d later. d is rounded down to microseconds.
 func (c Clock) Add(d time.Duration) Clock { return c + Clock(d/time.Microsecond) }
 
-// Until returns the duration from c to the given instant, or 0 if that instant is not after c.
+// Until returns the duration from c to a later instant. It returns 0 if that instant has already passed.
 func (c Clock) Until(later Clock) time.Duration {
 	if later <= c {
 		return 0
@@ -59,11 +72,11 @@ func (c Clock) Until(later Clock) time.Duration {
 	return time.Duration(later-c) * time.Microsecond
 }
 
-// Revision is a counter that increases whenever an event or its seats change. Each change sent to watchers includes the
-// new revision.
+// Revision is an event's change counter: it increases whenever the event or its seats change. A client that watches the
+// event receives the new revision with each change.
 type Revision uint64
 
-// Attempt numbers the attempts to pay for one hold, from 1.
+// Attempt numbers a buyer's attempts to pay for one hold. The first attempt is 1.
 type Attempt uint32
 
 // Currency is an ISO 4217 code in lower case, such as "eur".
@@ -81,11 +94,11 @@ func (m Money) String() string {
 
 // CommandID identifies a command, so that a retry is not executed twice. The client creates it. The first six bytes are
 // an expiry time, in milliseconds on the shard's hold clock, and the other ten are random. A shard refuses expired ids,
-// so it needs to remember a command's outcome only until then.
+// so it can forget a command's outcome once the id has expired.
 type CommandID [16]byte
 
-// NewCommandID returns the id of a command that is valid until the given instant, rounded down to milliseconds. random
-// must be unique.
+// NewCommandID returns an id that expires at validUntil, rounded down to milliseconds. The caller must pass fresh
+// random bytes for each command.
 func NewCommandID(validUntil Clock, random [10]byte) CommandID {
 	var id CommandID
 	ms := uint64(validUntil / 1000)
@@ -95,14 +108,16 @@ func NewCommandID(validUntil Clock, random [10]byte) CommandID {
 	return id
 }
 
-// ValidUntil returns the last instant at which the shard executes the command.
+// ValidUntil returns the id's expiry time. After this instant, the shard refuses the command.
 func (id CommandID) ValidUntil() Clock {
 	ms := uint64(id[0])<<40 | uint64(id[1])<<32 | uint64(id[2])<<24 | uint64(id[3])<<16 | uint64(id[4])<<8 | uint64(id[5])
 	return Clock(ms * 1000)
 }
 
-// ForShard returns a copy of id whose first random byte is replaced by the shard's number. Once an event has moved
-// between shards, each of its commands must name the intended shard in this way.
+// ForShard returns a copy of id whose first random byte is replaced by the number of the destination shard.
+//
+// This keeps a command from running twice when its event moves to another shard. The new shard does not know which
+// commands the old one has executed, so it refuses every id that was made for the old one.
 func (id CommandID) ForShard(shard ShardID) CommandID {
 	id[6] = byte(shard)
 	return id
@@ -113,20 +128,21 @@ func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
 
 func (id CommandID) String() string { return "cmd_" + hex.EncodeToString(id[:]) }
 
-// IdempotencyKey identifies a buyer's request within an event. Repeats of the request have the same key, even if their
-// command ids differ. The first half identifies the buyer, so that a shard can limit how many keys each buyer uses.
+// IdempotencyKey identifies a buyer's request within an event. If the buyer repeats a request, for example by reloading
+// a page, the new command has a new CommandID but the same key. The key starts with eight bytes of the BuyerID, so that
+// a shard can limit how many keys it stores for each buyer.
 type IdempotencyKey [16]byte
 
-// Buyer returns the first half of the key, which identifies the buyer.
+// Buyer returns the first eight bytes of the key, which identify the buyer.
 func (k IdempotencyKey) Buyer() uint64 { return binary.LittleEndian.Uint64(k[:]) }
 
-// HoldID identifies a hold. It is the id of the command that created the hold, so it is never used twice. String prints
-// it as hold_ and 32 hex digits.
+// HoldID identifies a hold. It has the same bytes as the id of the command that created the hold. String prints it as
+// hold_ and 32 hex digits.
 type HoldID [16]byte
 
 func (id HoldID) String() string { return "hold_" + hex.EncodeToString(id[:]) }
 
-// IsZero reports whether id identifies no hold.
+// IsZero reports whether id is the zero value, which means "no hold".
 func (id HoldID) IsZero() bool { return id == HoldID{} }
 
 // Order returns the id of the order that this hold becomes when it is sold.
@@ -141,14 +157,12 @@ func (id OrderID) String() string { return "ord_" + hex.EncodeToString(id[:]) }
 // Hold returns the id of the hold that became this order.
 func (id OrderID) Hold() HoldID { return HoldID(id) }
 
-// BuyerID identifies a buyer within an event. It is a keyed hash of whatever the event uses to tell buyers apart, such
-// as their account. Ticket limits are counted for each BuyerID. String prints it as buyer_ and 32 hex digits.
+// BuyerID identifies a buyer within an event. It is a hash of the buyer's account, email address or browser secret,
+// depending on how the event identifies buyers. Ticket limits apply to each BuyerID. String prints it as buyer_ and 32
+// hex digits.
 type BuyerID [16]byte
 
 func (id BuyerID) String() string { return "buyer_" + hex.EncodeToString(id[:]) }
-
-func (id EventID) String() string { return "evt_" + strconv.FormatUint(uint64(id), 10) }
-func (id ShardID) String() string { return strconv.FormatUint(uint64(id), 10) }
 
 // ParseEventID is the inverse of EventID.String.
 func ParseEventID(s string) (EventID, error) {
@@ -202,7 +216,7 @@ const (
 	Blocked SeatState = 4 // the organizer took it off sale
 )
 
-// SeatStateCount is the number of states.
+// SeatStateCount is the number of SeatState values.
 const SeatStateCount = 5
 
 var seatStateNames = [SeatStateCount]string{"free", "held", "paying", "sold", "blocked"}
@@ -214,12 +228,18 @@ type HoldState uint8
 
 // The states of a hold. A released or expired hold is deleted and has no state.
 const (
-	HoldHeld    HoldState = 1 // the buyer may change or release its seats, or begin to pay: an "open" hold
-	HoldPaying  HoldState = 2 // a payment attempt is in progress, until the pay deadline
-	HoldClosing HoldState = 3 // the time to pay is over, but a late payment result is still awaited
-	HoldSold    HoldState = 4 // it has become an order
-	// HoldCancelling means that no payment result arrived in time, so the payment is being cancelled. The buyer may
-	// already have been charged, so the seats stay reserved until the provider answers.
+	// HoldHeld: no payment is in progress, so the buyer may change or release the seats. Such a hold is called "open".
+	HoldHeld HoldState = 1
+	// HoldPaying: the buyer has started to pay, and must finish before the payment deadline.
+	HoldPaying HoldState = 2
+	// HoldClosing: the payment deadline has passed. The seats stay reserved for PaymentGracePeriod, in case the buyer
+	// paid at the last moment.
+	HoldClosing HoldState = 3
+	// HoldSold: the hold has become an order.
+	HoldSold HoldState = 4
+	// HoldCancelling: the grace period has passed too, and the payment is being cancelled. This state is only for
+	// payment methods that charge immediately. The buyer may already have been charged, so the seats stay reserved
+	// until the payment provider answers.
 	HoldCancelling HoldState = 5
 )
 
@@ -242,16 +262,16 @@ var saleStateNames = []string{"draft", "open", "paused", "closed"}
 
 func (s SaleState) String() string { return enumName(saleStateNames, "sale_state_", uint8(s)) }
 
-// LogPosition is the point in a shard's log at which a command was executed or a read was answered. Slot is the
-// command's position within its log entry, so (Index, Slot) orders all commands of a shard.
+// LogPosition is the point in a shard's Raft log at which a command was executed or a read was answered. A log entry
+// can contain many commands, so it takes both Index and Slot to order the commands of a shard.
 type LogPosition struct {
 	Shard ShardID
-	Term  uint64
-	Index uint64
-	Slot  uint32 // 0 for reads
-	Clock Clock
-	// Stale says how old the data may be: it is the time since the answering node last heard from the leader. It is 0
-	// for commands and linearizable reads, and negative if the node has never heard from a leader.
+	Term  uint64 // Raft term
+	Index uint64 // Raft index of the log entry
+	Slot  uint32 // position of the command within the log entry; 0 for reads
+	Clock Clock  // the hold clock at that entry
+	// Stale says how out of date the answer to a read may be. It is the time since the answering node last heard from
+	// the leader. It is 0 for commands and linearizable reads, and negative if the node has never heard from a leader.
 	Stale time.Duration
 }
 

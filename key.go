@@ -11,9 +11,9 @@ type KeyID [8]byte
 
 func (id KeyID) String() string { return hex.EncodeToString(id[:]) }
 
-// FrontendKey is the public key that verifies the tokens signed by one frontend. Only that frontend has the private
-// key. To rotate keys, a frontend publishes the new key before it signs with it, and keeps the old one published until
-// all its tokens have expired.
+// FrontendKey is the public key of one frontend (web server). A frontend signs the tokens that it gives to visitors,
+// and publishes this key in the cluster so that the other frontends can verify them. To rotate keys, a frontend
+// publishes the new key before it signs with it, and keeps the old one published until all its tokens have expired.
 type FrontendKey struct {
 	Frontend    string   `json:"frontend"`      // name of the frontend
 	Public      [32]byte `json:"-"`             // Ed25519 public key
@@ -31,7 +31,7 @@ func (k *FrontendKey) ID() KeyID {
 const (
 	// FrontendKeysMax is the maximum number of unexpired keys in a cluster.
 	FrontendKeysMax = 64
-	// FrontendKeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used if it is
-	// never revoked.
+	// FrontendKeyLifeMax is the longest time for which a key may be valid. It limits how long a stolen key can be used
+	// if it is never revoked.
 	FrontendKeyLifeMax = 90 * 24 * time.Hour
 )

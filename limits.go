@@ -14,15 +14,15 @@ const (
 	// it.
 	IdempotencyKeyLife = 24 * time.Hour
 
-	// ClockDeltaMax is the most that one log entry advances the hold clock. While a shard has no leader for longer than
-	// this, holds pause instead of expiring.
+	// ClockDeltaMax is the most that one log entry advances the hold clock. If a leader is paused for a minute, for
+	// example, holds lose only this much of their time.
 	ClockDeltaMax = 500 * time.Millisecond
 
-	// PaymentGracePeriod is how long a hold keeps its seats after its payment deadline. It lets a payment that was authorised
-	// just before the deadline still complete the purchase.
+	// PaymentGracePeriod is how long a hold keeps its seats after its payment deadline. It lets a payment that was
+	// authorised just before the deadline still complete the purchase.
 	PaymentGracePeriod = 15 * time.Second
 
-	// UnitsPerEventMax is the maximum number of units (seats and general admission) of one event.
+	// UnitsPerEventMax is the maximum number of units of one event: seats, general-admission places and extras.
 	UnitsPerEventMax = 1 << 21
 
 	// EventsPerShardMax is the maximum number of events of one shard.
@@ -72,6 +72,6 @@ const (
 // Compile-time check: the largest Block command fits CommandBytesMax.
 const _ = uint(CommandBytesMax - (UnitsPerBlockMax*4 + 64))
 
-// TracesPerBatchMax limits how many trace contexts one batch carries. Traces beyond the limit get no spans from the
-// leader.
+// TracesPerBatchMax limits how many trace contexts one batch carries. The leader records no spans for traces beyond the
+// limit.
 const TracesPerBatchMax = 64

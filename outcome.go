@@ -2,30 +2,35 @@ package holdfast
 
 import "strconv"
 
-// Outcome is the shard's decision about a command: OK, or the reason for a refusal. Failures in which the client gets
-// no decision, such as timeouts, are reported as an Error instead. The numeric values are stored in logs and snapshots
-// and sent on the wire, so they must never change.
+// Outcome is the shard's decision about a command: OK, or the reason for a refusal. It is returned in a command.Result,
+// whose other fields give details, such as when to retry. If the client gets no decision, for example after a timeout,
+// it reports an Error instead.
 //
-// If a command could be refused for several reasons, it gets the one that Outcomes lists first.
+// If several reasons for a refusal apply, the shard returns the one that the function Outcomes lists first.
 //
 // An Outcome implements error, so that callers can write errors.Is(err, holdfast.SeatSold).
 type Outcome uint8
 
+// The outcomes, grouped by topic. Their numbers are stored and sent on the wire, so they must never change. The order
+// of the numbers has no meaning.
 const (
 	// OK: the command took effect.
 	OK Outcome = 1
 
-	// CommandExpired: the command's id has expired, so this attempt was not executed, and no retry will be. An earlier
-	// attempt may have succeeded. To find out, look up the hold or order that it would have created.
+	// CommandExpired: the command's id has expired, so the shard did not execute it. If the client has sent the same
+	// command before, it may have been executed then. To find out, look up the hold or order that it would have
+	// created.
 	CommandExpired Outcome = 2
-	// CommandIDInFuture: the expiry time in the command's id is more than CommandValidityMax ahead of the hold clock. The
-	// command was not executed. Retry with a new id based on the hold clock in the answer.
+	// CommandIDInFuture: the expiry time in the command's id is more than CommandValidityMax ahead of the hold clock.
+	// The command was not executed. Retry with a new id, computed from the clock reading that came with the result.
 	CommandIDInFuture Outcome = 3
-	// CommandReused: an earlier command with the same id and different contents was executed; this one was not.
+	// CommandReused: a different command has already used this id or idempotency key. This command was not executed.
 	CommandReused Outcome = 4
-	// DedupTableFull: the shard cannot remember more outcomes for now, so it did not execute the command.
+	// DedupTableFull: the deduplication table, in which the shard keeps recent outcomes to answer retries, is full. The
+	// command was not executed. Retry later.
 	DedupTableFull Outcome = 5
-	// UpgradePending: the command, or one of its fields, is newer than the cluster version. It was not executed.
+	// UpgradePending: the command uses a new feature that stays disabled until an operator has finalized the cluster's
+	// rolling upgrade. The command was not executed.
 	UpgradePending Outcome = 170
 
 	// EventUnknown: the event does not exist on this shard.
@@ -36,64 +41,69 @@ const (
 	EventPaused Outcome = 12
 	// EventClosed: the event's sale has ended.
 	EventClosed Outcome = 13
-	// EventChanged: someone else has edited the event, so its version is not the one that the command expected.
+	// EventChanged: the command edits a version of the event that someone else has changed in the meantime.
 	EventChanged Outcome = 14
-	// EventConflict: the edit to the event would remove existing seats, or change a setting that is fixed.
+	// EventConflict: the edit to the event would remove existing seats, or change a setting that cannot be changed,
+	// such as the currency.
 	EventConflict Outcome = 15
 	// EventsFull: the shard or the directory has reached its maximum number of events.
 	EventsFull Outcome = 16
-	// EventMoved: the event has moved to another shard, which the answer names. While the move is still in progress,
-	// the answer names the shard that was asked.
+	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
+	// names. During the move, that can be the same shard again.
 	EventMoved Outcome = 180
 	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, or it
 	// has more than 250,000 holds and orders.
 	EventNotMovable Outcome = 181
-	// KeysFull: the cluster has the maximum number of unexpired frontend keys.
+	// KeysFull: the cluster already stores the maximum number of public keys of frontends (see FrontendKey).
 	KeysFull Outcome = 130
-	// UsersFull: the cluster has the maximum number of users.
+	// UsersFull: the cluster has the maximum number of staff users.
 	UsersFull Outcome = 131
-	// PicturesFull: the shard has the maximum number of pictures.
+	// PicturesFull: the shard stores the maximum number of event pictures.
 	PicturesFull Outcome = 133
-	// CodesFull: the event has the maximum number of access codes.
+	// CodesFull: the event has the maximum number of access codes, which admit buyers to a presale.
 	CodesFull Outcome = 132
 
-	// QueueNotOpen: the event has no queue (waiting room), or the queue has not opened yet. The answer says when to
-	// retry, if that is known.
+	// The queue is an event's waiting room. Visitors who join it before a cut-off time are put in random order by a
+	// lottery, the draw. A visitor who reaches the front gets a turn: a limited time to enter the shop. Entering starts
+	// a session, in which the visitor may hold seats.
+
+	// QueueNotOpen: the event has no queue, or the queue has not opened yet. The result says when to retry, if that is
+	// known.
 	QueueNotOpen Outcome = 70
-	// QueueEnded: the queue is closed for good.
+	// QueueEnded: the queue has been closed permanently.
 	QueueEnded Outcome = 71
 	// QueueConflict: the queue's state does not allow the command. Examples are opening the queue twice, and running
 	// the draw before the cut-off.
 	QueueConflict Outcome = 72
-	// QueueNotDrawn: the lottery that orders the queue has not run yet, so no visitor can be admitted.
+	// QueueNotDrawn: the draw has not taken place yet, so no visitor can be admitted.
 	QueueNotDrawn Outcome = 73
 	// QueuePaused: the queue is paused; positions do not change.
 	QueuePaused Outcome = 74
 	// QueueFull: no more visitors can join the queue.
 	QueueFull Outcome = 75
-	// BeaconPending: the queue's draw needs a random value from a public beacon, such as drand. The command has no such
-	// value, and the time to wait for one has not run out.
+	// BeaconPending: the draw is still waiting for its random value from a beacon, a public randomness service such as
+	// drand. Retry with that value, or after the time limit for waiting has passed.
 	BeaconPending Outcome = 76
-	// BeaconInvalid: the random value from the public beacon is forged, or is not from the beacon round that was
-	// announced for this queue's draw.
+	// BeaconInvalid: the command's random value is not signed by the beacon, or is not the one that the beacon
+	// published at the time announced for this draw.
 	BeaconInvalid Outcome = 77
-	// QueueProofInvalid: the visitor's proof of having joined the queue (arrival number, key and Merkle path) is
-	// invalid.
+	// QueueProofInvalid: the proof that the visitor received on joining the queue is invalid (see command.Proof).
 	QueueProofInvalid Outcome = 78
-	// QueueEntryUsed: the visitor of this queue entry has already bought tickets or left.
+	// QueueEntryUsed: this visitor has already bought tickets or left the queue.
 	QueueEntryUsed Outcome = 79
-	// TurnPending: it is not this visitor's turn yet. The answer contains the visitor's position in the queue, and the
-	// last position that was given a turn.
+	// TurnPending: it is not this visitor's turn yet. The result contains the visitor's position, and how far the queue
+	// has advanced.
 	TurnPending Outcome = 80
-	// TurnMissed: the visitor did not enter the shop before their turn ended. The answer contains their new position in
+	// TurnMissed: the visitor did not enter the shop before their turn ended. The result contains their new position in
 	// the queue.
 	TurnMissed Outcome = 81
 	// SessionsFull: the shop already has the maximum number of visitors. This visitor keeps their turn and can retry.
 	SessionsFull Outcome = 82
-	// SessionRequired: the event has a queue, and the buyer lacks the shopping session that visitors get on admission.
+	// SessionRequired: the event has a queue, and the buyer has no session. The buyer must wait for a turn first.
 	SessionRequired Outcome = 83
 
-	// CodeRequired: only buyers with an access code, or with an invited mail address, may buy in this phase of the sale.
+	// CodeRequired: only buyers with an access code, or whose email address was invited, may buy in the current phase
+	// of the sale, such as a presale.
 	CodeRequired Outcome = 110
 	// CodeInvalid: the event has no such access code, it was revoked, or it belongs to another phase of the sale.
 	CodeInvalid Outcome = 111
@@ -113,19 +123,19 @@ const (
 	HoldReleased Outcome = 24
 	// HoldNotYours: the hold belongs to another buyer.
 	HoldNotYours Outcome = 25
-	// HoldInPayment: the buyer has started to pay, so the hold cannot be changed until CancelPayment is called.
+	// HoldInPayment: the buyer has started to pay, so the hold cannot be changed until that payment is cancelled.
 	HoldInPayment Outcome = 26
 	// HoldAlreadySold: the hold has become an order.
 	HoldAlreadySold Outcome = 27
 	// HoldNotExtendable: the hold has already been extended, which is allowed only once.
 	HoldNotExtendable Outcome = 28
 
-	// BuyerHasHold: the buyer already has an open hold for this event. The answer contains its id.
+	// BuyerHasHold: the buyer already has a hold for this event. The result contains its id.
 	BuyerHasHold Outcome = 30
-	// BuyerCoolingDown: the buyer recently let a hold expire, and must wait before holding seats again. The answer says
-	// when to retry.
+	// BuyerCoolingDown: the buyer recently held seats without buying them, and must wait before holding seats again.
+	// The result says when to retry.
 	BuyerCoolingDown Outcome = 31
-	// BuyerOverLimit: the buyer would exceed the event's limit of tickets per buyer. The answer says how many more are
+	// BuyerOverLimit: the buyer would exceed the event's limit of tickets per buyer. The result says how many more are
 	// allowed.
 	BuyerOverLimit Outcome = 32
 
@@ -135,7 +145,7 @@ const (
 	// WaitlistFull: the event's waitlist is full.
 	WaitlistFull Outcome = 85
 
-	// SeatRestricted: a selected seat is blocked, or is in another allocation (seats set aside for a group).
+	// SeatRestricted: a selected seat is blocked, or is set aside for a group that the buyer is not part of.
 	SeatRestricted Outcome = 40
 	// SeatSold: a selected seat is sold.
 	SeatSold Outcome = 41
@@ -145,7 +155,7 @@ const (
 	SeatHeld Outcome = 43
 	// NotEnough: not enough matching seats are free; some are held or in payment and may become free again.
 	NotEnough Outcome = 44
-	// SoldOut: not enough matching seats are left, and none is held or in payment.
+	// SoldOut: not enough matching seats are left, and none can become free, because none is held or in payment.
 	SoldOut Outcome = 45
 	// SeatOrphaned: the selection would leave a single free seat between taken ones, and the buyer could choose seats
 	// that leave no such gap.
@@ -157,19 +167,19 @@ const (
 	// ExtraUnavailable: an extra (an add-on such as parking) is not available in the requested quantity.
 	ExtraUnavailable Outcome = 140
 
-	// AttemptStale: the payment attempt is not the hold's current one, or none was started.
+	// AttemptStale: the command is about a payment attempt that is not the hold's current one, or the hold has none.
 	AttemptStale Outcome = 50
-	// AmountMismatch: amount or currency differ from the total that was fixed for the hold.
+	// AmountMismatch: the command's amount or currency differs from the hold's total.
 	AmountMismatch Outcome = 51
-	// PaymentReused: the payment reference belongs to another order.
+	// PaymentReused: the provider's payment id already belongs to another order.
 	PaymentReused Outcome = 52
-	// PaymentRequired: the hold has a price and the command contains no payment.
+	// PaymentRequired: the command tries to sell the hold without a payment, but its total is not zero.
 	PaymentRequired Outcome = 53
 
-	// PaymentsPaused: the shard was restored from a backup and its payments are not reconciled yet, so no payment can
-	// start.
+	// PaymentsPaused: the shard was restored from a backup. No payment can start until its records have been reconciled
+	// with the payment provider's.
 	PaymentsPaused Outcome = 90
-	// AttemptOver: this payment attempt was cancelled or failed; it cannot buy the seats.
+	// AttemptOver: this payment attempt was cancelled or has failed, so it cannot be used to buy the seats.
 	AttemptOver Outcome = 91
 	// AttemptsExhausted: the hold has reached AttemptsMax payment attempts.
 	AttemptsExhausted Outcome = 92
@@ -179,12 +189,13 @@ const (
 	PromoUnknown Outcome = 94
 	// PromoUsedUp: the promotion code has reached its maximum number of uses.
 	PromoUsedUp Outcome = 95
-	// PaymentAccountMismatch: the payment's mode (live or test) or provider account is not the event's.
+	// PaymentAccountMismatch: the payment's mode (live or test) or its provider account differs from the one configured
+	// for the event.
 	PaymentAccountMismatch Outcome = 96
 	// PaymentUnknown: the shard has no record of this payment.
 	PaymentUnknown Outcome = 97
-	// PaymentInUse: the command reports a payment as belonging to no order, but an order or a hold's current payment
-	// attempt is using it.
+	// PaymentInUse: the command reports a payment as unmatched (belonging to no order), but the payment does belong to
+	// an order, or to a hold that is being paid for.
 	PaymentInUse Outcome = 98
 	// InvoiceRefused: the event does not allow sale by invoice.
 	InvoiceRefused Outcome = 99
@@ -198,27 +209,28 @@ const (
 	SeatNotInOrder Outcome = 103
 	// EffectNotFound: the effect (a background task such as a capture or refund) was already completed or replaced.
 	EffectNotFound Outcome = 104
-	// RestoreEpochStale: the command's RestoreEpoch is out of date, because the shard has since been restored from a
-	// backup.
+	// RestoreEpochStale: the command refers to an earlier restore from a backup, and the shard has been restored again
+	// since (see RestoreEpoch).
 	RestoreEpochStale Outcome = 105
 
-	// OrderWithoutMail: the order has no mail address.
+	// OrderWithoutMail: the order has no email address to send a message to.
 	OrderWithoutMail Outcome = 106
 	// RefundPending: the command must wait for the result of a refund that is still being retried, or that the bank has
 	// not completed yet.
 	RefundPending Outcome = 107
-	// ReturnNotAllowed: buyers cannot return their tickets: the event was not postponed, or the return period is over.
+	// ReturnNotAllowed: the buyer asked for a refund because of a new date, but the event was not postponed, the return
+	// period is over, or the order was not paid through the payment provider.
 	ReturnNotAllowed Outcome = 150
 	// MoveMixesPrices: moving the order to the new seats would leave it with two different prices for tickets of the
 	// same tier and price type.
 	MoveMixesPrices Outcome = 151
 
-	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is in use. The
-	// answer names the seat.
+	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
+	// The result names the seat.
 	SeatTaken Outcome = 60
 )
 
-// Outcomes returns every outcome once, in order of precedence.
+// Outcomes lists all outcomes in order of precedence: if several refusals apply to a command, it gets the first.
 func Outcomes() []Outcome {
 	return []Outcome{OK,
 		CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull, UpgradePending,
@@ -238,6 +250,7 @@ func Outcomes() []Outcome {
 	}
 }
 
+// outcomeText holds what Outcome.String and Outcome.Error return.
 type outcomeText struct{ name, message string }
 
 var outcomeTexts = map[Outcome]outcomeText{
@@ -343,8 +356,8 @@ func (o Outcome) Error() string {
 	return "unknown outcome " + strconv.Itoa(int(o)) + ": the server is newer than this program"
 }
 
-// Remembered reports whether the shard keeps the outcome to answer repeats of the command. Refusals caused by the
-// command id itself, or by a full deduplication table, are not kept.
+// Remembered reports whether the shard stores this outcome in its deduplication table, so that a retry of the command
+// gets the same answer. It stores every outcome, except when the command's id is unusable or the table is full.
 func (o Outcome) Remembered() bool {
 	switch o {
 	case CommandExpired, CommandIDInFuture, CommandReused, DedupTableFull:

@@ -21,8 +21,9 @@ func ParseEffectID(s string) (EffectID, error) {
 	return EffectID(n), nil
 }
 
-// RestoreEpoch is 0 for a new cluster and increases with every restore from a backup. It is part of the idempotency
-// keys sent to the payment provider, so that requests after a restore are not mistaken for repeats of earlier ones.
+// RestoreEpoch is 0 for a new cluster and increases with every restore from a backup. The epoch is part of the
+// idempotency keys sent to the payment provider, so that requests after a restore are not mistaken for repeats of
+// earlier ones.
 type RestoreEpoch uint32
 
 // PromoCode is a hash of a promotion code. The zero value means no code.
@@ -58,7 +59,7 @@ type EffectKind uint8
 
 // The kinds of effects. The numbers are stored in snapshots and sent on the wire.
 const (
-	EffectCheckStatus EffectKind = 1 // fetch the payment's state from the provider, then send Sell or ReportPaymentFailure
+	EffectCheckStatus EffectKind = 1 // ask the provider for a payment's state, and report it to the shard
 	EffectCapture     EffectKind = 2 // capture the authorised payment of an order
 	EffectVoid        EffectKind = 3 // cancel a payment that is unused or whose hold is being cancelled
 	EffectRefund      EffectKind = 4 // refund a payment, wholly or in part
@@ -70,7 +71,7 @@ var effectKindNames = []string{"", "check_status", "capture", "void", "refund", 
 
 func (k EffectKind) String() string { return enumName(effectKindNames, "effect_kind_", uint8(k)) }
 
-// EffectState says whether an effect (a background task; see EffectID) is still being retried.
+// EffectState says whether an effect is still being retried.
 type EffectState uint8
 
 // The states of an effect. There is no state for completed effects, because they are deleted.
@@ -83,16 +84,16 @@ var effectStateNames = []string{"", "pending", "dead_lettered"}
 
 func (s EffectState) String() string { return enumName(effectStateNames, "effect_state_", uint8(s)) }
 
-// EffectResult is what a worker reports after trying to run an effect (a background task; see EffectID).
+// EffectResult is what a worker reports after trying to run an effect.
 type EffectResult uint8
 
 // The results that a worker can report.
 const (
-	EffectDone   EffectResult = 1 // the work is complete, whether this attempt or another one did it
+	EffectDone   EffectResult = 1 // the work is complete, whether this try or an earlier one did it
 	EffectFailed EffectResult = 2 // the provider refused permanently
 	EffectRetry  EffectResult = 3 // result unknown or temporary failure: try again later
-	// EffectInProgress: the provider has accepted a refund or a debit, and the buyer's bank has not completed it.
-	// Check again later.
+	// EffectInProgress: the provider has accepted a refund or a direct debit, but the buyer's bank has not completed it
+	// yet. Check again later.
 	EffectInProgress EffectResult = 4
 )
 
@@ -125,7 +126,7 @@ const (
 	PaymentVoidPending PaymentState = 2 // will not be used; waiting to be cancelled at the provider
 	PaymentVoided      PaymentState = 3 // cancelled at the provider
 	PaymentFailed      PaymentState = 4 // the provider reported a permanent failure
-	PaymentCapturing   PaymentState = 5 // it paid for an order; its capture is pending
+	PaymentCapturing   PaymentState = 5 // authorised, and the seats are sold; the capture is pending
 	PaymentCaptured    PaymentState = 6 // the money was received
 	// PaymentReturned means that money arrived without an order and was refunded in full. The payment of a refunded
 	// order stays PaymentCaptured.
@@ -237,13 +238,13 @@ func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
-// RefundProgress counts an event's completed and outstanding refunds and emails, for example after a cancellation.
+// RefundProgress says how far the refunds and emails have got after an event was cancelled or postponed.
 type RefundProgress struct {
 	// Orders: all orders of the event.
 	Orders int64 `json:"orders"`
 	// Unprocessed: orders to which the event's cancellation or postponement has not been applied yet.
 	Unprocessed int64 `json:"waiting"`
-	// Refunded: orders whose payment was returned.
+	// Refunded: orders whose refund is complete.
 	Refunded int64 `json:"refunded"`
 	// RefundsPending: orders with a refund that is still to be sent to the provider.
 	RefundsPending int64 `json:"refunds_pending"`
@@ -253,7 +254,8 @@ type RefundProgress struct {
 	RefundsFailed int64 `json:"refunds_failed"`
 	// Disputed: orders with a refund that waits for the end of a dispute.
 	Disputed int64 `json:"disputed"`
-	// PaidElsewhere: orders that were not paid through the provider, and whose money the organizer has not returned yet.
+	// PaidElsewhere: orders that were paid without the provider, such as by invoice, and still have to be refunded by
+	// the organizer.
 	PaidElsewhere int64 `json:"outside"`
 	// MailsPending: mails that are still to be sent.
 	MailsPending int64 `json:"mails_pending"`

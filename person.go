@@ -3,16 +3,17 @@ package holdfast
 import "errors"
 
 // PersonKey is the key that encrypts a buyer's name and email address for one hold, and later for the resulting order.
-// Wrapped holds the key, encrypted with a master key that only frontends have. A PersonKey never changes.
+// A PersonKey never changes.
 //
 // Nodes store these keys outside the Raft log, where they can be deleted. Deleting a key makes the encrypted data in
 // the log unreadable; see docs/personal-data.md.
 type PersonKey struct {
 	Event EventID // the hold's event
 	Hold  HoldID
-	// Salt tells apart several keys of the same hold. The encrypted data includes it, to identify its key.
+	// Salt distinguishes the keys of one hold, which can have several. The encrypted data includes the salt of the key
+	// that encrypted it.
 	Salt    [PersonSaltBytes]byte
-	Wrapped [PersonWrappedBytes]byte
+	Wrapped [PersonWrappedBytes]byte // the key itself, encrypted with a master key that only frontends have
 }
 
 // Sizes of a PersonKey's parts.

@@ -7,7 +7,8 @@ import (
 )
 
 // This file defines the types of an event's waiting room, the queue. Each visitor in it has a queue entry. Those who
-// join before a cut-off time are put in random order by a lottery, the draw; see docs/draw.md.
+// join before a cut-off time are put in random order by a lottery, the draw; see docs/draw.md. A visitor who reaches
+// the front is "called": they get a turn, a limited time in which to enter the shop and start a shopping session.
 
 // QueueNumber numbers the visitors in an event's queue in order of arrival, starting at 0.
 type QueueNumber uint32
@@ -21,7 +22,7 @@ type QueuePosition uint32
 // the visitor's account.
 type QueueKey [32]byte
 
-// Buyer returns the BuyerID that belongs to this key: the visitor's session and ticket limit are stored under it.
+// Buyer returns the visitor's BuyerID, which is the first half of the key.
 func (k QueueKey) Buyer() BuyerID { return BuyerID(k[:16]) }
 
 func (k QueueKey) String() string { return "queue_key_" + hex.EncodeToString(k[:]) }
@@ -43,7 +44,7 @@ type QueueState uint8
 // The states of a queue. The numbers are stored in snapshots and sent on the wire.
 const (
 	QueueUnopened QueueState = 0 // the event has no queue, or it has not opened yet
-	QueueOpen     QueueState = 1 // visitors join and will take part in the draw
+	QueueOpen     QueueState = 1 // before the cut-off; visitors who join take part in the draw
 	QueueFrozen   QueueState = 2 // the cut-off has passed; new visitors queue behind those in the draw
 	QueueDrawn    QueueState = 3 // the draw has fixed the order, and visitors are admitted in turn
 	QueueOver     QueueState = 4 // closed for good: visitors can neither join nor be admitted
@@ -67,10 +68,10 @@ const (
 	EntryOffered        QueueEntryState = 6 // seats that became free are held for this waitlisted visitor
 	EntryFinished       QueueEntryState = 7 // the visitor has bought tickets
 	EntryLeft           QueueEntryState = 8 // left the queue
-	EntryPurged         QueueEntryState = 9 // deleted one day after the sale closed; only used in counts
+	EntryPurged         QueueEntryState = 9 // deleted a day after the sale closed; appears only in statistics
 )
 
-// QueueEntryStateCount is the number of states.
+// QueueEntryStateCount is the number of QueueEntryState values.
 const QueueEntryStateCount = 10
 
 var queueEntryStateNames = [QueueEntryStateCount]string{"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged"}
@@ -86,7 +87,7 @@ type LimitedBy uint8
 // The limits on admitting visitors. The numbers are stored in logs and snapshots and sent on the wire.
 const (
 	LimitedByNone       LimitedBy = 0 // admission has not started yet
-	LimitedByTarget     LimitedBy = 1 // the admission controller's target number of shoppers is reached
+	LimitedByTarget     LimitedBy = 1 // the shop has as many visitors as package admission aims for
 	LimitedByRampUp     LimitedBy = 2 // admission is still ramping up after a start or a pause
 	LimitedByCeiling    LimitedBy = 3 // the organizer's limit on visitors shopping at the same time
 	LimitedByRate       LimitedBy = 4 // the organizer's limit on visitors admitted per second
@@ -97,7 +98,7 @@ const (
 	LimitedByOverload   LimitedBy = 9 // the shard is overloaded
 )
 
-// LimitedByCount is the number of limits.
+// LimitedByCount is the number of LimitedBy values.
 const LimitedByCount = 10
 
 var limitedByNames = [LimitedByCount]string{"none", "target", "slew", "ceiling", "rate", "provider", "stock", "queue", "paused", "saturated"}
@@ -161,18 +162,20 @@ func (b *Beacon) RoundAfter(ms int64) uint64 {
 
 // Limits of a queue.
 const (
-	// JoinBatchesMax limits the JoinBatch commands for one event. Each adds a group of visitors to the queue, and
-	// permanently uses 40 bytes of the shard's memory. Frontends send larger groups as the limit approaches.
+	// JoinBatchesMax limits the number of batches in one queue. Frontends add visitors to the queue in batches (see
+	// command.JoinBatch), and each batch permanently uses 40 bytes of the shard's memory. As the limit approaches,
+	// frontends make the batches larger.
 	JoinBatchesMax = 1 << 16
-	// JoinLeavesMax is the maximum number of visitors in a JoinBatch that lists them. Their proofs fill half a result.
+	// JoinLeavesMax limits the size of a batch that lists its visitors one by one (command.JoinBatch.Leaves). The
+	// result contains a proof for each visitor, and this many proofs fill about half of the largest result.
 	JoinLeavesMax = 128
-	// ListedJoinsMax is the maximum number of visitors that one queue remembers from such batches, at about 100 bytes
-	// each. Further ones are refused with QueueFull.
+	// ListedJoinsMax limits how many visitors can join one queue through batches that list them. The shard stores about
+	// 100 bytes for each. Further visitors are refused with QueueFull.
 	ListedJoinsMax = 4_000_000
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096
-	// MerklePathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a JoinBatch. It
-	// is the height of a tree with JoinBatchEntriesMax leaves.
+	// MerklePathMax is the maximum number of hashes in the Merkle path that proves that a visitor was part of a
+	// JoinBatch. It is the height of a tree with JoinBatchEntriesMax leaves.
 	MerklePathMax = 12
 	// WaitlistMax is the maximum number of entries on an event's waitlist.
 	WaitlistMax = 1 << 16
@@ -194,11 +197,11 @@ func NewOfferID(now time.Time, random [6]byte) (id HoldID) {
 	return id
 }
 
-// mailedOfferPrefix starts every id from NewOfferID. Other hold ids start with their command's expiry time, which can
-// never have this value, so the two kinds cannot collide.
+// mailedOfferPrefix starts every id from NewOfferID. All other hold ids start with an expiry time (see CommandID). Read
+// as an expiry time, this prefix is thousands of years away, so the two kinds of ids cannot collide.
 var mailedOfferPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFE}
 
-// IsMailedOffer reports whether NewOfferID made the id.
+// IsMailedOffer reports whether id comes from NewOfferID: the hold is an offer that is emailed to a waitlisted buyer.
 func (id HoldID) IsMailedOffer() bool { return [6]byte(id[:]) == mailedOfferPrefix }
 
 // WaitlistJoinTime returns the creation time of an id from NewOfferID, which is when the buyer joined the waitlist.

@@ -31,12 +31,12 @@ func (s *EventSpec) ValidateNew() error {
 	return s.validateChargeLimits()
 }
 
-// validateChargeLimits checks each price against the provider's charge limits. One seat must not cost more than the maximum
-// charge, and the largest allowed order must reach the minimum.
+// validateChargeLimits checks each price against the provider's charge limits. One seat must not cost more than the
+// maximum charge, and the largest allowed order must reach the minimum.
 func (s *EventSpec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
-	seats, dearest := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
-	_ = s.eachPrice(func(_ string, minor int64) error { dearest = max(dearest, minor); return nil })
+	seats, highestMinor := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
+	_ = s.eachPrice(func(_ string, minor int64) error { highestMinor = max(highestMinor, minor); return nil })
 	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
 	return s.eachPrice(func(field string, minor int64) error {
 		if minor == 0 {
@@ -45,7 +45,7 @@ func (s *EventSpec) validateChargeLimits() error {
 		if total := s.PaymentRules.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
 			return invalid(field, "one seat costs %s %s with fees and tax; the payment provider charges at most %s", text(total), s.Currency, text(rule.ChargeMax))
 		}
-		if total := s.PaymentRules.Quote(minor+(seats-1)*dearest, int(seats), nil).TotalMinor; total < rule.ChargeMin {
+		if total := s.PaymentRules.Quote(minor+(seats-1)*highestMinor, int(seats), nil).TotalMinor; total < rule.ChargeMin {
 			return invalid(field, "the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
 				seats, text(total), s.Currency, text(rule.ChargeMin))
 		}
@@ -53,8 +53,8 @@ func (s *EventSpec) validateChargeLimits() error {
 	})
 }
 
-// validateChargeStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10 minor
-// units. It refuses prices and fees that could produce any other total.
+// validateChargeStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10
+// minor units. It refuses prices and fees that could produce any other total.
 func (s *EventSpec) validateChargeStep() error {
 	c := &s.PaymentRules
 	rule, _ := s.Currency.Rule()

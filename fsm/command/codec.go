@@ -6,8 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file encodes and decodes the commands of command.go. Each Append method is followed by its inverse. The other
-// commands have both next to their structs.
+// This file encodes and decodes the commands of command.go. Each Append method is followed by the Decoder method that
+// reverses it. All other commands are encoded and decoded in the files that declare them.
 
 // Decoder decodes commands. To avoid allocations it reuses its structs, so a method's result is valid only until that
 // method is called again. It rejects commands that are malformed, exceed a limit, or would be invalid for every event.
@@ -252,7 +252,8 @@ func (c *CorrectEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindCorrectEvent)
 	b = binary.LittleEndian.AppendUint32(b, c.ExpectedVersion)
 	if c.RefuseIfTaken {
-		// A zero byte signals RefuseIfTaken. It cannot be mistaken for the spec, which starts with a non-zero name length.
+		// A zero byte signals RefuseIfTaken. It cannot be mistaken for the spec, which starts with a non-zero name
+		// length.
 		b = append(b, 0)
 	}
 	b = c.Spec.Append(b)

@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// PutCodes creates access codes, or updates the terms of existing ones without resetting their use counts. If Revoked
-// is set, it revokes the codes instead, and all of them must exist.
+// PutCodes creates access codes, which admit buyers to a presale or to reserved seats. It also updates the terms of
+// existing ones without resetting their use counts. If Revoked is set, it revokes the codes instead, and all of them
+// must exist.
 type PutCodes struct {
 	Header
 	CodeTerms
@@ -66,7 +67,7 @@ func (c *PutCodes) Append(b []byte) []byte {
 	for i := range c.Codes {
 		b = append(b, c.Codes[i][:]...)
 	}
-	if c.PriceType != 0 { // omit a zero value, to keep the encoding of releases that had no such field
+	if c.PriceType != 0 { // optional, because earlier releases did not have this field
 		b = append(b, byte(c.PriceType))
 	}
 	return finishCommand(b, at)

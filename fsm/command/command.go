@@ -1,17 +1,20 @@
-// Package command defines the binary format of a shard's log and results: commands, log entries and results. The client
-// packs commands, the node copies them into log entries unchanged, and the state machines decode them. The package
-// depends on the root package and the standard library only.
+// Package command defines the commands that change a shard, their results, and the log entries that carry them, each
+// with its binary encoding. The client encodes commands, the node copies them into log entries unchanged, and the state
+// machines decode them. The package also defines EventSpec, the description of an event's seats, prices and rules.
+//
+// Start with this file, which has the commands on seats, and with kind.go, which lists all commands. EventSpec is in
+// spec.go.
 //
 // Integers are little-endian. The format is canonical: each value has exactly one encoding. Decoders check every length
 // against its limit before they allocate memory.
 //
-// A packed command is
+// An encoded command is
 //
 //	length uint16 | kind uint8 | id [16] | event uint32 | body
 //
 // where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
-// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.MayBeLong). Their length field is
-// 0xFFFF, followed by the true length as uint32.
+// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.MayBeLong). Their length field
+// is 0xFFFF, followed by the true length as uint32.
 package command
 
 import (
@@ -52,7 +55,7 @@ func NewIdempotencyKey(text string, kind Kind, buyer holdfast.BuyerID, hold hold
 	return key
 }
 
-// Head returns the header. It makes structs that embed Header implement Command.
+// Head returns the header. Every command struct embeds Header, and so gets this method of the Command interface.
 func (h *Header) Head() *Header { return h }
 
 // Command is a pointer to one of the command structs.
@@ -100,9 +103,9 @@ const SelectionsMax = 8
 type Hold struct {
 	Header
 	Buyer      holdfast.BuyerID
-	Allocation holdfast.AllocationIndex // the allocation to take seats from; Public means those on sale now
+	Allocation holdfast.AllocationIndex // where to take seats from; Public means the seats on general sale
 	Selections []SeatSelection
-	Code       holdfast.AccessCode // access code, or the hash of the buyer's mail address; zero means none
+	Code       holdfast.AccessCode // for a presale: access code or invited address; zero means none
 }
 
 // Swap atomically replaces a hold's seats with the selected ones, which may overlap with the current seats. The
@@ -129,14 +132,14 @@ type Release struct {
 	Header
 	Buyer holdfast.BuyerID
 	Hold  holdfast.HoldID
-	// CoolDown makes the buyer wait before the next hold: the longer the hold has lasted, the longer the wait. It is
-	// optional in the encoding, because earlier releases did not write it.
+	// CoolDown makes the buyer wait before the next hold: the longer the hold has lasted, the longer the wait. This
+	// keeps a buyer from blocking seats by holding and releasing them over and over.
 	CoolDown bool
 }
 
-// BeginPayment starts a payment attempt: it fixes the amount before the payment is created at the provider. The first
-// attempt moves the hold's deadline to the end of the event's pay window. Attempts count from 1; a new one voids the
-// previous one.
+// BeginPayment starts a payment attempt. It locks in the amount before the payment is created at the provider. The
+// first attempt moves the hold's deadline to the end of the event's pay window. Attempts count from 1; a new one voids
+// the previous one.
 type BeginPayment struct {
 	Header
 	Buyer   holdfast.BuyerID
@@ -144,7 +147,7 @@ type BeginPayment struct {
 	Attempt holdfast.Attempt
 	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
 
-	// The following fields apply only to events with payment rules.
+	// The following fields apply only to events that have PaymentRules.
 	Capture holdfast.CaptureMethod // 0 means CaptureManual
 	Promo   holdfast.PromoCode
 	Contact holdfast.ContactID // identifies the mail address for the receipt
@@ -171,15 +174,15 @@ const (
 
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
 //
-// For SoldByPayment, a BeginPayment with the same Attempt and Amount must come first, and the Payment reference must
-// not have bought another order. For the other kinds of sale, Attempt is 0 and the hold must be open.
+// For SoldByPayment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong to
+// another order. For the other kinds of sale, Attempt is 0 and the hold must be open.
 type Sell struct {
 	Header
 	Hold     holdfast.HoldID
 	SaleKind SaleKind
 	Attempt  holdfast.Attempt
 	Amount   holdfast.Money
-	Payment  string // the provider's reference, or an optional invoice reference
+	Payment  string // the provider's payment id, or an optional invoice reference
 
 	// Mode and Account identify the payment account. Paid sales of events with payment rules need them.
 	Mode    holdfast.PaymentMode
@@ -192,8 +195,8 @@ type Sell struct {
 	Contact holdfast.ContactID // identifies the mail address for the receipt
 }
 
-// PutEvent creates an event or replaces its spec. To detect concurrent changes, Expect must be the version of the
-// current spec, or 0 for a new event.
+// PutEvent creates an event or replaces its spec. To detect concurrent changes, ExpectedVersion must be the version of
+// the current spec, or 0 for a new event.
 type PutEvent struct {
 	Header
 	ExpectedVersion uint32
@@ -202,12 +205,13 @@ type PutEvent struct {
 
 // CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment. Seats
 // that are neither held nor sold may get new labels and tiers. In a draft with no holds, orders or queue, everything
-// but the name may change. Access codes and blocked seats are preserved: see Renumbering.
+// but the name may change. Access codes and blocked seats are carried over to the new spec: see Renumbering.
 type CorrectEvent struct {
 	Header
 	ExpectedVersion uint32 // must be the version of the event's current spec
 	Spec            EventSpec
-	// If RefuseIfTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another allocation.
+	// If RefuseIfTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another
+	// allocation.
 	RefuseIfTaken bool
 }
 
@@ -237,7 +241,7 @@ type AssignEvent struct {
 const (
 	headerBytes = 1 + 16 + 4 // kind, id, event
 	keyBytes    = len(holdfast.IdempotencyKey{})
-	// keyFlag is a flag bit in the encoded kind byte. If it is set, an idempotency key follows the header.
+	// keyFlag is a bit in the encoded kind byte. If it is set, an idempotency key follows the header.
 	keyFlag = 0x80
 )
 
@@ -249,6 +253,7 @@ func bodyOffset(cmd []byte) int {
 	return headerBytes
 }
 
+// longLengthMarker in a command's length field means that the true length follows as uint32.
 const longLengthMarker = 0xFFFF
 
 // Split cuts the first encoded command off b, and returns it without its length prefix. It fails if the command is
@@ -279,7 +284,7 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 }
 
 // begin starts encoding a command: it sets h.Kind, and appends a length placeholder and the header. It also returns the
-// placeholder's offset, which the caller passes to func end.
+// placeholder's offset, which the caller passes to finishCommand.
 func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	h.Kind = k
 	at := len(b)
@@ -302,6 +307,7 @@ func (h *Header) begin(b []byte, k Kind) ([]byte, int) {
 	return b, at
 }
 
+// finishCommand fills in the length placeholder that begin left at offset at.
 func finishCommand(b []byte, at int) []byte {
 	if binary.LittleEndian.Uint16(b[at:]) == longLengthMarker {
 		binary.LittleEndian.PutUint32(b[at+2:], uint32(len(b)-at-6))
@@ -336,8 +342,8 @@ func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 // KeyOf returns the idempotency key of a command for which HasKey is true.
 func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
 
-// FingerprintWithoutID is like Fingerprint, but without the command's id and event, because each repetition of a
-// request has a new id.
+// FingerprintWithoutID is like Fingerprint, but leaves out the command's id and event. It is for comparing commands
+// with the same idempotency key, whose ids differ.
 func FingerprintWithoutID(cmd []byte) uint32 {
 	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted address, so leave those out too.
 	if KindOf(cmd) == KindJoinWaitlist {
@@ -348,18 +354,19 @@ func FingerprintWithoutID(cmd []byte) uint32 {
 	return crc32.Update(crc32.Checksum(cmd[:1], castagnoli), castagnoli, cmd[headerBytes:])
 }
 
-// HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded command without decoding or validating it. If the command
-// has no such field, the result is zero.
+// HoldOf, SaleKindOf and BuyerAndFirstSeatOf read a field of an encoded command without decoding or validating it. If
+// the command has no such field, the result is zero.
 
 // HoldOf returns the hold that a command is about. For a Hold command it is the command's own id.
 func HoldOf(cmd []byte) holdfast.HoldID {
 	at := bodyOffset(cmd)
 	switch KindOf(cmd) {
 	case KindHold:
-		at = 1
+		at = 1 // the command's id follows the kind byte
 	case KindSwap, KindExtend, KindRelease, KindBeginPayment, KindCancelPayment, KindSetPriceTypes:
-		at += 16
+		at += 16 // skip the buyer id
 	case KindSell, KindAttachPayment, KindFailPayment, KindReportUnmatchedPayment, KindRefund, KindPutPerson, KindErasePerson:
+		// The body starts with the hold id.
 	default:
 		return holdfast.HoldID{}
 	}
@@ -377,7 +384,7 @@ func SaleKindOf(cmd []byte) SaleKind {
 	return 0
 }
 
-// BuyerAndFirstSeatOf returns the buyer of an encoded Hold command, and the first seat of its first selection. The last result is
+// BuyerAndFirstSeatOf returns the buyer of an encoded Hold command, and the first seat of its first selection. named is
 // false if that selection does not list specific seats.
 func BuyerAndFirstSeatOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.SeatIndex, named bool) {
 	body := bodyOffset(cmd)
@@ -392,10 +399,10 @@ func BuyerAndFirstSeatOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.Seat
 // Check decodes a command of any kind and returns the error, if there is one. An unknown kind is an error.
 func (d *Decoder) Check(cmd []byte) error {
 	kind := KindOf(cmd)
-	if kinds[kind].check == nil {
+	if kinds[kind].decode == nil {
 		return malformed("kind", "%s is not known to this version", kind)
 	}
-	_, err := kinds[kind].check(d, cmd)
+	_, err := kinds[kind].decode(d, cmd)
 	return err
 }
 

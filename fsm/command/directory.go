@@ -118,14 +118,14 @@ func (r *reader) user() (u holdfast.User) {
 	return u
 }
 
-// AddShard adds a shard to the cluster. Result.Shard returns the new number of shards.
+// AddShard adds a shard to the cluster. Result.Shard is then the new number of shards.
 type AddShard struct {
 	Header
 	Shard   holdfast.ShardID // must be the current shard count plus 1, or the command does nothing
 	Members []ShardMember    // the shard's initial Raft voters, at most holdfast.MembersMax
 }
 
-// ShardMember is a member in the first Raft configuration of a shard.
+// ShardMember is a node in the initial Raft configuration of a shard.
 type ShardMember struct{ ID, Address string }
 
 const addressBytesMax = 255
@@ -236,7 +236,7 @@ func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 // already recorded this move or a later one.
 type ReassignEvent struct {
 	Header
-	MoveNumber uint16 // sequence number of the move; see MoveEvent.Number
+	MoveNumber uint16 // sequence number of the move; see MoveEvent.MoveNumber
 	To         holdfast.ShardID
 }
 

@@ -9,13 +9,15 @@ import (
 
 // An entry is one record of a shard's log: commands that are committed together.
 //
-// 	format uint8 | authored uint8 | rules uint8 | reserved uint8 | clock delta µs uint32 | wall ms int64 | count uint32 |
-// 	commands … | authors … | crc32c uint32
+//	format uint8 | has authors uint8 | rules uint8 | reserved uint8 | clock delta µs uint32 |
+//	wall ms int64 | count uint32 | commands … | authors … | crc32c uint32
 //
-// If the "authored" byte is 1, a list of who sent the commands follows them. Each AuthorRange is encoded as
-// FirstCommand (uint32), the name's length (uint8) and the name. The list ends with its own size in bytes (uint32).
+// If the "has authors" byte is 1, the commands are followed by a list of who sent them, for the audit log. Each
+// AuthorRange is encoded as FirstCommand (uint32), the name's length (uint8) and the name. The list ends with its own
+// size in bytes (uint32).
 //
-// The checksum covers everything before it. It detects damage on disk, because log stores do not check what they read.
+// The checksum covers everything before it. It detects damage on disk, which the Raft log stores do not check for when
+// they read an entry.
 
 // EntryFormat is the version of the log entry encoding. A replica halts if it reads an entry with an unknown version.
 const EntryFormat = 1
@@ -24,13 +26,13 @@ const EntryFormat = 1
 // under its own version, so changing a rule does not change the result of replaying old logs. A replica stops at an
 // unknown version. The versions:
 //
-//	0  the first rules
+//	0  the original rules
 //	1  BeginPayment never shortens a hold; totals below the provider's minimum are refused for every event; a refund
-//	   does not wait for an earlier one that the bank keeps pending
+//	   does not wait for an earlier refund that is still pending at the bank
 //	2  free seats have no fee, even if other seats of the order have a price
-//	3  a shard stores the version, and never goes back to an earlier one
+//	3  a shard remembers the highest version that it has seen, and never goes back to an earlier one
 //
-// It is also the newest cluster version that this build knows: see package node/upgrade.
+// During a rolling upgrade, this number is called the cluster version: see package node/upgrade.
 const RulesVersion = 3
 
 const (
@@ -95,18 +97,18 @@ func AppendAuthors(b []byte, authors []AuthorRange) []byte {
 
 // splitAuthors splits the body of a log entry into the encoded commands and the list that AppendAuthors added.
 func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) {
-	fault := malformed("entry", "the authors are incomplete")
+	errIncomplete := malformed("entry", "the authors are incomplete")
 	if len(b) < 4 {
-		return nil, nil, fault
+		return nil, nil, errIncomplete
 	}
 	rest, n := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
 	if n == 0 || uint64(n) > uint64(len(rest)) {
-		return nil, nil, fault
+		return nil, nil, errIncomplete
 	}
 	commands, rest = rest[:len(rest)-int(n)], rest[len(rest)-int(n):]
 	for len(rest) > 0 {
 		if len(rest) < 5 || len(rest) < 5+int(rest[4]) {
-			return nil, nil, fault
+			return nil, nil, errIncomplete
 		}
 		end := 5 + int(rest[4])
 		authors = append(authors, AuthorRange{binary.LittleEndian.Uint32(rest), string(rest[5:end])})
@@ -117,10 +119,10 @@ func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) 
 
 // Entry is a log entry whose header is decoded, while its commands are still encoded.
 type Entry struct {
-	Rules            uint8 // version of the rules under which the entry is applied; see RulesVersion
-	ClockDeltaMicros uint32
-	WallMs           int64
-	Count            int
+	Rules            uint8  // version of the rules under which the entry is applied; see RulesVersion
+	ClockDeltaMicros uint32 // how far the entry advances the hold clock
+	WallMs           int64  // the leader's wall clock, in Unix milliseconds
+	Count            int    // number of commands
 	Commands         []byte
 	Authors          []AuthorRange // ordered by FirstCommand; nil if all commands come from buyers
 }

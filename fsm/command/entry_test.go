@@ -67,7 +67,7 @@ func TestAnyDamageToAnEntryIsSeen(t *testing.T) {
 }
 
 // TestEntriesOfTheFutureAreRefused: an entry in the format of a later version is refused even if its checksum is valid,
-// because a replica that misreads it would differ from the others.
+// because a replica that misread it would diverge from the others.
 func TestEntriesOfTheFutureAreRefused(t *testing.T) {
 	reseal := func(change func(b []byte)) []byte {
 		b := command.BeginEntry(nil)

@@ -32,7 +32,7 @@ func (r *reader) fail(field, format string, args ...any) {
 	}
 }
 
-// more reports whether optional fields follow. They stand at the end of a command, and are left out if they are zero.
+// more reports whether optional fields follow. Such fields come last in a command, and are left out if they are zero.
 func (r *reader) more() bool { return r.err == nil && len(r.b) > 0 }
 
 // done returns the first error. Bytes that are left over are an error too.
@@ -96,8 +96,8 @@ func appendString(b []byte, s string) []byte {
 // text reads a string of at most max bytes (up to 255).
 func (r *reader) text(field string, max int) string { return strings.Clone(r.textNoCopy(field, max)) }
 
-// textNoCopy reads a string without copying it, which saves an allocation for each payment reference. The string shares the
-// memory of the command, and is valid until that memory is reused.
+// textNoCopy reads a string without copying it, which saves an allocation for each payment reference. The string shares
+// the memory of the command, and is valid until that memory is reused.
 func (r *reader) textNoCopy(field string, max int) string {
 	n := int(r.u8())
 	if n > max {
@@ -123,9 +123,9 @@ func appendMoney(b []byte, m holdfast.Money) []byte {
 	return append(b, currency[:]...)
 }
 
-// money reads an amount and its currency. old is the previously decoded currency; if they match, that string is reused
-// to avoid an allocation.
-func (r *reader) money(old holdfast.Currency) holdfast.Money {
+// money reads an amount and its currency. If the currency equals previous, the one decoded last time, that string is
+// reused to avoid an allocation.
+func (r *reader) money(previous holdfast.Currency) holdfast.Money {
 	amount := int64(r.u64())
 	code := r.take(3)
 	if amount < 0 {
@@ -136,8 +136,8 @@ func (r *reader) money(old holdfast.Currency) holdfast.Money {
 			r.fail("currency", "%q is not three lower-case letters", code)
 		}
 	}
-	if string(code) == string(old) {
-		return holdfast.Money{AmountMinor: amount, Currency: old}
+	if string(code) == string(previous) {
+		return holdfast.Money{AmountMinor: amount, Currency: previous}
 	}
 	return holdfast.Money{AmountMinor: amount, Currency: holdfast.Currency(code)}
 }

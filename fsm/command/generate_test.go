@@ -419,7 +419,7 @@ func points(t *rapid.T, n int) []command.Point {
 	return all
 }
 
-// accessible sometimes makes the seats of the first allocation accessible.
+// accessible sometimes marks the first allocation as the one for wheelchair users.
 func accessible(t *rapid.T, s *command.EventSpec) {
 	if len(s.Allocations) == 0 || rapid.Bool().Draw(t, "no accessible seats") {
 		return

@@ -59,65 +59,66 @@ const (
 	KindClaimOffer             Kind = 112
 )
 
-// kinds has one row for each kind of command. The table fsm.commands says how a shard executes it.
+// kinds has one row for each kind of command. The handlers that execute the commands are listed in fsm/commands.go.
 var kinds = [256]struct {
-	name      string
-	check     func(d *Decoder, cmd []byte) (Command, error) // decodes a command
-	priority  bool                                          // frees seats or completes a payment: see Priority
-	keyed     bool                                          // can have an idempotency key: see CanHaveKey
-	prepares  bool                                          // can carry the key of another command: see IsPreparatory
-	directory bool                                          // only the directory executes it, not a shard
-	long      bool                                          // may exceed holdfast.CommandBytesMax
-	audited   bool                                          // recorded in the audit log: see Audited
+	name        string
+	decode      func(d *Decoder, cmd []byte) (Command, error)
+	priority    bool // frees seats or completes a payment: see HasPriority
+	keyed       bool // can have an idempotency key: see CanHaveKey
+	preparatory bool // can carry the next command's key: see IsPreparatory
+	directory   bool // only the directory executes it, not a shard
+	long        bool // may exceed holdfast.CommandBytesMax
+	audited     bool // recorded in the audit log: see Audited
 }{
-	KindHold:                   {name: "hold", check: decodeWith((*Decoder).Hold), keyed: true},
-	KindSwap:                   {name: "swap", check: decodeWith((*Decoder).Swap), keyed: true},
-	KindExtend:                 {name: "extend", check: decodeWith((*Decoder).Extend), keyed: true},
-	KindRelease:                {name: "release", check: decodeWith((*Decoder).Release), priority: true, keyed: true},
-	KindBeginPayment:           {name: "begin_payment", check: decodeWith((*Decoder).BeginPayment), priority: true, keyed: true},
-	KindCancelPayment:          {name: "cancel_payment", check: decodeWith((*Decoder).CancelPayment), priority: true, prepares: true},
-	KindSetPriceTypes:          {name: "set_price_types", check: decodeWith((*Decoder).SetPriceTypes), keyed: true},
-	KindSell:                   {name: "sell", check: decodeWith((*Decoder).Sell), priority: true, keyed: true},
-	KindPutEvent:               {name: "put_event", check: decodeWith((*Decoder).PutEvent), long: true, audited: true},
-	KindCorrectEvent:           {name: "correct_event", check: decodeWith((*Decoder).CorrectEvent), long: true, audited: true},
-	KindSetSale:                {name: "set_sale", check: decodeWith((*Decoder).SetSale), audited: true},
-	KindBlock:                  {name: "block", check: decodeWith((*Decoder).Block), audited: true},
-	KindPutPicture:             {name: "put_picture", check: decodeWith((*Decoder).PutPicture), long: true},
-	KindMoveEvent:              {name: "move_event", check: decodeWith((*Decoder).MoveEvent), long: true},
-	KindHashState:              {name: "hash_state", check: decodeWith((*Decoder).HashState)},
-	KindOpenQueue:              {name: "open_queue", check: decodeWith((*Decoder).OpenQueue), audited: true},
-	KindJoinBatch:              {name: "join_batch", check: decodeWith((*Decoder).JoinBatch)},
-	KindDraw:                   {name: "draw", check: decodeWith((*Decoder).Draw)},
-	KindStartSession:           {name: "start_session", check: decodeWith((*Decoder).StartSession)},
-	KindAdvanceQueue:           {name: "advance_queue", check: decodeWith((*Decoder).AdvanceQueue)},
-	KindSetQueue:               {name: "set_queue", check: decodeWith((*Decoder).SetQueue), audited: true},
-	KindLeaveQueue:             {name: "leave_queue", check: decodeWith((*Decoder).LeaveQueue), keyed: true},
-	KindJoinWaitlist:           {name: "join_waitlist", check: decodeWith((*Decoder).JoinWaitlist), keyed: true},
-	KindLeaveWaitlist:          {name: "leave_waitlist", check: decodeWith((*Decoder).LeaveWaitlist), keyed: true},
-	KindAssignEvent:            {name: "assign_event", check: decodeWith((*Decoder).AssignEvent), directory: true, long: true},
-	KindPutKey:                 {name: "put_key", check: decodeWith((*Decoder).PutKey), directory: true},
-	KindPutUser:                {name: "put_user", check: decodeWith((*Decoder).PutUser), directory: true, audited: true},
-	KindAddShard:               {name: "add_shard", check: decodeWith((*Decoder).AddShard), directory: true, audited: true},
-	KindReassignEvent:          {name: "reassign_event", check: decodeWith((*Decoder).ReassignEvent), directory: true},
-	KindAttachPayment:          {name: "attach_payment", check: decodeWith((*Decoder).AttachPayment), priority: true},
-	KindFailPayment:            {name: "fail_payment", check: decodeWith((*Decoder).FailPayment), priority: true},
-	KindAckEffect:              {name: "ack_effect", check: decodeWith((*Decoder).AckEffect), priority: true},
-	KindRefund:                 {name: "refund", check: decodeWith((*Decoder).Refund), priority: true, audited: true},
-	KindReportUnmatchedPayment: {name: "report_unmatched_payment", check: decodeWith((*Decoder).ReportUnmatchedPayment), priority: true},
-	KindDispute:                {name: "dispute", check: decodeWith((*Decoder).Dispute), priority: true},
-	KindRetryEffect:            {name: "retry_effect", check: decodeWith((*Decoder).RetryEffect), audited: true},
-	KindSetRestoreEpoch:        {name: "set_restore_epoch", check: decodeWith((*Decoder).SetRestoreEpoch), audited: true},
-	KindPutPerson:              {name: "put_person", check: decodeWith((*Decoder).PutPerson), prepares: true},
-	KindErasePerson:            {name: "erase_person", check: decodeWith((*Decoder).ErasePerson), audited: true},
-	KindReportRefunds:          {name: "report_refunds", check: decodeWith((*Decoder).ReportRefunds), priority: true},
-	KindMarkRefunded:           {name: "mark_refunded", check: decodeWith((*Decoder).MarkRefunded), audited: true},
-	KindMailOrder:              {name: "mail_order", check: decodeWith((*Decoder).MailOrder), audited: true},
-	KindReseatOrder:            {name: "reseat_order", check: decodeWith((*Decoder).ReseatOrder), audited: true},
-	KindReturnOrder:            {name: "return_order", check: decodeWith((*Decoder).ReturnOrder), priority: true},
-	KindClaimOffer:             {name: "claim_offer", check: decodeWith((*Decoder).ClaimOffer)},
-	KindPutCodes:               {name: "put_codes", check: decodeWith((*Decoder).PutCodes), audited: true},
+	KindHold:                   {name: "hold", decode: decodeWith((*Decoder).Hold), keyed: true},
+	KindSwap:                   {name: "swap", decode: decodeWith((*Decoder).Swap), keyed: true},
+	KindExtend:                 {name: "extend", decode: decodeWith((*Decoder).Extend), keyed: true},
+	KindRelease:                {name: "release", decode: decodeWith((*Decoder).Release), priority: true, keyed: true},
+	KindBeginPayment:           {name: "begin_payment", decode: decodeWith((*Decoder).BeginPayment), priority: true, keyed: true},
+	KindCancelPayment:          {name: "cancel_payment", decode: decodeWith((*Decoder).CancelPayment), priority: true, preparatory: true},
+	KindSetPriceTypes:          {name: "set_price_types", decode: decodeWith((*Decoder).SetPriceTypes), keyed: true},
+	KindSell:                   {name: "sell", decode: decodeWith((*Decoder).Sell), priority: true, keyed: true},
+	KindPutEvent:               {name: "put_event", decode: decodeWith((*Decoder).PutEvent), long: true, audited: true},
+	KindCorrectEvent:           {name: "correct_event", decode: decodeWith((*Decoder).CorrectEvent), long: true, audited: true},
+	KindSetSale:                {name: "set_sale", decode: decodeWith((*Decoder).SetSale), audited: true},
+	KindBlock:                  {name: "block", decode: decodeWith((*Decoder).Block), audited: true},
+	KindPutPicture:             {name: "put_picture", decode: decodeWith((*Decoder).PutPicture), long: true},
+	KindMoveEvent:              {name: "move_event", decode: decodeWith((*Decoder).MoveEvent), long: true},
+	KindHashState:              {name: "hash_state", decode: decodeWith((*Decoder).HashState)},
+	KindOpenQueue:              {name: "open_queue", decode: decodeWith((*Decoder).OpenQueue), audited: true},
+	KindJoinBatch:              {name: "join_batch", decode: decodeWith((*Decoder).JoinBatch)},
+	KindDraw:                   {name: "draw", decode: decodeWith((*Decoder).Draw)},
+	KindStartSession:           {name: "start_session", decode: decodeWith((*Decoder).StartSession)},
+	KindAdvanceQueue:           {name: "advance_queue", decode: decodeWith((*Decoder).AdvanceQueue)},
+	KindSetQueue:               {name: "set_queue", decode: decodeWith((*Decoder).SetQueue), audited: true},
+	KindLeaveQueue:             {name: "leave_queue", decode: decodeWith((*Decoder).LeaveQueue), keyed: true},
+	KindJoinWaitlist:           {name: "join_waitlist", decode: decodeWith((*Decoder).JoinWaitlist), keyed: true},
+	KindLeaveWaitlist:          {name: "leave_waitlist", decode: decodeWith((*Decoder).LeaveWaitlist), keyed: true},
+	KindAssignEvent:            {name: "assign_event", decode: decodeWith((*Decoder).AssignEvent), directory: true, long: true},
+	KindPutKey:                 {name: "put_key", decode: decodeWith((*Decoder).PutKey), directory: true},
+	KindPutUser:                {name: "put_user", decode: decodeWith((*Decoder).PutUser), directory: true, audited: true},
+	KindAddShard:               {name: "add_shard", decode: decodeWith((*Decoder).AddShard), directory: true, audited: true},
+	KindReassignEvent:          {name: "reassign_event", decode: decodeWith((*Decoder).ReassignEvent), directory: true},
+	KindAttachPayment:          {name: "attach_payment", decode: decodeWith((*Decoder).AttachPayment), priority: true},
+	KindFailPayment:            {name: "fail_payment", decode: decodeWith((*Decoder).FailPayment), priority: true},
+	KindAckEffect:              {name: "ack_effect", decode: decodeWith((*Decoder).AckEffect), priority: true},
+	KindRefund:                 {name: "refund", decode: decodeWith((*Decoder).Refund), priority: true, audited: true},
+	KindReportUnmatchedPayment: {name: "report_unmatched_payment", decode: decodeWith((*Decoder).ReportUnmatchedPayment), priority: true},
+	KindDispute:                {name: "dispute", decode: decodeWith((*Decoder).Dispute), priority: true},
+	KindRetryEffect:            {name: "retry_effect", decode: decodeWith((*Decoder).RetryEffect), audited: true},
+	KindSetRestoreEpoch:        {name: "set_restore_epoch", decode: decodeWith((*Decoder).SetRestoreEpoch), audited: true},
+	KindPutPerson:              {name: "put_person", decode: decodeWith((*Decoder).PutPerson), preparatory: true},
+	KindErasePerson:            {name: "erase_person", decode: decodeWith((*Decoder).ErasePerson), audited: true},
+	KindReportRefunds:          {name: "report_refunds", decode: decodeWith((*Decoder).ReportRefunds), priority: true},
+	KindMarkRefunded:           {name: "mark_refunded", decode: decodeWith((*Decoder).MarkRefunded), audited: true},
+	KindMailOrder:              {name: "mail_order", decode: decodeWith((*Decoder).MailOrder), audited: true},
+	KindReseatOrder:            {name: "reseat_order", decode: decodeWith((*Decoder).ReseatOrder), audited: true},
+	KindReturnOrder:            {name: "return_order", decode: decodeWith((*Decoder).ReturnOrder), priority: true},
+	KindClaimOffer:             {name: "claim_offer", decode: decodeWith((*Decoder).ClaimOffer)},
+	KindPutCodes:               {name: "put_codes", decode: decodeWith((*Decoder).PutCodes), audited: true},
 }
 
+// decodeWith converts a method of Decoder to the function type that the kinds table needs.
 func decodeWith[C Command](decode func(*Decoder, []byte) (C, error)) func(*Decoder, []byte) (Command, error) {
 	return func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }
 }
@@ -127,10 +128,10 @@ func Decode(cmd []byte) (Command, error) { return new(Decoder).Decode(cmd) }
 
 // Decode decodes a command of any kind. The result is valid until the decoder's next call.
 func (d *Decoder) Decode(cmd []byte) (Command, error) {
-	if len(cmd) < headerBytes || kinds[KindOf(cmd)].check == nil {
+	if len(cmd) < headerBytes || kinds[KindOf(cmd)].decode == nil {
 		return nil, malformed("kind", "unknown to this version")
 	}
-	return kinds[KindOf(cmd)].check(d, cmd)
+	return kinds[KindOf(cmd)].decode(d, cmd)
 }
 
 func (k Kind) String() string {
@@ -146,24 +147,26 @@ func (k Kind) ForDirectory() bool { return kinds[k].directory }
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
 func (k Kind) MayBeLong() bool { return kinds[k].long }
 
-// Audited reports whether a command is recorded in the audit log, as changes by organizers and operators are.
+// Audited reports whether a command belongs in the audit log, which records the changes made by organizers and
+// operators.
 func Audited(cmd []byte) bool {
 	return kinds[KindOf(cmd)].audited || KindOf(cmd) == KindSell && SaleKindOf(cmd) == SoldByInvoice ||
 		KindOf(cmd) == KindMoveEvent && MoveStep(cmd[bodyOffset(cmd)]) == MoveImport
 }
 
-// HasPriority reports whether commands of this kind free seats or complete a payment. A part of every command queue is
-// reserved for them, so that many new holds cannot keep buyers from paying.
+// HasPriority reports whether commands of this kind free seats or complete a payment. The leader reserves part of its
+// command queue for them, so that a flood of new holds cannot keep buyers from paying.
 func (k Kind) HasPriority() bool { return kinds[k].priority }
 
-// CanHaveKey reports whether commands of this kind can have an idempotency key. These are commands of buyers that change
-// nothing when they are refused.
+// CanHaveKey reports whether commands of this kind can have an idempotency key. These are buyers' commands. Each of
+// them changes nothing if it is refused.
 func (k Kind) CanHaveKey() bool { return kinds[k].keyed }
 
-// IsPreparatory reports whether commands of this kind can carry the idempotency key of a command that follows them. If the
-// shard has already decided that command, the request is a repetition, and the shard refuses the preparation with
-// holdfast.CommandReused. Otherwise it executes the preparation and leaves the key unused.
-func (k Kind) IsPreparatory() bool { return kinds[k].prepares }
+// IsPreparatory reports whether a command of this kind can be the first step of a request with two commands, such as
+// CancelPayment followed by BeginPayment. It then carries the idempotency key of the second command. If the shard
+// already has an outcome for that key, the whole request is a repeat, and the first step is refused with
+// holdfast.CommandReused. Otherwise the shard executes the first step, and stores nothing under the key.
+func (k Kind) IsPreparatory() bool { return kinds[k].preparatory }
 
 // bytesMax returns the limit of a command's length field.
 func (k Kind) bytesMax() int {

@@ -23,7 +23,7 @@ type Layout struct {
 	ranges []indexRange // sorted by the index of their first seat
 }
 
-// indexRange is a range of consecutive seat indexes: one row, or general-admission places that were added together.
+// indexRange covers consecutive seat indexes: one row, or general-admission places that were added together.
 type indexRange struct {
 	first   holdfast.SeatIndex
 	count   uint32
@@ -32,18 +32,18 @@ type indexRange struct {
 	place   uint32 // for general admission: number of the first place in its section, from 0
 }
 
-// NewLayout computes the seat numbering of a validated spec. grown lists the additions of rows and places in order; it
-// is an error if they do not add up to the section sizes in spec. The layout keeps a reference to spec, which must not
-// change afterwards.
+// NewLayout computes the seat numbering of a validated spec. grown is the event's history of added rows and places,
+// oldest first; it is an error if they do not add up to the section sizes in spec. The layout keeps a reference to
+// spec, which must not change afterwards.
 func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 	l := &Layout{spec: spec}
-	had := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
+	numbered := make([]uint32, len(spec.Sections)) // for each section, how many rows or places are numbered so far
 	unit := uint32(0)
 	for _, g := range grown {
 		if int(g.Section) >= len(spec.Sections) {
 			return nil, invalid("grown", "section %d of %d", g.Section, len(spec.Sections))
 		}
-		sec, from := &spec.Sections[g.Section], had[g.Section]
+		sec, from := &spec.Sections[g.Section], numbered[g.Section]
 		size := uint32(len(sec.Rows))
 		if sec.General() {
 			size = sec.Capacity
@@ -51,13 +51,13 @@ func NewLayout(spec *EventSpec, grown []Growth) (*Layout, error) {
 		if g.Count == 0 || g.Count > size-from {
 			return nil, invalid("grown", "%d more of section %d, which has %d of %d", g.Count, g.Section, from, size)
 		}
-		had[g.Section] += g.Count
+		numbered[g.Section] += g.Count
 		if sec.General() {
 			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: g.Count, section: g.Section, place: from})
 			unit += g.Count
 			continue
 		}
-		for row := from; row < had[g.Section]; row++ {
+		for row := from; row < numbered[g.Section]; row++ {
 			count := uint32(sec.Rows[row].Seats)
 			l.ranges = append(l.ranges, indexRange{first: holdfast.SeatIndex(unit), count: count, section: g.Section, row: int(row)})
 			unit += count
@@ -142,7 +142,7 @@ func (l *Layout) PriceType(t holdfast.PriceTypeIndex) string {
 	return l.spec.Prices.Types[t].Name
 }
 
-// SeatName is how people know a seat. Row and Number are empty for general admission.
+// SeatName holds the labels that a ticket shows for a seat. Row and Number are empty for general admission.
 type SeatName struct{ Section, Row, Number string }
 
 // SeatName returns the name of a seat, or false if there is no such seat.

@@ -66,8 +66,8 @@ type TimeZone struct {
 	// Release is the version of the time zone database, such as 2026f, with which the local times were converted. A
 	// program with a newer database converts them again.
 	Release string
-	// These fields hold QueueRules.OpensMs, DrawMs and SaleMs as the organizer wrote them, in local time. See
-	// LocalTime.Local.
+	// These fields hold the queue's three times (QueueRules.OpensMs, DrawMs and SaleMs) as the organizer wrote them, in
+	// the format of LocalTime.Local.
 	QueueOpens, QueueDraw, QueueSale string
 }
 

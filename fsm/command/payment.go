@@ -6,7 +6,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file defines the commands for payments, orders and the outbox, and their binary encoding.
+// This file defines the commands for payments, orders and the outbox, and their binary encoding. The outbox is the
+// shard's list of effects: tasks such as captures, refunds and mails, which workers in the frontends carry out. A field
+// named Payment holds the id that the payment provider gave to a payment.
 
 // AttachPayment stores the id that the payment provider gave to a payment attempt, as soon as it is known. Each such id
 // can belong to only one attempt.
@@ -17,8 +19,8 @@ type AttachPayment struct {
 	Payment string
 }
 
-// FailPayment reports that a payment attempt was cancelled or has failed permanently at the provider. If the attempt
-// has already bought an order, this means that capturing the money failed.
+// FailPayment reports that a payment attempt was cancelled or has failed permanently at the provider. If the seats were
+// already sold with this attempt, this means that capturing the money failed.
 type FailPayment struct {
 	Header
 	Hold    holdfast.HoldID
@@ -26,9 +28,9 @@ type FailPayment struct {
 	Payment string // empty if the payment was never created at the provider
 }
 
-// AckEffect reports the result of an effect: a task from the outbox, such as a capture, refund or mail. For a completed
-// capture or refund, Amount must equal the requested amount. If a payment could not be voided because it was already
-// captured, Amount is the captured amount, and the provider's payment id must be known.
+// AckEffect reports the result of an effect to the shard. For a completed capture or refund, Amount must equal the
+// requested amount. If a payment could not be voided because it was already captured, Amount is the captured amount,
+// and the provider's payment id must be known.
 type AckEffect struct {
 	Header
 	Effect    holdfast.EffectID
@@ -48,14 +50,15 @@ type Refund struct {
 	Reason      holdfast.RefundReason
 	ReturnSeats bool                 // put the seats back on sale now, without waiting for the bank
 	Seats       []holdfast.SeatIndex // the seats to refund; empty means all that are not refunded yet
-	// ManualReference marks a manual refund. It is the reference of the bank transfer or cash payment, at most ReferenceBytesMax
-	// bytes. If it is empty, the refund goes through the payment provider.
+	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
+	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
 	ManualReference string
 }
 
 // ReportUnmatchedPayment reports a payment at the provider that has no order, for example because it succeeded after
-// its hold expired. If the payment is only authorised, it is voided. If it is captured, it buys the original seats
-// provided that the buyer could hold them again, and is refunded otherwise. Repeated reports change nothing.
+// its hold expired. If the payment is only authorised, it is voided. If it is captured, the buyer gets the original
+// seats, provided that the buyer could hold them again now. Otherwise the money is refunded. Repeated reports change
+// nothing.
 type ReportUnmatchedPayment struct {
 	Header
 	Hold     holdfast.HoldID
@@ -76,7 +79,7 @@ type Dispute struct {
 	Payment string
 }
 
-// RetryEffect schedules an immediate retry of an outbox task, such as a refund, that was given up (dead-lettered).
+// RetryEffect schedules an immediate retry of an effect that has failed permanently (was dead-lettered).
 type RetryEffect struct {
 	Header
 	Effect holdfast.EffectID
@@ -105,8 +108,8 @@ type MarkRefunded struct {
 const ReferenceBytesMax = 64
 
 // SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The
-// shard dead-letters all outbox tasks, and suspends holds and payments. Holds and payments resume when the command is
-// sent again with the same RestoreEpoch and with Reconciled set.
+// shard stops all pending effects by dead-lettering them, and suspends holds and payments. Holds and payments resume
+// when the command is sent again with the same RestoreEpoch and with Reconciled set.
 type SetRestoreEpoch struct {
 	Header
 	RestoreEpoch holdfast.RestoreEpoch
@@ -423,7 +426,7 @@ func (d *Decoder) SetRestoreEpoch(cmd []byte) (*SetRestoreEpoch, error) {
 	return c, r.done()
 }
 
-// PutPerson decodes a PutPerson command from its binary form. The Blob field points into cmd.
+// PutPerson decodes a PutPerson command from its binary form. The Ciphertext field points into cmd.
 func (d *Decoder) PutPerson(cmd []byte) (*PutPerson, error) {
 	r, c := newReader(cmd, KindPutPerson), &d.putPerson
 	c.Header, c.Hold = r.header(), r.id16()

@@ -26,7 +26,7 @@ type PaymentRules struct {
 	TaxBps           uint16 // tax rate in basis points
 	TaxIncluded      bool   // prices and fees include the tax
 
-	MinimumTotalMinor   int64  // smallest total that the provider charges
+	MinimumTotalMinor   int64  // smallest total that may be charged
 	PayAgainMs          uint32 // time to pay again after a failed capture; 0 means PayAgainMsDefault
 	AutoCaptureWindowMs uint32 // time to pay with methods that charge immediately; 0 means AutoCaptureWindowMsDefault
 
@@ -46,9 +46,9 @@ type Promo struct {
 // Limits and defaults of PaymentRules.
 const (
 	PromosMax                  = 1024
-	BpsMax                     = 10_000
-	PayAgainMsDefault          = 86_400_000
-	AutoCaptureWindowMsDefault = 1_800_000
+	BpsMax                     = 10_000     // 100 % in basis points
+	PayAgainMsDefault          = 86_400_000 // one day
+	AutoCaptureWindowMsDefault = 1_800_000  // 30 minutes
 )
 
 // Enabled reports whether the shard manages the event's payments, which is the case if Mode is set.
@@ -71,8 +71,8 @@ func (c *PaymentRules) Promo(code holdfast.PromoCode) *Promo {
 	return nil
 }
 
-// Quote is the price of an order by line items, in minor units. Each computed amount is rounded once, half up. Seats
-// that cost nothing, before or after the discount, have no fee.
+// Quote is the breakdown of an order's price, in minor units. Each computed amount is rounded once, half up. If the
+// seats cost nothing after the discount, there is no fee.
 type Quote struct {
 	SeatsMinor       int64 // sum of the tier prices
 	DiscountMinor    int64 // subtracted from SeatsMinor
@@ -110,11 +110,11 @@ func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 			q.DiscountMinor = fractionOf(seatsMinor, int64(promo.Bps), BpsMax)
 		}
 	}
-	goods := q.SeatsMinor - q.DiscountMinor
-	if goods > 0 {
-		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + fractionOf(goods, int64(c.FeeBps), BpsMax)
+	discounted := q.SeatsMinor - q.DiscountMinor
+	if discounted > 0 {
+		q.FeeMinor = c.FeePerUnitMinor*int64(units) + c.FeePerOrderMinor + fractionOf(discounted, int64(c.FeeBps), BpsMax)
 	}
-	switch taxed := goods + q.FeeMinor; {
+	switch taxed := discounted + q.FeeMinor; {
 	case c.TaxIncluded:
 		q.TaxIncludedMinor = fractionOf(taxed, int64(c.TaxBps), BpsMax+int64(c.TaxBps))
 		q.TotalMinor = taxed
@@ -125,10 +125,12 @@ func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
 	return q
 }
 
-// fractionOf returns a fraction of an amount, amount*of/whole, rounded half up.
-func fractionOf(amount, of, whole int64) int64 { return (2*amount*of + whole) / (2 * whole) }
+// fractionOf returns a fraction of an amount, amount*numerator/denominator, rounded half up.
+func fractionOf(amount, numerator, denominator int64) int64 {
+	return (2*amount*numerator + denominator) / (2 * denominator)
+}
 
-// Compile-time check that the multiplication in func part cannot overflow: an order's total with fees is below 2^45,
+// Compile-time check that the multiplication in fractionOf cannot overflow: an order's total with fees is below 2^45,
 // and 2*BpsMax is below 2^15.
 const _ = uint((1<<45)/((3*holdfast.UnitsPerHoldMax+1)*PriceMinorMax) - 1)
 
@@ -210,7 +212,7 @@ func (c *PaymentRules) body() (b []byte) {
 		b = binary.LittleEndian.AppendUint64(b, uint64(p.AmountMinor))
 		b = binary.LittleEndian.AppendUint32(b, p.UsesMax)
 	}
-	if c.FeeName != "" { // omit an empty name, to keep the encoding of releases that had no such field
+	if c.FeeName != "" { // optional, because earlier releases did not have this field
 		b = appendString(b, c.FeeName)
 	}
 	return b

@@ -19,8 +19,8 @@ type Phase struct {
 	// never ends.
 	Closes   LocalTime
 	Audience Audience
-	// Addresses lists who may buy if Audience is ForAddresses. It holds the sorted AddressCodeOf hashes of their mail
-	// addresses.
+	// Addresses lists who may buy if Audience is ForAddresses. It holds the hashes of their mail addresses (see
+	// AddressCodeOf), sorted.
 	Addresses []holdfast.AccessCode
 	// Allocations lists the allocations on sale, in ascending order. Empty means the public allocation.
 	Allocations []holdfast.AllocationIndex
@@ -82,8 +82,8 @@ func (s *EventSpec) PhaseAt(ms int64) int {
 }
 
 // RulesIn returns s.Rules and s.Queue, adjusted for the given phase if the event has phases. For a phase without a
-// waiting room, the queue is disabled but keeps its method of identifying visitors, so that the limit per person
-// applies across all phases.
+// waiting room, the returned QueueRules are disabled but keep their Identity. A buyer is thus identified in the same
+// way in all phases, which the limit per person depends on.
 func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	rules, queue := s.Rules, s.Queue
 	if len(s.Phases) == 0 {
@@ -114,8 +114,9 @@ func (s *EventSpec) AllocationName(a holdfast.AllocationIndex) string {
 	return s.Allocations[a-1].Name
 }
 
-// AllocationsAt says how each allocation is sold at time ms: a buyer gets the seats of allocation i by requesting
-// allocation result[i]. For example, during a members' presale, the members' allocation maps to Public.
+// AllocationsAt says which allocations are on sale at the Unix millisecond ms. The seats of allocation i are sold to
+// buyers who ask for allocation result[i]. For example, during a members' presale, the members' allocation maps to
+// Public, so a buyer who asks for ordinary seats gets the members' seats.
 //
 // If the current phase does not sell the public seats, Public maps to an out-of-range index that nobody can request.
 // Allocations past their Release time are treated like Public. A nil result means that each allocation maps to itself.

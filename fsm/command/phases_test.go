@@ -72,8 +72,9 @@ func TestCodesAreStable(t *testing.T) {
 	}
 }
 
-// twoPhases describes a presale from 10 to 20 s for members, with a waiting room from 5 s on, and a general sale that has
-// a waiting room from 27 s on and opens at 30 s. The sponsor's seats are released at 40 s.
+// twoPhases returns an event with two phases. The members' presale runs from 10 s to 20 s, and its waiting room opens
+// at 5 s. The general sale starts at 30 s, and its waiting room opens at 27 s. The sponsor's seats are released at 40
+// s.
 func twoPhases() command.EventSpec {
 	s := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 9}},
 		Allocations: []command.Allocation{{Name: "members", Spans: []command.Span{{First: 0, Last: 1}}}, {Name: "sponsor", Spans: []command.Span{{First: 2, Last: 3}}}},
@@ -97,8 +98,8 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		phase    int
 		soldAs   []holdfast.AllocationIndex
 	}{
-		// In the presale, the members' allocation (1) is sold as public (0), and the public one maps to the unusable
-		// index 3.
+		// In the presale, a request for public seats (0) gets the members' allocation (1). The public seats themselves
+		// map to index 3, which does not exist, so nobody can buy them.
 		{0, 5_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{5_000, 10_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{19_999, 20_000, 0, []holdfast.AllocationIndex{3, 0, 2}},

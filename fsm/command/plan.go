@@ -12,7 +12,7 @@ import (
 
 // This file defines the seating plan: custom seat labels, aisles, wheelchair spaces, and positions on the seat map.
 // Most rows need none of this: they are "plain" rows of adjacent seats, numbered up from Row.First. The plan is encoded
-// as an optional block of the spec, with the tag tagPlan.
+// as an optional block of the spec: see blocks.go.
 
 // SeatRun describes consecutive seats with regular labels, such as 1 to 11 or 2, 4, ... 20. An irregular label such as
 // 12A is a run of one seat.
@@ -341,7 +341,8 @@ func (s *EventSpec) planBody() (b []byte) {
 	return b
 }
 
-// appendPoints encodes points as deltas of deltas, so each seat of an evenly spaced row becomes two zeros.
+// appendPoints encodes each point as the change in its distance from the previous point. In an evenly spaced row the
+// distance does not change, so most seats take only two zero bytes.
 func appendPoints(b []byte, points []Point) []byte {
 	var last, step Point
 	for _, p := range points {

@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file defines the waiting room's commands and their binary encoding.
+// This file defines the commands of the queue (waiting room), and their binary encoding. To "call" a visitor is to give
+// them their turn: a limited time in which to start a shopping session.
 
 // OpenQueue opens the waiting room at QueueRules.OpensMs, or immediately if no time is set. Secret seeds the lottery
 // that orders the visitors; its hash is published before anyone can join. Repeating the command with the same secret
@@ -23,9 +24,9 @@ type JoinBatch struct {
 	Header
 	Count uint16 // number of entries, 1 to JoinBatchEntriesMax
 	Root  [32]byte
-	// Leaves lists the visitors instead (draw.Leaf), at most JoinLeavesMax. Count and Root must then be zero. The shard
-	// remembers listed visitors, and adds only those that no earlier batch has listed. Result.Entries has the entry of
-	// each leaf, old or new.
+	// Leaves is an alternative to Count and Root, which must then be zero. It lists the hash of each visitor's key (see
+	// draw.Leaf), for at most JoinLeavesMax visitors. The shard remembers these hashes, so a visitor who is listed
+	// again keeps their first queue entry. Result.Entries has the entry of each listed visitor.
 	Leaves [][32]byte
 }
 
@@ -60,8 +61,8 @@ type StartSession struct {
 }
 
 // AdvanceQueue calls the next Count visitors from the queue, or fewer if the event's rules or the free seats do not
-// allow more. The other fields only save the state of the leader's admission controller, so that a new leader can
-// continue from it.
+// allow more. The other fields only save the state of the leader's admission controller (package node/admission), so
+// that a new leader can continue from it.
 type AdvanceQueue struct {
 	Header
 	Count             uint32
@@ -111,10 +112,11 @@ type JoinWaitlist struct {
 	Tier    holdfast.TierIndex    // the wanted tier, or AnyTier
 	Count   uint8                 // number of seats, 1 to UnitsPerHoldMax
 
-	// WithoutEntry is for buyers who have no queue entry. Only the Key of the Proof is used, and Offer is required.
+	// WithoutEntry is set for a buyer who has no queue entry. In that case only Proof.Key is used, and Offer is
+	// required.
 	WithoutEntry bool
-	// If Offer is set, the buyer is emailed when seats are offered. Offer comes from holdfast.NewOfferID, and Person is
-	// the email address, encrypted for that id.
+	// If Offer is set, the buyer is emailed when seats are offered. Offer is the id of the hold that will reserve those
+	// seats (see holdfast.NewOfferID). Person is the buyer's email address, encrypted for that hold.
 	Offer  holdfast.HoldID
 	Person []byte
 }
@@ -146,7 +148,7 @@ func (c *JoinBatch) Append(b []byte) []byte {
 	if len(c.Leaves) == 0 {
 		return finishCommand(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
 	}
-	// The first leaf takes the place of the root. The byte 1 after it says that this is a list.
+	// The first leaf is written where the root would be. A marker byte, 1, and the remaining leaves follow it.
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Leaves)))
 	b = append(append(b, c.Leaves[0][:]...), 1)
 	return finishCommand(appendHashes(b, c.Leaves[1:]), at)

@@ -257,8 +257,8 @@ func TestQueueRulesHaveDefaults(t *testing.T) {
 	}
 }
 
-// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDrawSettings must compare
-// all of them.
+// TestSameDrawComparesEveryCommittedField: some rules must not change after the queue was opened. SameDrawSettings must
+// compare all of them.
 func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 	l := command.QueueRules{Enabled: true}
 	for _, change := range []func(*command.QueueRules){

@@ -16,9 +16,9 @@ type Removal struct {
 	Units   uint32 // number of seats in the row, or of standing places removed
 }
 
-// Placement gives a stored seat's position in the row as the organizer wrote it. The two can differ because a stored row
-// never changes its size: seats added during the sale go into another stored row with the same label. See decision 58
-// in docs/decisions.
+// Placement gives a seat's position in the row as the organizer wrote it, which can differ from its position in the
+// stored row. A stored row never changes its size, because that would shift seat indexes. Seats that are added during
+// the sale go into a second stored row with the same label. See merge.go, and decision 58 in docs/decisions.
 type Placement struct {
 	Position uint16 // zero-based position in the organizer's row
 	Aisle    bool   // an aisle separates the seat from the position before
@@ -35,7 +35,7 @@ func (row *Row) Position(seat uint32) (uint32, bool) {
 }
 
 // RemovedUnits counts the removed seats and standing places by location. Each removed seat has its own entry, with
-// count 1. Standing places have one entry per section, in whose key Row and Seat are 0.
+// count 1. Standing places are counted in one entry per section, with Row and Seat 0 in the key.
 func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	units := map[SeatLocation]int{}
 	for _, r := range s.Removed {
@@ -143,7 +143,7 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 }
 
 // validateParts checks the rows that gained or lost seats during the sale. Such a row may be stored in several parts
-// (see Place), which must join into one valid row. Each part must have been validated first.
+// (see Placement), which must join into one valid row. Each part must have been validated first.
 func (s *Section) validateParts(field string, tiers int) error {
 	if !slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Placements != nil }) {
 		return nil
@@ -202,7 +202,7 @@ func (r *reader) removed() (all []Removal) {
 }
 
 // storedFormBody encodes what MergedInto adds to a spec: bitmaps of the removed tiers and price types, and the rows'
-// Places. It returns nil if there are none.
+// Placements. It returns nil if there are none.
 func (s *EventSpec) storedFormBody() (b []byte) {
 	var tiers, types uint64
 	for i := range s.Tiers {
@@ -231,7 +231,7 @@ func (s *EventSpec) storedFormBody() (b []byte) {
 }
 
 func (r *reader) storedForm(s *EventSpec) {
-	packed := r.b
+	encoded := r.b
 	tiers, types := r.u64(), r.u64()
 	for i := range s.Tiers {
 		s.Tiers[i].Removed = tiers>>i&1 != 0
@@ -250,7 +250,7 @@ func (r *reader) storedForm(s *EventSpec) {
 			row.Placements = append(row.Placements, Placement{Position: r.u16(), Aisle: r.bool(), Removed: r.bool()})
 		}
 	}
-	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagStoredForm, s.storedFormBody()), packed) {
+	if r.err == nil && !bytes.HasSuffix(appendBlock(nil, tagStoredForm, s.storedFormBody()), encoded) {
 		r.fail("removed", "the block is not in its shortest form")
 	}
 }

@@ -74,7 +74,8 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	}
 }
 
-// anyHouse generates a random event spec from a small set of names, so that any two overlap heavily.
+// anyHouse generates a random event spec from a small set of names, so that any two specs share many sections, rows and
+// tiers.
 func anyHouse(t *rapid.T) command.EventSpec {
 	some := func(least int, names ...string) []string {
 		return rapid.Permutation(names).Draw(t, "names")[:rapid.IntRange(least, len(names)).Draw(t, "count")]
@@ -177,7 +178,8 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 	})
 }
 
-// A hold keeps the price list of its creation, and can swap to the seats of a tier that has returned since.
+// A hold keeps the prices from the time it was created. A tier that was removed at that time may be added back, and the
+// hold may then swap to its seats. So a removed tier must keep a price, or those seats would be free.
 func TestRemovedTierIsNotFree(t *testing.T) {
 	old, next := venueSpec(), venueSpec()
 	old.Tiers = append(old.Tiers, command.Tier{Name: "box", PriceMinor: 9000})

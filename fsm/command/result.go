@@ -16,7 +16,7 @@ type Result struct {
 
 	Hold     holdfast.HoldID // the hold that the command acted on, or the existing hold that made it fail
 	Deadline holdfast.Clock  // when the hold expires, or the time to pay ends
-	Amount   holdfast.Money  // the hold's fixed total
+	Amount   holdfast.Money  // the hold's total
 	Seats    []holdfast.SeatIndex
 	Attempt  holdfast.Attempt
 	// Unavailable are the selected seats that the buyer cannot have. Alternatives are free seats near them, if there
@@ -32,8 +32,8 @@ type Result struct {
 	Shard   holdfast.ShardID
 	Version uint32
 	// Queue commands return these fields. QueueNumber identifies the visitor (for JoinBatch, the first one), and
-	// Position is their place in the queue. The turn has come for all positions below CalledUpTo. Zero is a valid
-	// value, so only the command and its outcome tell which fields are set.
+	// Position is their place in the queue. All visitors at positions below CalledUpTo have been given their turn. Zero
+	// is a valid value for all three, so the caller must know from the command and its outcome which of them apply.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
@@ -70,7 +70,7 @@ const (
 	hasQueueNumber
 	hasPosition
 	hasCalledUpTo
-	hasSession
+	hasSessionDeadline
 	hasOrderState
 	hasEffect
 	hasEntries
@@ -90,7 +90,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasSeats, len(r.Seats) > 0}, {hasAttempt, r.Attempt != 0}, {hasUnavailable, len(r.Unavailable) > 0}, {hasAlternatives, len(r.Alternatives) > 0},
 		{hasRemainingLimit, r.RemainingLimit != 0}, {hasRetryAfter, r.RetryAfterMs != 0}, {hasEvent, r.Event != 0}, {hasShard, r.Shard != 0},
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
-		{hasSession, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
+		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0},
 	} {
 		if f.set {
@@ -157,7 +157,7 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasCalledUpTo != 0 {
 		b = binary.LittleEndian.AppendUint32(b, uint32(r.CalledUpTo))
 	}
-	if fields&hasSession != 0 {
+	if fields&hasSessionDeadline != 0 {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.SessionDeadline))
 	}
 	if fields&hasOrderState != 0 {
@@ -248,7 +248,7 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasCalledUpTo != 0 {
 		result.CalledUpTo = holdfast.QueuePosition(r.u32())
 	}
-	if fields&hasSession != 0 {
+	if fields&hasSessionDeadline != 0 {
 		result.SessionDeadline = holdfast.Clock(r.u64())
 	}
 	if fields&hasOrderState != 0 {
@@ -267,7 +267,8 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 
 // Output receives the results of one log entry. Its slices are reused.
 type Output struct {
-	// WantResults tells the machine to encode results. Replicas with no client waiting leave it false, to save that work.
+	// WantResults tells the machine to encode results. Replicas with no client waiting leave it false, to save that
+	// work.
 	WantResults bool
 	Results     []byte   // the encoded results, in the order of the commands
 	Ends        []uint32 // Ends[i] is where the result of command i ends in Results

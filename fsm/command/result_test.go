@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TestResultsSurviveTheRoundTrip: results that are encoded into an Output decode to the original results. Like a client,
-// the test decodes all of them into the same Result.
+// TestResultsSurviveTheRoundTrip: results that are encoded into an Output decode to the original results. Like a
+// client, the test decodes all of them into the same Result.
 func TestResultsSurviveTheRoundTrip(t *testing.T) {
 	var used command.Result
 	var out command.Output

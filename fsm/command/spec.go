@@ -52,9 +52,9 @@ type Rules struct {
 	CoolDownMs    uint32 // delay before a buyer can hold again after a hold expires; default 30,000
 	SeatsPerHold  uint8  // maximum seats in one hold; default 8
 	SeatsPerBuyer uint16 // maximum seats, held plus sold, per buyer; 0 means no limit
-	NoOrphans     bool   // refuse a selection that needlessly strands a single free seat
+	NoOrphans     bool   // refuse a selection that needlessly leaves a single seat between taken ones
 	ManyOpenHolds bool   // allow several open holds per buyer
-	SkipCoolDown  bool
+	SkipCoolDown  bool   // disable the cool-down; needed because a CoolDownMs of 0 means the default
 }
 
 // Defaults of Rules.
@@ -96,8 +96,8 @@ func (s *Section) General() bool { return len(s.Rows) == 0 }
 // Row is a row of seats. A plain row has adjacent seats, whose numbers count up from First.
 type Row struct {
 	Label      string
-	First      uint16 // number of the first seat; 0 if there are Runs
-	Seats      uint16
+	First      uint16             // number of the first seat; 0 if there are Runs
+	Seats      uint16             // number of seats
 	Tier       holdfast.TierIndex // AnyTier means inherit the section's tier
 	Runs       []SeatRun          // custom labels and aisles; empty for a plain row
 	Points     []Point            // position of each seat in the drawing of the hall; empty: not known
@@ -129,7 +129,7 @@ const (
 	AllocationsMax = 32
 	SpansMax       = 1 << 16 // total over all allocations
 	RowSeatsMax    = 4096
-	PriceMinorMax  = 1_000_000_000_00
+	PriceMinorMax  = 1_000_000_000_00 // in minor units: a billion euros, for example
 )
 
 // Compile-time check: the total of a hold cannot overflow.

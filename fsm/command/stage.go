@@ -6,7 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Stage is where an event is in its lifecycle.
+// Stage says whether an event is a draft, published, deleted or cancelled. Whether it is on sale is a separate state,
+// holdfast.SaleState.
 type Stage uint8
 
 // The stages of an event's lifecycle.
@@ -20,7 +21,8 @@ const (
 	StagePublished Stage = 2
 	// StageDeleted: the event is a deleted draft. A placeholder remains, because event ids are never reused.
 	StageDeleted Stage = 3
-	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. It is final.
+	// StageCancelled: the event does not take place. Its sale is closed, and the shard refunds all orders. This cannot
+	// be undone.
 	StageCancelled Stage = 4
 )
 

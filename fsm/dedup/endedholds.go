@@ -9,9 +9,10 @@ import (
 // EndedHolds remembers whether each recently ended hold expired or was released, so that a later command for the hold
 // can be refused with the right reason. It keeps the last EndedHoldsMax holds in a ring buffer.
 //
-// The ring is divided into eight parts, each with its own hash index, which is small enough for the CPU cache. Old
-// holds are not removed from an index one by one. Instead, the whole index is discarded once its part has been
-// completely overwritten. Until then, Find detects overwritten holds by comparing the id in the ring.
+// The ring is divided into eight parts. Each has its own hash index, which is small enough for the CPU cache. To save
+// time, an overwritten hold is not removed from its index. Instead, the whole index is discarded once its part has been
+// completely overwritten. Until then, the index may point to a position that has a newer hold, so Find compares the
+// ids.
 type EndedHolds struct {
 	ring     container.Array[endedHold]
 	next     uint32                     // position in the ring that is written next
@@ -40,7 +41,7 @@ func NewEndedHolds() EndedHolds { return EndedHolds{pool: &container.Pool[uint64
 func (e *EndedHolds) SetSeed(seed uint64) { e.seed = seed }
 
 // Add stores how a hold ended.
-func (e *EndedHolds) Add(id holdfast.HoldID, how holdfast.Outcome) {
+func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	part := &e.indexes[e.next/holdsPerPart]
 	if e.next%holdsPerPart == 0 {
 		e.oldIndex.Discard()
@@ -49,7 +50,7 @@ func (e *EndedHolds) Add(id holdfast.HoldID, how holdfast.Outcome) {
 	if int(e.next) == e.ring.Len() {
 		e.ring.Grow(e.ring.Len() + 1)
 	}
-	*e.ring.Edit(e.next) = endedHold{id, how}
+	*e.ring.Edit(e.next) = endedHold{id, outcome}
 	part.Add(container.HashID(e.seed, id), e.next+1)
 	e.next = (e.next + 1) % EndedHoldsMax
 }
@@ -71,8 +72,8 @@ func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
 func (e *EndedHolds) Len() int { return e.ring.Len() }
 
 // Freeze returns a read-only copy for a snapshot. Only Write may be called on it.
-func (e *EndedHolds) Freeze(l *container.Pin) EndedHolds {
-	return EndedHolds{ring: e.ring.Freeze(l), next: e.next}
+func (e *EndedHolds) Freeze(pin *container.Pin) EndedHolds {
+	return EndedHolds{ring: e.ring.Freeze(pin), next: e.next}
 }
 
 // Write writes the holds to a snapshot, oldest first, so that the bytes do not depend on where the ring starts.
@@ -87,15 +88,16 @@ func (e *EndedHolds) Write(f *frame.Writer) {
 	}
 }
 
+// Read restores what Write wrote.
 func (e *EndedHolds) Read(f *frame.Reader) {
 	for range f.Count("ended holds", EndedHoldsMax) {
-		id, how := f.ID(), holdfast.Outcome(f.U8())
-		if how != holdfast.HoldExpired && how != holdfast.HoldReleased {
-			f.Fail("a hold with the unknown end %s", how)
+		id, outcome := f.ID(), holdfast.Outcome(f.U8())
+		if outcome != holdfast.HoldExpired && outcome != holdfast.HoldReleased {
+			f.Fail("a hold with the unknown end %s", outcome)
 		}
 		if f.Failed() {
 			return
 		}
-		e.Add(id, how)
+		e.Add(id, outcome)
 	}
 }

@@ -20,7 +20,7 @@ func panics(f func()) (yes bool) {
 	return false
 }
 
-// scrambledID returns IDs whose order differs from the order of their slots.
+// scrambledID derives a hold id from a number, such that consecutive numbers do not give consecutive ids.
 func scrambledID(slot uint32) (id holdfast.HoldID) {
 	binary.BigEndian.PutUint32(id[:], slot*2654435761)
 	return id

@@ -9,17 +9,19 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Joins remembers the visitors who joined one queue with command.JoinBatch.Leaves, so that a repeated join gets the
-// same entry. A visitor takes 40 bytes, plus about 60 in the index. The zero value is an empty table.
+// Joins remembers who has joined one waiting room, so that a visitor who joins again gets the same queue entry.
+// Visitors join in batches, and each is identified by a "leaf": the hash of the visitor's key, which is a leaf of the
+// batch's Merkle tree (see package draw). Only batches that list their leaves are stored: see command.JoinBatch.Leaves.
+// A visitor takes 40 bytes, plus about 60 in the map. The zero value is an empty table.
 type Joins struct {
 	visitors   container.Array[join] // in the order of their queue numbers
-	slotByLeaf map[draw.Hash]uint32  // index into visitors, by leaf; not stored in snapshots
+	slotByLeaf map[draw.Hash]uint32  // a slot is an index into visitors; not stored in snapshots
 }
 
 type join struct {
 	leaf                    draw.Hash
 	queueNumber             holdfast.QueueNumber
-	indexInBatch, batchSize uint16 // the visitor's index in the batch, and the size of the batch
+	indexInBatch, batchSize uint16
 }
 
 // Len returns the number of visitors.
@@ -86,4 +88,4 @@ func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Batch may be called on it.
-func (j *Joins) Freeze(l *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(l)} }
+func (j *Joins) Freeze(pin *container.Pin) Joins { return Joins{visitors: j.visitors.Freeze(pin)} }

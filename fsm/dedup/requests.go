@@ -12,18 +12,18 @@ import (
 // Requests remembers the first outcome of each request with an idempotency key, for holdfast.IdempotencyKeyLife on the
 // hold clock. That clock is never faster than real time, so an outage or failover does not shorten this time.
 //
-// A full table refuses new requests rather than forget old ones early. To keep a few clients from filling it, there is
-// a limit per buyer and a limit on refused requests. Refused requests need their own limit because a client can cause
-// any number of them, whereas successful ones are limited by the seats and the rules of the sale.
+// A full table refuses new requests rather than forget old ones early. Two limits keep a few clients from filling it.
+// Each buyer may have only PerBuyerMax requests. And refused requests may take only half of the table, because a client
+// can cause any number of refusals, whereas the number of seats limits the successful requests.
 //
-// The requests form a list in the order of arrival, which is also the order in which they expire. A request takes 56
-// bytes plus about 12 in the index.
+// The requests form a linked list in the order of arrival, which is also the order in which they expire. A request
+// takes 56 bytes plus about 12 in the index.
 type Requests struct {
-	Capacity    int // capacity; must be the same on all replicas
+	Capacity    int // maximum number of requests; must be the same on all replicas
 	PerBuyerMax int // maximum number of requests stored for one buyer
 
 	records        container.Slab[Request]
-	oldest, newest uint32 // slots at the two ends of the list; 0 if it is empty
+	oldest, newest uint32 // slots (indexes in records) of the list's two ends; 0 if it is empty
 	refusedCount   int    // number of stored requests whose outcome is a refusal
 
 	// The fields below are for lookups, and are not stored in snapshots.
@@ -58,76 +58,77 @@ func NewRequests() Requests {
 }
 
 // SetSeed sets the hash seed. It must be called before the first Add.
-func (q *Requests) SetSeed(seed uint64) { q.seed = seed }
+func (t *Requests) SetSeed(seed uint64) { t.seed = seed }
 
 // Len returns the number of requests.
-func (q *Requests) Len() int { return q.records.Len() }
+func (t *Requests) Len() int { return t.records.Len() }
 
-func (q *Requests) hash(key holdfast.IdempotencyKey, event holdfast.EventID) uint64 {
-	return container.HashID(q.seed+uint64(event), key)
+func (t *Requests) hash(key holdfast.IdempotencyKey, event holdfast.EventID) uint64 {
+	return container.HashID(t.seed+uint64(event), key)
 }
 
-func (q *Requests) find(key holdfast.IdempotencyKey, event holdfast.EventID) uint32 {
-	return q.index.Find(q.hash(key, event), func(slot uint32) bool {
-		r := q.records.At(slot)
+func (t *Requests) find(key holdfast.IdempotencyKey, event holdfast.EventID) uint32 {
+	return t.index.Find(t.hash(key, event), func(slot uint32) bool {
+		r := t.records.At(slot)
 		return r.Key == key && r.Event == event
 	})
 }
 
 // Find returns the request stored under an idempotency key, or nil if there is none or it has expired.
-func (q *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Request {
-	if slot := q.find(key, event); slot != 0 {
-		return q.records.At(slot)
+func (t *Requests) Find(key holdfast.IdempotencyKey, event holdfast.EventID) *Request {
+	if slot := t.find(key, event); slot != 0 {
+		return t.records.At(slot)
 	}
 	return nil
 }
 
 // Full reports whether the table, or this buyer's share of it, is full.
-func (q *Requests) Full(buyer uint64) bool {
-	return q.Len() >= q.Capacity || q.countByBuyer[buyer] >= q.PerBuyerMax
+func (t *Requests) Full(buyer uint64) bool {
+	return t.Len() >= t.Capacity || t.countByBuyer[buyer] >= t.PerBuyerMax
 }
 
 // FullForRefusals reports whether refused requests have used up their half of the table. If so, only successful
 // requests can be added.
-func (q *Requests) FullForRefusals() bool { return q.refusedCount >= q.Capacity/2 }
+func (t *Requests) FullForRefusals() bool { return t.refusedCount >= t.Capacity/2 }
 
 // Add stores a new request. The table must not be full.
-func (q *Requests) Add(r Request, clock holdfast.Clock) {
-	if q.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && q.FullForRefusals() {
+func (t *Requests) Add(r Request, clock holdfast.Clock) {
+	if t.Full(r.Key.Buyer()) || r.Outcome != holdfast.OK && t.FullForRefusals() {
 		invariant.Fail("a request cannot be remembered, because the table is full")
 	}
 	r.arrivedSeconds, r.nextSlot = ceilSeconds(clock), 0
-	q.insert(r)
+	t.insert(r)
 }
 
 // insert appends a request to the list.
-func (q *Requests) insert(r Request) {
-	slot := q.records.Add(r)
-	if q.newest != 0 {
-		q.records.Edit(q.newest).nextSlot = slot
+func (t *Requests) insert(r Request) {
+	slot := t.records.Add(r)
+	if t.newest != 0 {
+		t.records.Edit(t.newest).nextSlot = slot
 	} else {
-		q.oldest = slot
+		t.oldest = slot
 	}
-	q.newest = slot
-	q.index.Add(q.hash(r.Key, r.Event), slot)
-	q.countByBuyer[r.Key.Buyer()]++
+	t.newest = slot
+	t.index.Add(t.hash(r.Key, r.Event), slot)
+	t.countByBuyer[r.Key.Buyer()]++
 	if r.Outcome != holdfast.OK {
-		q.refusedCount++
+		t.refusedCount++
 	}
 }
 
-// CopyEvents copies the requests of the given events from another table. fromClock and clock are the current hold
-// clocks of that table and of q. The copies keep their arrival times only if the clocks are equal and q is empty.
-// Otherwise their retention period restarts.
-func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
-	restartRetention := fromClock != clock || q.Len() > 0
+// CopyEvents copies the requests of the given events from another table, when an event moves between shards. fromClock
+// is the other table's current hold clock, and clock is this table's. If the clocks differ, the arrival times cannot be
+// compared; if this table is not empty, old arrival times would break the order of its list. In both cases the copies
+// count as having arrived now.
+func (t *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
+	restartRetention := fromClock != clock || t.Len() > 0
 	for slot := from.oldest; slot != 0; slot = from.records.At(slot).nextSlot {
 		r := *from.records.At(slot)
 		if restartRetention {
 			r.arrivedSeconds = ceilSeconds(clock)
 		}
-		if r.nextSlot = 0; events[r.Event] && q.find(r.Key, r.Event) == 0 {
-			q.insert(r)
+		if r.nextSlot = 0; events[r.Event] && t.find(r.Key, r.Event) == 0 {
+			t.insert(r)
 		}
 	}
 }
@@ -136,40 +137,40 @@ func (q *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, 
 func ceilSeconds(clock holdfast.Clock) uint32 { return uint32((clock + 999_999) / 1_000_000) }
 
 // Expire drops the requests whose retention period has passed.
-func (q *Requests) Expire(clock holdfast.Clock) {
+func (t *Requests) Expire(clock holdfast.Clock) {
 	now := uint32(clock / 1_000_000)
-	for q.oldest != 0 {
-		slot := q.oldest
-		r := *q.records.At(slot)
+	for t.oldest != 0 {
+		slot := t.oldest
+		r := *t.records.At(slot)
 		if now < r.arrivedSeconds+requestLifeSeconds {
 			return
 		}
-		if q.oldest = r.nextSlot; q.oldest == 0 {
-			q.newest = 0
+		if t.oldest = r.nextSlot; t.oldest == 0 {
+			t.newest = 0
 		}
-		q.index.Remove(q.hash(r.Key, r.Event), slot)
-		q.records.Remove(slot)
-		if buyer := r.Key.Buyer(); q.countByBuyer[buyer] > 1 {
-			q.countByBuyer[buyer]--
+		t.index.Remove(t.hash(r.Key, r.Event), slot)
+		t.records.Remove(slot)
+		if buyer := r.Key.Buyer(); t.countByBuyer[buyer] > 1 {
+			t.countByBuyer[buyer]--
 		} else {
-			delete(q.countByBuyer, buyer)
+			delete(t.countByBuyer, buyer)
 		}
 		if r.Outcome != holdfast.OK {
-			q.refusedCount--
+			t.refusedCount--
 		}
 	}
 }
 
 // Freeze returns a read-only copy for a snapshot. Only Len and Write may be called on it.
-func (q *Requests) Freeze(l *container.Pin) Requests {
-	return Requests{records: q.records.Freeze(l), oldest: q.oldest}
+func (t *Requests) Freeze(pin *container.Pin) Requests {
+	return Requests{records: t.records.Freeze(pin), oldest: t.oldest}
 }
 
 // Write writes the requests to a snapshot, oldest first, so that the bytes do not depend on their slots.
-func (q *Requests) Write(f *frame.Writer) {
-	f.U32(uint32(q.Len()))
-	for slot := q.oldest; slot != 0; slot = q.records.At(slot).nextSlot {
-		r := q.records.At(slot)
+func (t *Requests) Write(f *frame.Writer) {
+	f.U32(uint32(t.Len()))
+	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
+		r := t.records.At(slot)
 		f.Record()
 		f.Bytes(r.Key[:])
 		f.U32(uint32(r.Event))
@@ -181,27 +182,27 @@ func (q *Requests) Write(f *frame.Writer) {
 }
 
 // Read decodes the snapshot data produced by Write.
-func (q *Requests) Read(f *frame.Reader) {
+func (t *Requests) Read(f *frame.Reader) {
 	last := uint32(0)
-	for range f.Count("requests", q.Capacity) {
+	for range f.Count("requests", t.Capacity) {
 		r := Request{Key: f.ID(), Event: holdfast.EventID(f.U32()), CommandID: f.ID(), Fingerprint: f.U32(), Outcome: holdfast.Outcome(f.U8()), arrivedSeconds: f.U32()}
-		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || q.find(r.Key, r.Event) != 0 {
+		if !r.Outcome.Remembered() || r.Outcome == 0 || r.arrivedSeconds < last || t.find(r.Key, r.Event) != 0 {
 			f.Fail("a request with outcome %d of second %d after one of second %d, or with a key that another one has", r.Outcome, r.arrivedSeconds, last)
 		}
 		if f.Failed() {
 			return
 		}
 		last = r.arrivedSeconds
-		q.insert(r)
+		t.insert(r)
 	}
 }
 
-// Check verifies the table. It reports requests that should have expired, and mismatches between the requests and the
-// index and counters derived from them.
-func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
+// Check verifies the table and describes each problem that it finds. stale lists requests that should have expired.
+// lost lists errors in the index and the counters.
+func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, refused, buyers := 0, 0, map[uint64]int{}
-	for slot := q.oldest; slot != 0; slot = q.records.At(slot).nextSlot {
-		r := q.records.At(slot)
+	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
+		r := t.records.At(slot)
 		if count++; r.Outcome != holdfast.OK {
 			refused++
 		}
@@ -209,17 +210,17 @@ func (q *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 		if uint32(clock/1_000_000) >= r.arrivedSeconds+requestLifeSeconds {
 			stale = append(stale, fmt.Sprintf("a request of second %d at %d", r.arrivedSeconds, clock))
 		}
-		if q.find(r.Key, r.Event) != slot {
+		if t.find(r.Key, r.Event) != slot {
 			lost = append(lost, fmt.Sprintf("the request in slot %d is not found", slot))
 		}
 	}
-	if count != q.Len() || count != q.index.Len() || refused != q.refusedCount || len(buyers) != len(q.countByBuyer) {
+	if count != t.Len() || count != t.index.Len() || refused != t.refusedCount || len(buyers) != len(t.countByBuyer) {
 		lost = append(lost, fmt.Sprintf("%d requests of %d buyers, %d refused, but there are %d records, %d in the index, %d buyers and %d refused",
-			count, len(buyers), refused, q.Len(), q.index.Len(), len(q.countByBuyer), q.refusedCount))
+			count, len(buyers), refused, t.Len(), t.index.Len(), len(t.countByBuyer), t.refusedCount))
 	}
 	for buyer, n := range buyers {
-		if q.countByBuyer[buyer] != n {
-			lost = append(lost, fmt.Sprintf("%d requests of a buyer are counted as %d", n, q.countByBuyer[buyer]))
+		if t.countByBuyer[buyer] != n {
+			lost = append(lost, fmt.Sprintf("%d requests of a buyer are counted as %d", n, t.countByBuyer[buyer]))
 		}
 	}
 	return stale, lost

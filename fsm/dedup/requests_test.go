@@ -14,7 +14,7 @@ import (
 
 // TestRequestsAgainstAMap adds requests of a few buyers, advances the clock, and saves and restores the table. Each
 // request must be found for at least IdempotencyKeyLife, and for at most a second longer. The table must never exceed
-// Max requests in total or PerBuyerMax for one buyer.
+// Capacity requests in total or PerBuyerMax for one buyer.
 func TestRequestsAgainstAMap(t *testing.T) {
 	type known struct {
 		Request

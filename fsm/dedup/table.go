@@ -1,7 +1,12 @@
-// Package dedup remembers recent results, so that retries and late commands get the right answer. Table keeps the
-// outcome of every command while its id is valid: a retry gets the same outcome and changes nothing. EndedHolds keeps
-// how the latest holds ended, so that a command for an ended hold gets the reason. Requests keeps the first outcome of
-// each request with an idempotency key. Joins keeps the queue entries of visitors who joined with such a key.
+// Package dedup remembers what a shard has recently done, so that retries and late commands get the right answer. It
+// has four independent tables:
+//
+//   - Table: the outcome of each command, by command id, for up to a minute. It covers retries by the client library.
+//   - Requests: the outcome of each request, by idempotency key, for a day. It covers a buyer who repeats a request.
+//   - Joins: the queue entries of visitors, so that a visitor who joins the queue again gets the same entry.
+//   - EndedHolds: whether a hold that no longer exists has expired or was released.
+//
+// Times are measured on the hold clock, which only log entries advance: see holdfast.Clock.
 package dedup
 
 import (
@@ -16,18 +21,19 @@ import (
 // Table is the deduplication table: it keeps the outcome of every command while the command's id is valid, so that a
 // retry gets the same outcome.
 //
-// Each id contains its expiry time: the hold clock is divided into spans of 256 ms, and the id's first five bytes say
-// in which span it expires. Outcomes that expire in the same span are stored together in a "window", which is dropped
-// when the span is over. No outcome is dropped early: a full table refuses new commands before they are executed.
+// A command id starts with its expiry time. The table divides time into "spans" of 256 ms, and stores all outcomes
+// whose ids expire in the same span in one "window". When the span is over, the whole window is dropped at once. No
+// outcome is dropped early: if the table is full, the shard refuses new commands instead.
 //
 // A window has an append-only list of outcomes and a hash index. Snapshots store only the lists; the indexes are
-// rebuilt from them. List and index together take 26 to 32 bytes per outcome, or 80 to 95 MB at 100,000 commands a
-// second, whose ids the client makes valid for 30 seconds. New windows reuse the pages of dropped ones.
+// rebuilt from them. List and index together take 26 to 32 bytes per outcome, and the client's ids are valid for 30
+// seconds. At 100,000 commands a second, that is 80 to 95 MB. New windows reuse the memory pages of dropped ones.
 //
-// Clients choose the ids, so an attacker could try to choose ids with equal hashes; the secret seed prevents this (see
-// container.SeedFrom). Many ids with the same expiry time only make one window larger, up to the limit of the table.
+// Clients choose the ids, so an attacker could try to slow the index down with ids whose hashes collide. A secret hash
+// seed prevents this (see container.SeedFrom). Choosing many ids with the same expiry time does no harm: it only makes
+// one window larger.
 type Table struct {
-	Capacity int    // capacity; must be the same on all replicas
+	Capacity int    // maximum number of outcomes; must be the same on all replicas
 	count    int    // outcomes in all windows
 	seed     uint64 // hash seed; set before the first Add
 
@@ -68,10 +74,10 @@ const (
 // Compile-time check: the ring has room for every span in which a valid id can expire, including the current one.
 const _ = uint(windowsMax - (holdfast.CommandValidityMax/1_000_000/spanMs + 2))
 
-// NewTable returns an empty table that can store up to max outcomes.
-func NewTable(max int) Table {
+// NewTable returns an empty table that can store up to capacity outcomes.
+func NewTable(capacity int) Table {
 	return Table{
-		Capacity:  max,
+		Capacity:  capacity,
 		windows:   make([]window, windowsMax),
 		entryPool: &container.Pool[entry]{},
 		indexPool: &container.Pool[uint64]{},
@@ -79,24 +85,24 @@ func NewTable(max int) Table {
 }
 
 // SetSeed sets the hash seed. It must be called before the first Add.
-func (m *Table) SetSeed(seed uint64) { m.seed = seed }
+func (t *Table) SetSeed(seed uint64) { t.seed = seed }
 
 // Len returns the number of outcomes.
-func (m *Table) Len() int { return m.count }
+func (t *Table) Len() int { return t.count }
 
 // Full reports whether the table refuses new outcomes until a window is dropped.
-func (m *Table) Full() bool { return m.count >= m.Capacity }
+func (t *Table) Full() bool { return t.count >= t.Capacity }
 
 // Find returns the stored outcome of the command with this id. same is true if the stored fingerprint matches, which
 // means that the command is a retry and not a different command with the same id.
-func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfast.Outcome, found, same bool) {
+func (t *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfast.Outcome, found, same bool) {
 	span := spanOf(id)
-	if span-m.oldestSpan >= windowsMax { // unsigned underflow makes this true for expired spans too
+	if span-t.oldestSpan >= windowsMax { // unsigned underflow makes this true for expired spans too
 		return 0, false, false
 	}
-	w := &m.windows[span%windowsMax]
+	w := &t.windows[span%windowsMax]
 	idSuffix := [idSuffixBytes]byte(id[5:])
-	position := w.index.Find(container.HashID(m.seed, id), func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix })
+	position := w.index.Find(container.HashID(t.seed, id), func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix })
 	if position == 0 {
 		return 0, false, false
 	}
@@ -104,68 +110,70 @@ func (m *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	return e.outcome, true, e.fingerprint == fingerprint
 }
 
-// IndexFor returns the index that Find searches for an id, or nil if there is none.
-func (m *Table) IndexFor(id holdfast.CommandID) *container.Index {
+// IndexFor returns the hash index that Find would search for this id, or nil if there is none. The state machine uses
+// it to load the index into the CPU cache ahead of time.
+func (t *Table) IndexFor(id holdfast.CommandID) *container.Index {
 	span := spanOf(id)
-	if span-m.oldestSpan >= windowsMax {
+	if span-t.oldestSpan >= windowsMax {
 		return nil
 	}
-	return &m.windows[span%windowsMax].index
+	return &t.windows[span%windowsMax].index
 }
 
 // Add stores the outcome of a command. The id must be valid and new, and the table must not be full.
-func (m *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.Outcome) {
+func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.Outcome) {
 	span := spanOf(id)
-	if span-m.oldestSpan >= windowsMax || m.Full() {
+	if span-t.oldestSpan >= windowsMax || t.Full() {
 		invariant.Fail("the outcome of command %s cannot be stored", id)
 	}
-	w := &m.windows[span%windowsMax]
+	w := &t.windows[span%windowsMax]
 	n := w.entries.Len()
 	if n == 0 {
 		w.span = span
-		w.entries = container.NewArray(m.entryPool)
-		expected := max(m.lastWindowLen, m.windows[m.newestSpan%windowsMax].entries.Len())
-		w.index = container.NewIndex(expected+expected/8, m.indexPool)
-		m.newestSpan = span
+		w.entries = container.NewArray(t.entryPool)
+		expected := max(t.lastWindowLen, t.windows[t.newestSpan%windowsMax].entries.Len())
+		w.index = container.NewIndex(expected+expected/8, t.indexPool)
+		t.newestSpan = span
 	}
 	w.entries.Grow(n + 1)
 	*w.entries.Edit(uint32(n)) = entry{[idSuffixBytes]byte(id[5:]), outcome, fingerprint}
-	w.index.Add(container.HashID(m.seed, id), uint32(n+1))
-	m.count++
+	w.index.Add(container.HashID(t.seed, id), uint32(n+1))
+	t.count++
 }
 
 // Expire drops the windows whose span is over at clock.
-func (m *Table) Expire(clock holdfast.Clock) {
-	for now := spanAt(clock); m.oldestSpan < now; m.oldestSpan++ {
-		if m.count == 0 {
-			m.oldestSpan = now
+func (t *Table) Expire(clock holdfast.Clock) {
+	for now := spanAt(clock); t.oldestSpan < now; t.oldestSpan++ {
+		if t.count == 0 {
+			t.oldestSpan = now
 			return
 		}
-		w := &m.windows[m.oldestSpan%windowsMax]
+		w := &t.windows[t.oldestSpan%windowsMax]
 		if n := w.entries.Len(); n > 0 {
-			m.count -= n
-			m.lastWindowLen = n
+			t.count -= n
+			t.lastWindowLen = n
 			w.entries.Discard()
 			w.index.Discard()
-			m.entryPool.Trim((m.count*entryBytes + spareBytes) / container.PageBytes)
-			m.indexPool.Trim((m.count*entryBytes + spareBytes) / container.IndexPageBytes)
+			t.entryPool.Trim((t.count*entryBytes + spareBytes) / container.PageBytes)
+			t.indexPool.Trim((t.count*entryBytes + spareBytes) / container.IndexPageBytes)
 		}
 	}
 }
 
-// Freeze returns a read-only copy for a snapshot. Only Write may be called on it. Its memory stays unchanged until l is
+// Freeze returns a read-only copy for a snapshot. Only Write may be called on it. The copy is valid until pin is
 // released.
-func (m *Table) Freeze(l *container.Pin) Table {
-	frozen := Table{Capacity: m.Capacity, count: m.count, oldestSpan: m.oldestSpan, windows: make([]window, windowsMax)}
-	for i := range m.windows {
-		if w := &m.windows[i]; w.entries.Len() > 0 {
-			frozen.windows[i] = window{span: w.span, entries: w.entries.Freeze(l)}
+func (t *Table) Freeze(pin *container.Pin) Table {
+	frozen := Table{Capacity: t.Capacity, count: t.count, oldestSpan: t.oldestSpan, windows: make([]window, windowsMax)}
+	for i := range t.windows {
+		if w := &t.windows[i]; w.entries.Len() > 0 {
+			frozen.windows[i] = window{span: w.span, entries: w.entries.Freeze(pin)}
 		}
 	}
 	return frozen
 }
 
-// spanOf returns the number of the 256 ms span in which an id expires. It is stored in the id's first five bytes.
+// spanOf returns the number of the 256 ms span in which an id expires. The id starts with the expiry time in
+// milliseconds, as six big-endian bytes, so dropping the sixth byte divides it by 256.
 func spanOf(id holdfast.CommandID) uint64 {
 	return uint64(id[0])<<32 | uint64(id[1])<<24 | uint64(id[2])<<16 | uint64(id[3])<<8 | uint64(id[4])
 }
@@ -174,10 +182,10 @@ func spanOf(id holdfast.CommandID) uint64 {
 func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs }
 
 // Write writes the table to a snapshot: the windows in order of expiry, each with its outcomes in order of arrival.
-func (m *Table) Write(f *frame.Writer) {
-	f.U32(uint32(m.count))
-	for span := m.oldestSpan; span < m.oldestSpan+windowsMax; span++ {
-		entries := &m.windows[span%windowsMax].entries
+func (t *Table) Write(f *frame.Writer) {
+	f.U32(uint32(t.count))
+	for span := t.oldestSpan; span < t.oldestSpan+windowsMax; span++ {
+		entries := &t.windows[span%windowsMax].entries
 		if entries.Len() == 0 {
 			continue
 		}
@@ -194,17 +202,18 @@ func (m *Table) Write(f *frame.Writer) {
 	}
 }
 
-func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
-	m.oldestSpan = spanAt(clock)
-	total := f.Count("outcomes", m.Capacity)
-	for from := m.oldestSpan; m.count < total && !f.Failed(); {
-		span, n := f.U64(), f.Count("outcomes of one span", total-m.count)
-		if span < from || span-m.oldestSpan >= windowsMax || n == 0 {
+// Read restores what Write wrote. clock is the snapshot's hold clock.
+func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
+	t.oldestSpan = spanAt(clock)
+	total := f.Count("outcomes", t.Capacity)
+	for from := t.oldestSpan; t.count < total && !f.Failed(); {
+		span, n := f.U64(), f.Count("outcomes of one span", total-t.count)
+		if span < from || span-t.oldestSpan >= windowsMax || n == 0 {
 			f.Fail("%d outcomes of span %d after span %d", n, span, from)
 			return
 		}
 		from = span + 1
-		m.lastWindowLen = min(n, 1<<20) // size hint for the next index; capped in case n is corrupt
+		t.lastWindowLen = min(n, 1<<20) // size hint for the next index; capped in case n is corrupt
 		for range n {
 			e := entry{idSuffix: [idSuffixBytes]byte(f.Take(idSuffixBytes)), outcome: holdfast.Outcome(f.U8()), fingerprint: f.U32()}
 			if e.outcome == 0 {
@@ -213,17 +222,17 @@ func (m *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 			if f.Failed() {
 				return
 			}
-			m.Add(entryID(span, &e), e.fingerprint, e.outcome)
+			t.Add(entryID(span, &e), e.fingerprint, e.outcome)
 		}
 	}
 }
 
-// Check verifies the table and returns two lists of problems. The first has wrong counters, and windows whose ids are
-// not valid at clock. The second has stored outcomes that Find fails to return.
-func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
+// Check verifies the table and describes each problem that it finds. stale lists wrong counters, and windows whose ids
+// are not valid at clock. lost lists stored outcomes that Find fails to return.
+func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.CommandValidityMax))
-	for i := range m.windows {
-		w := &m.windows[i]
+	for i := range t.windows {
+		w := &t.windows[i]
 		n := w.entries.Len()
 		if count += n; n == 0 {
 			continue
@@ -236,13 +245,13 @@ func (m *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 		}
 		for at := range uint32(n) {
 			e := w.entries.At(at)
-			if outcome, found, same := m.Find(entryID(w.span, e), e.fingerprint); !found || !same || outcome != e.outcome {
+			if outcome, found, same := t.Find(entryID(w.span, e), e.fingerprint); !found || !same || outcome != e.outcome {
 				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, w.span))
 			}
 		}
 	}
-	if m.count != count || count > m.Capacity {
-		stale = append(stale, fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, m.count, m.Capacity))
+	if t.count != count || count > t.Capacity {
+		stale = append(stale, fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, t.count, t.Capacity))
 	}
 	return stale, lost
 }

@@ -16,7 +16,8 @@ type remembered struct {
 }
 
 // TestTableAgainstAMap adds commands that are valid for different times, advances the clock in small and large steps,
-// and looks up repeated, reused and unknown IDs. State views must list what was remembered when they were taken.
+// and looks up repeated, reused and unknown IDs. A frozen copy of the table must keep the contents that it had when it
+// was made.
 func TestTableAgainstAMap(t *testing.T) {
 	const max = 300
 	rapid.Check(t, func(t *rapid.T) {
@@ -88,8 +89,9 @@ func TestTableAgainstAMap(t *testing.T) {
 	})
 }
 
-// TestTableKeepsEveryValidOutcome fills the table as the start of a sale does. Every outcome must be found until its
-// command ID expires. The memory of deleted outcomes is reused, and freed when there are fewer commands.
+// TestTableKeepsEveryValidOutcome fills the table as fast as the rush at the start of a sale would. Every outcome must
+// be found until its command ID expires. The memory of deleted outcomes is reused, and freed when there are fewer
+// commands.
 func TestTableKeepsEveryValidOutcome(t *testing.T) {
 	const perSpan, spans = 20_000, 8
 	m := NewTable(10_000_000)

@@ -1,15 +1,18 @@
-// Package directory is the state machine of shard 0. It assigns an id and a shard to each event. Like package fsm it
-// has no I/O, clock, goroutines or randomness: replicas that applied the same log entries have the same state.
+// Package directory is the state machine of shard 0. It assigns an id and a shard to each event. It also stores what
+// belongs to no single event: the list of shards, the frontends' public keys, and the organizers' staff users. Like
+// package fsm it has no I/O, clock, goroutines or randomness: replicas that applied the same log entries have the same
+// state.
 //
 // Rules:
 //
 //   - Each event name gets an id and a shard once. Ids count from 1 without gaps. ReassignEvent changes the shard.
 //   - A new event goes to the shard with the fewest events; ties go to the lowest shard number.
 //   - Repeating an AssignEvent command gives the same result, whatever the command's id. So the directory needs no
-//     deduplication table, and nothing in it depends on the clock.
-//   - The same name with a different spec is refused with EventConflict and the existing event's id and shard.
-//   - A cluster is created with a number of shards; AddShard adds the next one.
-//   - A frontend's public key is known from its PutKey until it expires. There are at most holdfast.FrontendKeysMax keys.
+//     deduplication table.
+//   - An AssignEvent with a known name but a different spec (event description) is refused with EventConflict. The
+//     result has the existing event's id and shard.
+//   - A cluster starts with Config.Shards shards. Each AddShard command adds one more.
+//   - PutKey stores a frontend's public key until it expires. There are at most holdfast.FrontendKeysMax keys.
 //
 // The directory keeps only the spec with which each event was created. If the event does not exist on its shard yet,
 // the shard's leader creates it from that spec (docs/decisions/0005-shard-leaders-create-events.md). Later changes to

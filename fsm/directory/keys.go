@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file stores the frontends' public keys, with which they verify each other's signatures.
+// This file stores the frontends' public keys. A frontend needs them to verify the tokens that other frontends have
+// signed.
 
 // putKey adds a key or changes its validity. Expired keys are removed.
 func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
@@ -32,7 +33,8 @@ func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
 // compareKeys orders frontend keys by the bytes of their public key.
 func compareKeys(a, b holdfast.FrontendKey) int { return bytes.Compare(a.Public[:], b.Public[:]) }
 
-// Keys returns the keys that were valid at the last PutKey. The slice is never modified.
+// Keys returns the stored keys. Some may have expired, because only a PutKey command removes expired keys. The slice is
+// never modified.
 func (m *Machine) Keys() []holdfast.FrontendKey { return m.keys[:len(m.keys):len(m.keys)] }
 
 // checkKeys verifies the stored frontend keys, and calls broken for each violated invariant.

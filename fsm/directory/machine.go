@@ -60,8 +60,8 @@ func New(cfg Config) *Machine {
 	return &Machine{shardCount: cfg.Shards, byName: map[string]holdfast.EventID{}, eventsPerShard: make([]int, cfg.Shards)}
 }
 
-// Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with an
-// *invariant.Error if the entry is damaged or has a command that is not meant for the directory.
+// Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with
+// an *invariant.Error if the entry is damaged or has a command that is not meant for the directory.
 func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
 	e, err := command.OpenEntry(entry)
@@ -134,21 +134,21 @@ func (m *Machine) assign(spec command.EventSpec) command.Result {
 	if spec.Stage == command.StageDeleted {
 		return m.freeName(&spec)
 	}
-	packed := spec.Append(m.specBuffers[0][:0])
-	m.specBuffers[0] = packed
+	encoded := spec.Append(m.specBuffers[0][:0])
+	m.specBuffers[0] = encoded
 	if a, ok := m.Assignment(spec.Name); ok {
 		r := command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 		m.specBuffers[1] = a.Spec.Append(m.specBuffers[1][:0])
-		if !bytes.Equal(packed, m.specBuffers[1]) {
+		if !bytes.Equal(encoded, m.specBuffers[1]) {
 			r.Outcome = holdfast.EventConflict
 		}
 		return r
 	}
-	if len(m.assignments) == m.shardCount*holdfast.EventsPerShardMax || m.specBytes+len(packed) > AllSpecsBytesMax {
+	if len(m.assignments) == m.shardCount*holdfast.EventsPerShardMax || m.specBytes+len(encoded) > AllSpecsBytesMax {
 		return command.Result{Outcome: holdfast.EventsFull}
 	}
 	a := Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
-	m.add(a, len(packed))
+	m.add(a, len(encoded))
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
 
@@ -208,7 +208,7 @@ func (m *Machine) Clock() holdfast.Clock { return m.clock }
 // WallMs returns the wall clock in Unix milliseconds.
 func (m *Machine) WallMs() int64 { return m.wallMs }
 
-// HasTimers returns false: nothing in the directory depends on the clock.
+// HasTimers always returns false, because the directory has no deadlines that the leader must advance the clock for.
 func (m *Machine) HasTimers() bool { return false }
 
 // HashRequested reports whether the last entry had a HashState command.

@@ -8,7 +8,7 @@ import (
 )
 
 // This file handles shards that are added to a running cluster. The directory stores each one's initial members, so
-// that they all bootstrap its Raft group with the same configuration.
+// that all nodes bootstrap the new Raft group with the same configuration.
 
 // addShard adds the shard if it has the next free number, and otherwise does nothing. The result has the shard count.
 func (m *Machine) addShard(c *command.AddShard) command.Result {

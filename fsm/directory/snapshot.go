@@ -18,16 +18,16 @@ import (
 // A snapshot has this layout, with little-endian integers:
 //
 //	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
-//	count × (shard uint16 | moves uint16 | bytes uint32 | packed description)
-//	keys uint32 | keys × (bytes uint32 | packed key)
-//	users uint32 | users × (bytes uint16 | packed user)
+//	count × (shard uint16 | moves uint16 | bytes uint32 | encoded spec)
+//	keys uint32 | keys × (bytes uint32 | encoded key)
+//	users uint32 | users × (bytes uint16 | encoded user)
 //	records uint32 | records × (audit record, see appendAudit)
-//	added uint32 | added × (bytes uint32 | packed first members of the shard)
+//	added uint32 | added × (bytes uint32 | encoded initial members of the shard)
 //	crc32c uint32, over everything before it
 //
 // Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list. Older formats can
 // still be read: format 2 added the keys, format 3 the users, and format 4 the shards created by AddShard. A directory
-// without such shards still writes format 3.
+// that has no added shards still writes format 3.
 const (
 	snapshotMagic  = "HFDR"
 	snapshotFormat = 4
@@ -50,41 +50,42 @@ type StateView struct {
 	addedShards [][]command.ShardMember
 }
 
-// StateView returns the current state. It copies nothing, because assignments are never modified.
+// StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
+// place.
 func (m *Machine) StateView() *StateView {
 	return &StateView{shardCount: m.shardCount, index: m.index, clock: m.clock, wallMs: m.wallMs, assignments: m.Assignments(), keys: m.Keys(), users: m.users, audit: m.Audit(), addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)]}
 }
 
 // Index returns the log index of the view.
-func (c *StateView) Index() uint64 { return c.index }
+func (v *StateView) Index() uint64 { return v.index }
 
 // Clock returns the hold clock at the time when the view was taken.
-func (c *StateView) Clock() holdfast.Clock { return c.clock }
+func (v *StateView) Clock() holdfast.Clock { return v.clock }
 
 // Release does nothing, because a directory view holds no resources.
-func (c *StateView) Release() {}
+func (v *StateView) Release() {}
 
 // Digest returns the SHA-256 of the snapshot.
-func (c *StateView) Digest() [32]byte {
+func (v *StateView) Digest() [32]byte {
 	h := sha256.New()
-	_, err := c.WriteTo(h)
+	_, err := v.WriteTo(h)
 	invariant.Require(err == nil, "a hash refused bytes: %v", err)
 	return [32]byte(h.Sum(nil))
 }
 
 // WriteTo writes a snapshot.
-func (c *StateView) WriteTo(w io.Writer) (int64, error) {
+func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	b := append([]byte(nil), snapshotMagic...)
 	format := uint32(snapshotFormat)
-	if len(c.addedShards) == 0 {
+	if len(v.addedShards) == 0 {
 		format = 3
 	}
 	b = binary.LittleEndian.AppendUint32(b, format)
-	b = binary.LittleEndian.AppendUint32(b, uint32(c.shardCount))
-	b = binary.LittleEndian.AppendUint64(b, c.index)
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.clock))
-	b = binary.LittleEndian.AppendUint64(b, uint64(c.wallMs))
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.assignments)))
+	b = binary.LittleEndian.AppendUint32(b, uint32(v.shardCount))
+	b = binary.LittleEndian.AppendUint64(b, v.index)
+	b = binary.LittleEndian.AppendUint64(b, uint64(v.clock))
+	b = binary.LittleEndian.AppendUint64(b, uint64(v.wallMs))
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(v.assignments)))
 	total, sum := int64(0), uint32(0)
 	flush := func() error {
 		sum = crc32.Update(sum, castagnoli, b)
@@ -92,7 +93,7 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		total, b = total+int64(n), b[:0]
 		return err
 	}
-	for _, a := range c.assignments {
+	for _, a := range v.assignments {
 		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MoveCount)
 		at := len(b)
 		b = append(b, 0, 0, 0, 0)
@@ -104,15 +105,15 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 			}
 		}
 	}
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(c.keys)))
-	for i := range c.keys {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(v.keys)))
+	for i := range v.keys {
 		at := len(b)
-		b = command.AppendKey(append(b, 0, 0, 0, 0), &c.keys[i])
+		b = command.AppendKey(append(b, 0, 0, 0, 0), &v.keys[i])
 		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
 	}
-	b = appendAudit(appendUsers(b, c.users), c.audit)
-	if len(c.addedShards) > 0 {
-		b = appendShards(b, c.addedShards)
+	b = appendAudit(appendUsers(b, v.users), v.audit)
+	if len(v.addedShards) > 0 {
+		b = appendShards(b, v.addedShards)
 	}
 	if err := flush(); err != nil {
 		return total, err
@@ -121,8 +122,8 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 	return total + int64(n), err
 }
 
-// Restore reads a snapshot. It returns an error if the snapshot is damaged, of a newer format, or of a cluster with
-// another number of shards.
+// Restore reads a snapshot. It returns an error if the snapshot is damaged, of a newer format, or from a cluster that
+// was created with a different number of shards than cfg.Shards.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	m, in := New(cfg), &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
 	b, err := in.take(snapshotHeaderBytes)

@@ -40,9 +40,9 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	if !found {
 		return nil
 	}
-	packed, _, err := command.Split((&command.PutUser{User: m.users[at]}).Append(nil))
+	encoded, _, err := command.Split((&command.PutUser{User: m.users[at]}).Append(nil))
 	invariant.Require(err == nil, "a user cannot be packed: %v", err)
-	return packed
+	return encoded
 }
 
 // Audit returns the latest audit records of user changes, oldest first. The caller must not modify them.

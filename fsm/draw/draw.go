@@ -1,23 +1,25 @@
-// Package draw computes the random order of a waiting room and its proofs. Before visitors join, the shard publishes
-// the hash of a secret, the commitment. The order is computed from the secret and the visitors' keys, so no one can
-// choose the order afterwards. The state machine, the frontend, the command line and the page in the browser follow
-// these definitions; docs/draw.md explains what they prove.
+// Package draw computes the draw, the lottery that puts the visitors of a waiting room in random order, and lets anyone
+// verify it. Before visitors join, the shard publishes the hash of a secret, the "commitment". At a cut-off time, the
+// list of participants is frozen. The order is then computed from the secret and the participants' keys, and the secret
+// is published. Optionally, the draw also uses a value from a "beacon": a public service, such as drand's quicknet,
+// that publishes a signed random value (a "round") at fixed intervals. docs/draw.md explains what this proves.
 //
-// Visitors join in batches. The shard stores three values for each batch: the number of its first entry (base), the
-// number of its entries (count), and the root of a Merkle tree of the visitors' keys. N is the number of participants.
+// Visitors join in batches. The shard stores three values for each batch: the queue number of its first visitor (base),
+// how many visitors it has (count), and the root of a Merkle tree of their keys. A running hash over all batches, the
+// "chain", identifies the list of participants. N is the number of participants.
 //
 // All hashes are SHA-256 or HMAC-SHA-256, which browsers provide. Integers are big-endian; | joins values:
 //
 //	leaf(key)            SHA-256( 00 | event uint32 | key [32] )
 //	node(left, right)    SHA-256( 01 | left | right )
-//	chain of no batches  SHA-256( 02 | event uint32 )
-//	chain with one more  SHA-256( 03 | chain before | base uint32 | count uint32 | root )
+//	empty chain          SHA-256( 02 | event uint32 )
+//	extended chain       SHA-256( 03 | previous chain | base uint32 | count uint32 | root )
 //	commitment           SHA-256( 04 | event uint32 | secret [32] )
 //	seed                 HMAC( secret, chain | N uint32 | beacon's signature [64], if one was used )
 //	position(key)        the first 8 bytes of HMAC( seed, key ), times N, divided by 2^64
 //
-// The Merkle tree is that of RFC 6962, section 2.1: the left subtree has the largest power of two of leaves that is
-// less than their number.
+// The Merkle tree is that of RFC 6962, section 2.1: in a tree of n leaves, the size of the left subtree is the largest
+// power of two below n.
 //
 // A signature from drand's quicknet is 48 bytes long and is padded with zeros to 64.
 //
@@ -91,30 +93,30 @@ func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 	if index >= count {
 		return false
 	}
-	is := leaf
+	hash := leaf
 	at, last := index, count-1 // indexes of the current node and of the last node on its level
 	for i := range path {
 		if last == 0 {
 			return false // the root is reached, but the path has hashes left
 		}
 		if at&1 == 1 || at == last {
-			is = innerNode(&path[i], &is)
+			hash = innerNode(&path[i], &hash)
 			for at&1 == 0 && at != 0 { // skip the levels on which the rightmost node has no sibling
 				at, last = at>>1, last>>1
 			}
 		} else {
-			is = innerNode(&is, &path[i])
+			hash = innerNode(&hash, &path[i])
 		}
 		at, last = at>>1, last>>1
 	}
-	return last == 0 && is == root
+	return last == 0 && hash == root
 }
 
-// JoinBatch is the shard's record of visitors who joined together, by one command.JoinBatch.
+// JoinBatch is what the shard stores about the visitors that one command.JoinBatch added to the queue.
 type JoinBatch struct {
 	Base  holdfast.QueueNumber // queue number of the batch's first entry
-	Count uint32
-	Root  Hash
+	Count uint32               // number of visitors
+	Root  Hash                 // root of the Merkle tree of the visitors' keys
 }
 
 // EmptyChain returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
@@ -138,13 +140,13 @@ func Commitment(event holdfast.EventID, secret holdfast.QueueSecret) Hash {
 	return sha256.Sum256(append(b, secret[:]...))
 }
 
-// Seed returns the random seed that determines the queue order. chain is the hash over all participants, and cohort is
-// their number. round is a public random value that was published only after the participants were fixed, or nil if the
-// draw uses none.
-func Seed(secret holdfast.QueueSecret, chain Hash, cohort uint32, round *holdfast.BeaconRound) Hash {
+// Seed returns the random seed that determines the queue order. chain is the hash over all batches in the draw, and
+// participants is the number of visitors in them. round is a public random value that was published only after the
+// participants were fixed, or nil if the draw uses none.
+func Seed(secret holdfast.QueueSecret, chain Hash, participants uint32, round *holdfast.BeaconRound) Hash {
 	h := hmac.New(sha256.New, secret[:])
 	h.Write(chain[:])
-	h.Write(binary.BigEndian.AppendUint32(nil, cohort))
+	h.Write(binary.BigEndian.AppendUint32(nil, participants))
 	if round != nil {
 		h.Write(round.Signature[:])
 	}
@@ -158,22 +160,22 @@ func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// Position returns a visitor's position in the queue. cohort is the number of visitors who took part in the draw; they
-// get random positions. For those who joined later, the position equals their queue number. Visitors may share a
+// Position returns a visitor's position in the queue. participants is the number of visitors who took part in the draw;
+// they get random positions. For those who joined later, the position equals their queue number. Visitors may share a
 // position, and then get their turn together.
-func Position(seed Hash, cohort uint32, number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
-	if uint32(number) >= cohort {
+func Position(seed Hash, participants uint32, number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
+	if uint32(number) >= participants {
 		if faultinject.Active(faultinject.Overtaking) {
-			return holdfast.QueuePosition(uint32(number) - cohort)
+			return holdfast.QueuePosition(uint32(number) - participants)
 		}
 		return holdfast.QueuePosition(number)
 	}
-	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(cohort))
+	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(participants))
 	return holdfast.QueuePosition(position)
 }
 
-// SignedMessage returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the round
-// number.
+// SignedMessage returns the message that a beacon of kind BeaconChain signs: the hash of its previous signature and the
+// round number.
 func SignedMessage(round uint64, previous *[64]byte) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint64(append(make([]byte, 0, 72), previous[:]...), round))
 }

@@ -125,7 +125,7 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 }
 
 // TestANodeIsNoLeaf: an inner node of the Merkle tree must not be accepted as a leaf. Otherwise one person could claim
-// all queue entries below it.
+// the queue entries of all leaves below that node.
 func TestANodeIsNoLeaf(t *testing.T) {
 	all := leaves(keys(0, 4))
 	above := draw.Root(all[:2])

@@ -21,8 +21,8 @@ const QuicknetChain = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600
 const quicknetKey = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c8c4b450b6a0a6c3ac6a5776a2d106451" +
 	"0d1fec758c921cc22b0e17e63aaf4bcb5ed66304de9cf809bd274ca73bab4af5a6e9c76a4bc09e76eae8991ef5ece45a"
 
-// QuicknetSignatureBytes is the length of a quicknet signature. The array BeaconRound.Signature is longer, and is padded with
-// zeros.
+// QuicknetSignatureBytes is the length of a quicknet signature. The array BeaconRound.Signature is longer, and is
+// padded with zeros.
 const QuicknetSignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {

@@ -10,7 +10,7 @@ import (
 )
 
 // Record has all public data of a draw: anyone can recompute the order from it without access to the cluster. Before
-// the draw, Drawn is false, and secret and seed are missing.
+// the draw, Drawn is false, and Secret and Seed are zero.
 //
 // Browsers verify the draw from the record's JSON form, so its field names and their meanings must not change. Hashes,
 // keys and signatures are in lower-case hex, and times are in Unix milliseconds.
@@ -29,7 +29,7 @@ type Record struct {
 	FrozenMs     int64       // when the list of participants was closed; 0 while it is open
 	Participants uint32      // number of participants
 	Chain        Hash        // running hash over all elements of Batches
-	Batches      []JoinBatch // those of the participants, in order of arrival
+	Batches      []JoinBatch // the batches in which the participants joined, in order of arrival
 
 	// These fields are set when the draw is made.
 	Drawn    bool
@@ -86,8 +86,8 @@ func Verify(r *Record) error {
 	return nil
 }
 
-// verifyParticipants checks the record's list of participants: it was frozen at a valid time, and its hash chain matches the
-// batches.
+// verifyParticipants checks the record's list of participants: it was frozen at a valid time, and its hash chain
+// matches the batches.
 func verifyParticipants(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
@@ -99,12 +99,12 @@ func verifyParticipants(r *Record) error {
 	}
 	chain, next := EmptyChain(r.Event), uint64(0)
 	for i := range r.Batches {
-		h := &r.Batches[i]
-		if uint64(h.Base) != next || h.Count == 0 || h.Count > holdfast.JoinBatchEntriesMax {
-			return recordError("headers", "batch %d has %d places from %d, expected from %d", i, h.Count, h.Base, next)
+		batch := &r.Batches[i]
+		if uint64(batch.Base) != next || batch.Count == 0 || batch.Count > holdfast.JoinBatchEntriesMax {
+			return recordError("headers", "batch %d has %d places from %d, expected from %d", i, batch.Count, batch.Base, next)
 		}
-		next += uint64(h.Count)
-		chain = ExtendChain(chain, h)
+		next += uint64(batch.Count)
+		chain = ExtendChain(chain, batch)
 	}
 	if next != uint64(r.Participants) {
 		return recordError("cohort", "%d places in the batches, and %d took part", next, r.Participants)
@@ -156,8 +156,8 @@ func VerifyEntry(r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, 
 	if after == 0 {
 		return 0, recordError("place", "%d is in no batch", number)
 	}
-	h := &r.Batches[after-1]
-	if !VerifyPath(h.Root, h.Count, uint32(number-h.Base), Leaf(r.Event, key), path) {
+	batch := &r.Batches[after-1]
+	if !VerifyPath(batch.Root, batch.Count, uint32(number-batch.Base), Leaf(r.Event, key), path) {
 		return 0, recordError("place", "the path does not lead from this key, as number %d, to the root of its batch", number)
 	}
 	if !r.Drawn {
@@ -178,7 +178,7 @@ type recordJSON struct {
 	FrozenMs   int64       `json:"frozen_ms"`
 	Cohort     uint32      `json:"cohort"`
 	Chain      string      `json:"chain"`
-	Batches    []batchJSON `json:"headers"` // published records have this key
+	Batches    []batchJSON `json:"headers"` // the key differs from the name, but is part of the published format
 	Drawn      bool        `json:"drawn"`
 	DrawnMs    int64       `json:"drawn_ms,omitempty"`
 	Secret     string      `json:"secret,omitempty"`

@@ -1,10 +1,10 @@
 package draw
 
-// Tree is the Merkle tree of one batch of joins. It keeps all levels, so that proofs need no further hashing. A node
-// without a sibling moves up a level unchanged.
+// Tree is the Merkle tree of one batch of visitors. It keeps the hashes of all levels, so that Path needs no further
+// hashing. A node without a sibling moves up a level unchanged.
 type Tree struct{ levels [][]Hash }
 
-// NewTree returns the tree of at least one leaf. It keeps the slice.
+// NewTree builds a tree from one or more leaves. The caller must not modify the slice afterwards.
 func NewTree(leaves []Hash) *Tree {
 	t := &Tree{levels: [][]Hash{leaves}}
 	for level := leaves; len(level) > 1; {

@@ -8,9 +8,13 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// ForbiddenChange checks whether the spec s can be updated to next without renumbering or redefining existing seats. It
-// returns the first field that prevents this and the reason, or two empty strings. Tiers, sections and rows may be
-// appended, and general admission may grow. Title, prices, rules and allocations may change freely.
+// This file decides which updates of an event's spec are allowed, and translates indexes from the old spec to the
+// updated one. Holds, orders and access codes refer to seats, tiers and phases by index, so an update must not change
+// what an index means. Throughout the file, next is the updated spec.
+
+// ForbiddenChange checks whether the spec s can be updated to next without renumbering or redefining existing seats. If
+// not, it returns the first offending field and the reason. Otherwise both strings are empty. Tiers, sections and rows
+// may be appended, and general admission may grow. Title, prices, rules and allocations may change freely.
 func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 	switch {
 	case next.Name != s.Name:
@@ -42,7 +46,7 @@ func (s *EventSpec) ForbiddenChange(next *EventSpec) (field, reason string) {
 	return "", ""
 }
 
-// ChangeThatBreaksCodes checks whether the updated spec (next) would break access codes, which refer to phases and allocations
+// ChangeThatBreaksCodes checks whether next would break access codes, which refer to phases and allocations
 // by index. It returns the field name and an error message for the first phase or allocation that is moved, renamed or
 // removed.
 func (s *EventSpec) ChangeThatBreaksCodes(next *EventSpec) (field, reason string) {
@@ -78,8 +82,8 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict is like ForbiddenChange, but lets seats that are neither held nor sold change their label or tier, and lets a
-// tier without buyers be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that the update would
+// Conflict is like ForbiddenChange, but lets seats that are neither held nor sold change their label or tier, and lets
+// a tier without buyers be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that the update would
 // change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
@@ -103,7 +107,7 @@ func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) 
 	return field, "buyers have seats whose label or tier would change: move or refund them first, or keep these seats as they are", blockingUnits
 }
 
-// relabelled returns a copy of s that has the tier names, seat labels and seat tiers of the updated spec (next).
+// relabelled returns a copy of s that has the tier names, seat labels and seat tiers of next.
 func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
@@ -127,7 +131,7 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 // Allocations returns the allocation to which spec assigns each seat, by seat index. spec must contain every seat of
 // the layout.
 func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
-	of, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
+	allocationOf, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
 	for _, r := range l.ranges {
 		at := [2]int{int(r.section), r.row}
 		runs[at] = append(runs[at], r)
@@ -136,29 +140,29 @@ func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 		for _, sp := range a.Spans {
 			for _, r := range runs[[2]int{int(sp.Section), int(sp.Row)}] {
 				for p := max(sp.First, r.place); p < min(sp.Last+1, r.place+r.count); p++ {
-					of[uint32(r.first)+p-r.place] = holdfast.AllocationIndex(i + 1)
+					allocationOf[uint32(r.first)+p-r.place] = holdfast.AllocationIndex(i + 1)
 				}
 			}
 		}
 	}
-	return of
+	return allocationOf
 }
 
-// WithAllocations is the inverse of Allocations: it returns a copy of the spec in which of[i] is the allocation of seat
-// i. It rebuilds the Spans only of allocations that gain or lose seats.
-func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
+// WithAllocations is the inverse of Allocations: it returns a copy of the spec in which seat i belongs to
+// allocationOf[i]. Allocations that neither gain nor lose seats keep their Spans unchanged.
+func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventSpec {
 	next, before := *l.spec, l.Allocations(l.spec)
 	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
 	for _, r := range l.ranges {
 		for i := range r.count {
 			u := uint32(r.first) + i
-			if of[u] != before[u] {
-				changed[of[u]], changed[before[u]] = true, true
+			if allocationOf[u] != before[u] {
+				changed[allocationOf[u]], changed[before[u]] = true, true
 			}
-			if list := spans[of[u]]; i > 0 && of[u-1] == of[u] {
+			if list := spans[allocationOf[u]]; i > 0 && allocationOf[u-1] == allocationOf[u] {
 				list[len(list)-1].Last++
 			} else {
-				spans[of[u]] = append(list, Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i})
+				spans[allocationOf[u]] = append(list, Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i})
 			}
 		}
 	}
@@ -171,7 +175,7 @@ func (l *Layout) WithAllocations(of []holdfast.AllocationIndex) EventSpec {
 	return next
 }
 
-// Reallocated returns the held and sold seats that the updated spec (next) would move to an allocation with a different
+// Reallocated returns the held and sold seats that next would move to an allocation with a different
 // name. The updated spec must contain every existing seat.
 func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
@@ -195,11 +199,11 @@ type Renumbering struct {
 	rows    map[SeatLocation]map[string]holdfast.SeatIndex // caches the results of findRow
 }
 
-// Renumber returns the mapping from the layout's spec to an updated spec. If restart is true, all seats are numbered
-// afresh, as is done for a draft. Otherwise they keep their indexes.
-func (l *Layout) Renumber(next *EventSpec, restart bool) *Renumbering {
+// Renumber returns the mapping from the layout's spec to an updated spec. If fromScratch is true, all seats get new
+// indexes, which is allowed while the event is a draft. Otherwise they keep their indexes.
+func (l *Layout) Renumber(next *EventSpec, fromScratch bool) *Renumbering {
 	r := &Renumbering{from: l, next: next, rows: map[SeatLocation]map[string]holdfast.SeatIndex{}}
-	if !restart {
+	if !fromScratch {
 		before := l.spec.RemovedUnits()
 		r.removed = next.RemovedUnits()
 		maps.DeleteFunc(r.removed, func(at SeatLocation, _ int) bool { return before[at] > 0 })
@@ -261,8 +265,8 @@ func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	return units
 }
 
-// MayBreakAccessCodes reports whether the update might remove a seat, phase, allocation or price type that an access code
-// refers to. If not, the caller need not check the codes.
+// MayBreakAccessCodes reports whether the update might remove a seat, phase, allocation or price type that an access
+// code refers to. If not, the caller need not check the codes.
 func (r *Renumbering) MayBreakAccessCodes() bool {
 	fixed, _ := r.from.spec.ForbiddenChange(r.next)
 	moved, _ := r.from.spec.ChangeThatBreaksCodes(r.next)
@@ -271,13 +275,13 @@ func (r *Renumbering) MayBreakAccessCodes() bool {
 }
 
 // Terms translates the indexes in an access code's terms to the updated spec. If the code refers to something that the
-// update removes, such as a phase, the results field and name say what it is.
-func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
+// update removes, such as a phase, Terms returns the spec's field ("phases") and the name of the removed item instead.
+func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
 		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
 		if t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
-			return next, "phases", s.Phases[i].Name
+			return CodeTerms{}, "phases", s.Phases[i].Name
 		}
 	}
 	if i := int(t.Allocation) - 1; i >= 0 && i < len(s.Allocations) {
@@ -285,7 +289,7 @@ func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 			return slices.Equal(a.Spans, b.Spans)
 		})
 		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
-			return next, "allocations", s.Allocations[i].Name
+			return CodeTerms{}, "allocations", s.Allocations[i].Name
 		}
 	}
 	if i := int(t.PriceType); i > 0 && i < len(s.Prices.Types) {
@@ -293,14 +297,14 @@ func (r *Renumbering) Terms(t CodeTerms) (next CodeTerms, field, name string) {
 			return slices.Equal(a.TierMinor, b.TierMinor)
 		})
 		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {
-			return next, "price_types", s.Prices.Types[i].Name
+			return CodeTerms{}, "price_types", s.Prices.Types[i].Name
 		}
 	}
 	t.Seats = slices.Clone(t.Seats)
 	for i, unit := range t.Seats {
 		var kept bool
 		if t.Seats[i], kept = r.Unit(unit); !kept {
-			return next, "sections", r.from.Label(unit)
+			return CodeTerms{}, "sections", r.from.Label(unit)
 		}
 	}
 	return t, "", ""

@@ -6,9 +6,10 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// An EventSpec has two forms. The written form is what the organizer submits. The stored form also keeps removed seats,
-// tiers and price types at their old indexes, because holds and orders refer to them by index. MergedInto converts
-// written to stored, and WithoutRemoved converts back. Both copy slices before changing them, since specs share slices.
+// This file merges an organizer's update into an event's stored spec. An EventSpec has two forms. The "written" form is
+// what the organizer submits. The "stored" form also keeps removed seats, tiers and price types at their old indexes,
+// because holds and orders refer to them by index. MergedInto converts the written form to the stored form, and
+// WithoutRemoved converts it back. Both copy a slice before they change it, because several specs may share it.
 
 // MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
 // types keep their indexes. Those missing from s are kept but marked as removed, and new ones are appended.
@@ -93,19 +94,20 @@ func (s *EventSpec) mergeRows(section holdfast.SectionIndex, old, written []Row)
 	return rows, moved
 }
 
-// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row may be
-// stored as several; parts lists their indexes. Existing seats are matched by label, and new seats go into an
+// updateRowParts updates a row whose seats the organizer has changed. Stored rows cannot change size, so one real row
+// may be stored as several; parts lists their indexes. Existing seats are matched by label, and new seats go into an
 // additional stored row.
 func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
-	seats, left := written.SeatList(), map[string]int{} // left: positions of the seats not yet assigned, by label
+	seats := written.SeatList()
+	unassigned := map[string]int{} // positions of the seats that are in no stored row yet, by label
 	for position, seat := range seats {
-		left[seat.Label] = position
+		unassigned[seat.Label] = position
 	}
 	part := func(list []Seat) Row {
 		places, points := make([]Placement, len(list)), []Point(nil)
 		for i := range list {
-			position, kept := left[list[i].Label]
-			delete(left, list[i].Label)
+			position, kept := unassigned[list[i].Label]
+			delete(unassigned, list[i].Label)
 			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
 				places[i], list[i] = Placement{Position: uint16(position), Aisle: seats[position].Aisle}, seats[position]
 			}
@@ -123,10 +125,10 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	for _, j := range parts {
 		rows[j] = part(rows[j].SeatList())
 	}
-	if len(left) == 0 {
+	if len(unassigned) == 0 {
 		return rows, parts
 	}
-	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool { _, isNew := left[s.Label]; return !isNew })
+	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool { _, isNew := unassigned[s.Label]; return !isNew })
 	return append(rows, part(added)), append(parts, len(rows))
 }
 
@@ -148,7 +150,8 @@ func (s *EventSpec) mergeTiers(old *EventSpec) {
 	}
 	s.setTiers(tiers, indexes)
 
-	// A dropped tier has its default price for every price type. If it returns, older holds can get it at this price.
+	// Give a removed tier its default price in every price type. Each hold keeps a copy of the current prices. If the
+	// tier is added back later and a hold swaps to its seats, a price of 0 in that copy would make them free.
 	for at, tier := range tiers {
 		for _, t := range s.Prices.Types {
 			if t.TierMinor != nil && !slices.Contains(indexes, at) {
@@ -237,6 +240,7 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
+// isAsWritten reports whether the spec's stored form equals its written form.
 func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
@@ -279,8 +283,8 @@ func (s *EventSpec) WithoutRemoved() EventSpec {
 	return out
 }
 
-// copyAllocations copies the allocations of another spec into s. The move callback translates a seat's location in that spec
-// to its location in s, or returns false to leave the seat out.
+// copyAllocations copies the allocations of another spec into s. The move callback translates a seat's location in that
+// spec to its location in s, or returns false to leave the seat out.
 func (s *EventSpec) copyAllocations(from *EventSpec, move func(SeatLocation) (SeatLocation, bool)) {
 	inParts := func(s *EventSpec, sp Span) bool {
 		return !s.Sections[sp.Section].General() && s.Sections[sp.Section].Rows[sp.Row].Placements != nil
@@ -351,9 +355,9 @@ func indexOf[T named](list []T, name string) int {
 	return slices.IndexFunc(list, func(element T) bool { return element.name() == name })
 }
 
-// matchingIndex finds out where an element went when a list was updated. It looks up the name of from[i] in the second list,
-// and returns its index there, or -1 if it was dropped. If the name is gone and to[i] has a new name, the alike
-// callback decides whether that is the same element, renamed.
+// matchingIndex returns the index of from[i] in the updated list to, or -1 if the update dropped it. Elements are
+// matched by name. An element also matches if it was renamed: its name is gone, to[i] has a new name, and the alike
+// callback accepts the pair.
 func matchingIndex[T named](from, to []T, i int, alike func(a, b T) bool) int {
 	at := indexOf(to, from[i].name())
 	if at < 0 && i < len(to) && indexOf(from, to[i].name()) < 0 && alike(from[i], to[i]) {
