@@ -129,8 +129,6 @@ func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (client.Visitor
 	return record, err
 }
 
-const tooManyFromAddress = "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
-
 // mayJoin returns an error if the visitor may not join. It checks the access code, the rate limits and the challenge.
 func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) error {
 	if s.draining.Load() {
@@ -145,7 +143,7 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 		rules.WorkBits--
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
-		return s.limitExceeded(wait, tooManyFromAddress)
+		return s.limitExceeded(wait, "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 	}
 	if wait, ok := s.joins.Take(struct{}{}); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetryAfter), Message: queue.TooManyJoinsMessage}

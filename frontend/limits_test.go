@@ -68,6 +68,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 			t.Errorf("the page of a refused arrival: %v", a.header)
 		}
 		if c.join == 429 && c.wait == 200 {
+			newBrowser(t).get(s, "/e/evening?lang=de").want(429).wantText("stark besucht")
 			newBrowser(t).form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).want(429)
 		}
 		b.get(s, "/livez").want(200)

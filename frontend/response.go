@@ -318,6 +318,8 @@ func errorSentence(l *locale.Locale, status int, message string) string {
 		return capitalize(l.Text(message)) + "."
 	case status == http.StatusNotFound:
 		return l.Text("We can't find this page, event or order.")
+	case status == http.StatusTooManyRequests:
+		return l.Text("The shop is very busy. Please try again in a moment.")
 	case status < http.StatusInternalServerError:
 		return l.Text("This is not possible. Please check what you entered.")
 	}

@@ -112,7 +112,9 @@ func goMessages(t *testing.T, file string, add func(text, plural string)) {
 				add(texts[0], "")
 			case name == "Plural" && len(texts) == 2:
 				add(texts[0], texts[1])
-			case errors && source(n.Fun) == "apierror.New" && len(texts) > 0:
+			case name == "limitExceeded" && len(texts) == 0:
+				t.Errorf("%s: pass a string literal to limitExceeded, so that the message gets a translation", file)
+			case errors && (source(n.Fun) == "apierror.New" || name == "limitExceeded") && len(texts) > 0:
 				add(texts[len(texts)-1], "")
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/frontend/locale"
 	"github.com/holdfast-db/holdfast/fsm/command"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -134,7 +135,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 }
 
 // TooManyJoinsMessage is the message of a join that is refused because of load.
-const TooManyJoinsMessage = "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage"
+var TooManyJoinsMessage = locale.Message("too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 
 // SetBatchCount tells the batcher how many batches the queue has received from all frontends. See batchIntervals.
 func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }
