@@ -50,7 +50,7 @@ type paymentStatusResponse struct {
 // paymentPollInterval is how often a browser asks whether a payment succeeded.
 const paymentPollInterval = 1500 * time.Millisecond
 
-// buyer validates the fields of the request, and returns them as a checkout.Buyer.
+// buyer validates the fields of the request, and returns them as a checkout.BuyerDetails.
 func (body *checkoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
 	address, err := parseAddress(body.Mail)
 	switch {

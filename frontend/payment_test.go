@@ -56,7 +56,7 @@ func newBank(g *testCluster) *bank {
 	return b
 }
 
-// settlement returns the bank's checkout.Settlement. The first call starts its settlement worker.
+// settlement returns the bank's checkout.DirectPayments. The first call starts its settlement worker.
 func (b *bank) settlement() *checkout.DirectPayments {
 	b.g.t.Helper()
 	if b.shared != nil {

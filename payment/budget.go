@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// PriorityClass is the priority class of a call to the payment provider. Lower numbers are served first, but every class is
-// guaranteed a small share of the provider's rate limit.
+// PriorityClass is the priority of a call to the payment provider. When the rate limit is reached, lower numbers are
+// served first, but every class is guaranteed a small share.
 type PriorityClass uint8
 
 // The priority classes.
 const (
 	PriorityCreate     PriorityClass = 0 // create a payment: a buyer is waiting to pay
 	PriorityFetch      PriorityClass = 1 // read a payment's state: seats stay held until it is known
-	PriorityUrgentVoid PriorityClass = 2 // cancel a payment that may have succeeded: seats stay held until that is known
+	PriorityUrgentVoid PriorityClass = 2 // cancel a payment whose seats stay held until it is cancelled
 	PriorityCapture    PriorityClass = 3 // capture an authorised payment before it expires
-	PriorityVoid       PriorityClass = 4
+	PriorityVoid       PriorityClass = 4 // cancel any other payment
 	PriorityRefund     PriorityClass = 5
 	PriorityReconcile  PriorityClass = 6 // list payments for reconciliation
 )
@@ -23,6 +23,7 @@ const (
 // NumPriorityClasses is the number of classes.
 const NumPriorityClasses = 7
 
+// classNames are used as metric labels.
 var classNames = [NumPriorityClasses]string{"create", "fetch", "cancel", "capture", "void", "refund", "reconcile"}
 
 func (c PriorityClass) String() string { return classNames[c] }
@@ -41,8 +42,8 @@ type RateLimits struct {
 	Burst                           time.Duration // how long unused capacity accumulates; default 1 s
 }
 
-// The average number of requests to the provider per completed order. An order needs three writes: create, confirm and
-// capture. The averages also include the requests of buyers who give up or whose card is declined.
+// The average number of requests to the provider per completed order. An order needs three writes: create, confirm (by
+// the browser) and capture. The averages also include the requests of buyers who give up or whose card is declined.
 const (
 	WritesPerOrder = 3.5
 	ReadsPerOrder  = 2.5
@@ -54,36 +55,37 @@ func (l RateLimits) OrdersPerSecond() float64 {
 	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
 }
 
-// Permits holds a number of provider calls for each Class, as requested from or granted by a RateBudget.
+// Permits holds a number of provider calls for each PriorityClass, as requested from or granted by a RateBudget.
 type Permits [NumPriorityClasses]uint32
 
 const (
-	tokensPerRequest     = 1_000_000 // one request; the budget counts in millionths of a request
-	unlimitedCalls       = requestsPerSecondMax * 60
-	refillMax            = time.Minute
-	requestsPerSecondMax = 100_000 // cap on requests per second; far above real limits, it prevents overflow
-	reservedDivisor      = 50      // 1/50 of the rate is reserved for each class, so that none starves
+	tokensPerRequest     = 1_000_000                 // balances count in fractions of a request
+	unlimitedCalls       = requestsPerSecondMax * 60 // more calls than any budget can hold
+	refillMax            = time.Minute               // cap on Burst, and on the time that one Refill credits
+	requestsPerSecondMax = 100_000                   // far above real limits; prevents overflow
+	reservedDivisor      = 50                        // 1/50 of the rate is reserved for each class, so that none starves
 )
 
 // RateBudget is a token bucket that divides the payment provider's rate limit among the priority classes. The limit
 // applies per provider account, so the whole cluster shares one budget.
 //
-// Unused capacity accumulates in a shared balance, up to Limits.Burst, and in a reserve for each class. A reserve holds
-// one second of the class's guaranteed share, but at least one request.
+// Unused capacity accumulates first in a small reserve for each class, and then in a balance that all classes share. A
+// reserve holds one second of the class's guaranteed share, but at least one request. RateLimits.Burst caps the shared
+// balance.
 //
 // RateBudget has no clock: call Refill as time passes. It is not safe for concurrent use.
 type RateBudget struct {
 	reads, writes bucket
 }
 
-// bucket is the token bucket for either reads or writes. Its balances are in millionths of a request.
+// bucket is the token bucket for either reads or writes. Its balances are in tokens: see tokensPerRequest.
 type bucket struct {
-	requestsPerSecond uint64                     // requests per second
+	requestsPerSecond uint64
 	sharedMax         uint64                     // cap on the shared balance
 	reservedMax       uint64                     // cap on each class's reserved balance
 	shared            uint64                     // balance shared by all classes
 	reserved          [NumPriorityClasses]uint64 // reserved for each class
-	hasReserve        [NumPriorityClasses]bool   // classes with a reserved share in this pool
+	hasReserve        [NumPriorityClasses]bool   // false for classes that never use this bucket
 }
 
 // NewRateBudget returns a budget that starts with l.Burst worth of requests available.
@@ -107,37 +109,39 @@ func newBucket(perSecond uint32, burst time.Duration) bucket {
 
 // Refill credits the budget for the elapsed time d, which is capped at one minute.
 func (b *RateBudget) Refill(d time.Duration) {
-	us := uint64(max(0, min(d, refillMax)) / time.Microsecond)
-	b.reads.refill(us)
-	b.writes.refill(us)
+	elapsedUs := uint64(max(0, min(d, refillMax)) / time.Microsecond)
+	b.reads.refill(elapsedUs)
+	b.writes.refill(elapsedUs)
 }
 
-// refill credits the pool for the given number of microseconds. It fills each class's reserve first; the rest goes to
+// refill credits the bucket for the given number of microseconds. It fills each class's reserve first; the rest goes to
 // the shared balance.
-func (p *bucket) refill(us uint64) {
-	flow := p.requestsPerSecond * us
-	share := flow / reservedDivisor
-	for c, uses := range p.hasReserve {
-		if uses {
-			took := min(share, p.reservedMax-p.reserved[c])
-			p.reserved[c] += took
-			flow -= took
+func (b *bucket) refill(elapsedUs uint64) {
+	tokens := b.requestsPerSecond * elapsedUs // one request per second is one token per microsecond
+	share := tokens / reservedDivisor
+	for c, hasReserve := range b.hasReserve {
+		if hasReserve {
+			added := min(share, b.reservedMax-b.reserved[c])
+			b.reserved[c] += added
+			tokens -= added
 		}
 	}
-	p.shared = min(p.shared+flow, p.sharedMax)
+	b.shared = min(b.shared+tokens, b.sharedMax)
 }
 
-func (p *bucket) affordableCalls(c PriorityClass, cost uint64) uint64 {
+// affordableCalls returns how many calls of class c the bucket can pay for, if each needs cost requests.
+func (b *bucket) affordableCalls(c PriorityClass, cost uint64) uint64 {
 	if cost == 0 {
 		return unlimitedCalls
 	}
-	return (p.reserved[c] + p.shared) / (cost * tokensPerRequest)
+	return (b.reserved[c] + b.shared) / (cost * tokensPerRequest)
 }
 
-func (p *bucket) take(c PriorityClass, tokens uint64) {
-	own := min(tokens, p.reserved[c])
-	p.reserved[c] -= own
-	p.shared -= tokens - own
+// take deducts tokens, first from the reserve of class c and then from the shared balance.
+func (b *bucket) take(c PriorityClass, tokens uint64) {
+	fromReserve := min(tokens, b.reserved[c])
+	b.reserved[c] -= fromReserve
+	b.shared -= tokens - fromReserve
 }
 
 // Grant returns how many of the wanted calls may start now, and deducts them from the budget. It serves the classes in
@@ -161,8 +165,8 @@ func (b *RateBudget) GiveBack(permits Permits) {
 	}
 }
 
-// ReportRateLimited records that the provider rejected a request because of its rate limit. It clears the budget, so that all
-// workers slow down.
+// ReportRateLimited records that the provider rejected a request because of its rate limit. It empties the budget, so
+// that all callers slow down.
 func (b *RateBudget) ReportRateLimited() {
 	b.reads.shared, b.writes.shared = 0, 0
 	b.reads.reserved, b.writes.reserved = [NumPriorityClasses]uint64{}, [NumPriorityClasses]uint64{}

@@ -13,8 +13,8 @@ type ErrorKind uint8
 const (
 	// Declined: the card issuer or the provider refused; no money moved. The buyer can try again or use another method.
 	Declined ErrorKind = 1
-	// ResultUnknown: a timeout, a broken connection or an error of the provider. The call may have been executed. Repeat it
-	// with the same arguments to find out.
+	// ResultUnknown: a timeout, a broken connection or a server error. The call may have been executed. Repeat it with
+	// the same arguments to find out.
 	ResultUnknown ErrorKind = 2
 	// RateLimited: rejected because of the rate limit; not executed. Repeat it after RetryAfter, at a lower rate.
 	RateLimited ErrorKind = 3
@@ -53,7 +53,7 @@ func (k ErrorKind) String() string {
 	return "payment_failed"
 }
 
-// Error makes a Kind usable as a target of errors.Is: errors.Is(err, payment.Declined).
+// Error makes an ErrorKind usable as a target of errors.Is: errors.Is(err, payment.Declined).
 func (k ErrorKind) Error() string { return k.String() }
 
 // Retryable reports whether the same call should be retried.
@@ -100,7 +100,7 @@ func (e *Error) Is(target error) bool {
 }
 
 // KindOf returns the kind of the first *Error in err's chain, or 0 if err is nil. For any other error it returns
-// Unknown, because such an error does not say whether the provider executed the call.
+// ResultUnknown, because such an error does not say whether the provider executed the call.
 func KindOf(err error) ErrorKind {
 	if err == nil {
 		return 0

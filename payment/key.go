@@ -13,8 +13,8 @@ import (
 // serves as the payment's idempotency key. It is also stored in the payment's metadata at the provider, so that every
 // payment can be traced back to its hold.
 type Key struct {
-	Cluster      string                // 1 to ClusterBytesMax letters, digits, '-', '_' and '.'
-	RestoreEpoch holdfast.RestoreEpoch // increases when the cluster is restored from a backup
+	Cluster      string                // 1 to ClusterNameBytesMax letters, digits, '-', '_' and '.'
+	RestoreEpoch holdfast.RestoreEpoch // increases with each restore from a backup, so that old keys are not reused
 	Event        holdfast.EventID
 	Hold         holdfast.HoldID
 	Attempt      holdfast.Attempt
@@ -27,8 +27,8 @@ const ClusterNameBytesMax = 64
 // IsZero reports whether k is the zero Key.
 func (k Key) IsZero() bool { return k == Key{} }
 
-// String returns the key as cluster:restore epoch:event:hold:attempt. The format must not change, because payments at the
-// provider contain this text.
+// String returns the key as cluster:restoreEpoch:event:hold:attempt. The format must not change, because payments at
+// the provider contain this text.
 func (k Key) String() string {
 	return fmt.Sprintf("%s:%d:%s:%s:%d", k.Cluster, k.RestoreEpoch, k.Event, k.Hold, k.Attempt)
 }

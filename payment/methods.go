@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Methods lists the payment method types that a shop offers, using Stripe's names. The payment form and the payment
-// itself must have the same list, so both take it from here. The zero value means cards, including Apple Pay and Google
-// Pay.
+// Methods lists the payment method types that a shop offers, using Stripe's names, such as "card" or "ideal". Stripe
+// requires the browser's payment form and the payment to list the same types. The zero value means cards, including
+// Apple Pay and Google Pay.
 type Methods []string
 
 const methodCard = "card"
@@ -21,11 +21,11 @@ const methodCard = "card"
 type methodRule struct {
 	capturesImmediately bool   // the money is taken when the buyer confirms; others are authorised first
 	takesDays           bool   // the bank takes days to confirm the payment
-	currencies          string // the currencies that it supports; empty means all
+	currencies          string // the supported currencies, separated by spaces; empty means all
 }
 
-// methodRules describes the known payment methods. The checkout shows the payment form before it creates the payment,
-// so methods that need an existing payment to show their form are left out.
+// methodRules describes the known payment methods. Some methods can show their form only after the payment has been
+// created. They are left out, because our checkout shows the form first.
 var methodRules = map[string]methodRule{
 	methodCard: {}, "link": {},
 	"affirm": {currencies: "cad usd"}, "alma": {currencies: "eur"}, "amazon_pay": {currencies: "usd"}, "cashapp": {currencies: "usd"},
@@ -96,9 +96,9 @@ func (m Methods) forCurrency(c holdfast.Currency) Methods {
 	})
 }
 
-// CaptureMethod says when the money of a new payment in currency c is taken. One setting must fit whichever method the buyer
-// chooses. The result is therefore CaptureManual (authorise now, charge later) only if every method offered in c
-// supports it, and otherwise CaptureAutomatic.
+// CaptureMethod chooses the capture method for a new payment in currency c. The choice is made before the buyer picks a
+// payment method, so it must work for all of them. It is CaptureManual (authorise now, charge later) if every method
+// offered in c supports that, and otherwise CaptureAutomatic.
 func (m Methods) CaptureMethod(c holdfast.Currency) holdfast.CaptureMethod {
 	if slices.ContainsFunc(m.forCurrency(c), func(name string) bool { return methodRules[name].capturesImmediately }) {
 		return holdfast.CaptureAutomatic

@@ -1,27 +1,29 @@
-// Package payment defines the interface to payment providers, and a rate limiter for calls to them.
+// Package payment defines the interface to payment providers (Provider), and a rate limiter for calls to them
+// (RateBudget).
 //
 //	payment/stripe       uses Stripe's HTTP API
-//	payment/sandbox      a test payment provider that implements the part of Stripe's API which payment/stripe uses
+//	payment/sandbox      a fake Stripe server, for tests and demos
 //	payment/paymenttest  the test suite for both
 //
-// # Idempotency
+// # Ids and idempotency
 //
-// holdfast names each attempt to pay by a Key: a struct with the cluster, event, hold and attempt. The provider's
-// idempotency keys are derived from it. The provider names the payment by a Ref, such as "pi_3Mt…".
+// A hold reserves seats for a buyer, who can make several attempts to pay for it. Each attempt has one payment, with
+// two ids. Ours is a Key, which consists of the cluster, event, hold and attempt number. The provider's is a Ref, such
+// as "pi_3Mt…". The idempotency keys that we send to the provider are derived from the Key.
 //
-// Every operation can be repeated with the same arguments, by any process and at any time. Create, Capture, Void and
-// Refund check the payment's state first where a repeat could move money twice. An error of kind Unknown means that the
-// operation may have been executed: repeat it.
+// Every operation can be repeated with the same arguments, by any process and at any time. If the idempotency key may
+// have expired, Create, Capture, Void and Refund first check whether the operation has already happened. An error of
+// kind ResultUnknown means that the operation may have been executed: repeat it.
 //
-// In one case Create can make a duplicate. A call that ends in a server error may still have created the payment, and
-// repeating it only replays the error. So Create looks for the payment in the provider's list and, if it is missing,
-// retries with a new idempotency key. If the list was lagging, two payments now have the same Key. The one from the
-// failed call can never be paid, because no buyer has its client secret. Find returns both, and reconciliation reports
-// them.
+// In one rare case, Create makes a harmless duplicate. A request that ends in a server error may still have created the
+// payment, and the provider replays that error for the same idempotency key. So Create looks for the payment in the
+// provider's list, and retries with a new idempotency key if it is not there. If the list was out of date, two payments
+// now have the same Key. The first can never be paid, because no buyer has received its client secret.
 //
 // # Webhooks
 //
-// Webhooks are not trusted as data. ParseWebhook only says which payment may have changed; Fetch reads its state.
+// Webhooks can arrive late or out of order, so the payment state in them is not used. ParseWebhook only says which
+// payment may have changed; Fetch reads its current state.
 package payment
 
 import (
@@ -39,15 +41,15 @@ type Provider interface {
 	// Account asks the provider for the id of the account, such as "acct_1abc".
 	Account(ctx context.Context) (string, error)
 
-	// Create creates the payment for in.Key, or returns it if it already exists. The result has the client secret,
+	// Create creates the payment for request.Key, or returns it if it already exists. The result has the client secret,
 	// which the buyer's browser needs to pay.
-	Create(ctx context.Context, in CreateRequest) (Payment, error)
+	Create(ctx context.Context, request CreateRequest) (Payment, error)
 	// Fetch reads the payment's current state, with its dispute if there is one.
 	Fetch(ctx context.Context, ref Ref) (Payment, error)
-	// Find returns the payments with the given key that were created within span, sorted by progress: for example, a
-	// captured payment comes before an unpaid one. Find reads every payment in span, so use it only if the Ref was
-	// lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
-	Find(ctx context.Context, key Key, span TimeRange) ([]Payment, error)
+	// Find returns the payments with the given key that were created in the period. The most advanced comes first: for
+	// example, a captured payment before an unpaid one. Find reads every payment in the period, so use it only if the
+	// Ref was lost. Within IdempotencyKeyValidFor of the first Create, it is cheaper to repeat Create.
+	Find(ctx context.Context, key Key, period TimeRange) ([]Payment, error)
 	// Capture charges the full amount of an authorised payment. It also succeeds if the payment is already captured. If
 	// a capture is no longer possible, it returns an error of kind WrongState, with the current state in Error.Payment.
 	Capture(ctx context.Context, op Operation) (Payment, error)
@@ -55,16 +57,15 @@ type Provider interface {
 	// already cancelled. If the money was already taken, it returns an error of kind WrongState, with the current state
 	// in Error.Payment.
 	Void(ctx context.Context, op Operation) (Payment, error)
-	// Refund refunds all or part of a captured payment. A payment can have several refunds. Each is identified by
-	// op.Effect, the id of the shard's task that asks for it. A repeated call with that id returns the existing refund,
-	// even a failed one. If other refunds have already returned the whole amount, or the payment is disputed, Refund
-	// returns an error of kind WrongState.
+	// Refund refunds all or part of a captured payment. A payment can have several refunds, and op.Effect tells them
+	// apart. A repeated call with the same op.Effect returns the existing refund, even a failed one. If other refunds
+	// have already returned the whole amount, or the payment is disputed, Refund returns an error of kind WrongState.
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
-	// List returns one page of the account's payments that were created in the span, newest first. It says whether a
-	// payment has a dispute, but not the dispute's state.
-	List(ctx context.Context, span TimeRange, after Cursor) (Page, error)
+	// List returns one page of the account's payments that were created in the period, newest first. It says whether
+	// a payment has a dispute, but not the dispute's state.
+	List(ctx context.Context, period TimeRange, after Cursor) (Page, error)
 
 	// ParseWebhook verifies a webhook request and says which payment it is about. body is the unchanged request body,
 	// signature the provider's signature header.
@@ -89,17 +90,19 @@ type Ref string
 type CreateRequest struct {
 	Key           Key
 	Amount        holdfast.Money
-	CaptureMethod holdfast.CaptureMethod // 0 means CaptureManual
-	Methods       Methods                // the payment methods in the buyer's form; empty means those of the provider's configuration
-	FirstSentAt   time.Time              // when the shard began the payment, like Operation.FirstSentAt; required
+	CaptureMethod holdfast.CaptureMethod // 0 means CaptureManual: authorise now, capture later
+	Methods       Methods                // the methods in the buyer's form; empty means the configured default
+	FirstSentAt   time.Time              // see Operation.FirstSentAt; must not be zero here
 }
 
-// Operation is a capture, a cancellation or a refund of an existing payment.
+// Operation holds the arguments of a capture, void or refund of an existing payment.
 type Operation struct {
 	Payment Ref
 	Key     Key
-	Amount  holdfast.Money    // the payment's amount; for Refund: the amount to refund
-	Effect  holdfast.EffectID // for Refund: id of the task in the shard's outbox (an effect) that asks for this refund
+	Amount  holdfast.Money // the payment's amount; for Refund: the amount to refund
+	// Effect is our unique id of a refund, and is used only by Refund. (An effect is a background task in the cluster;
+	// each refund is made by one such task.)
+	Effect holdfast.EffectID
 	// FirstSentAt is a lower bound for when this operation was first sent. If it is zero (unknown), the
 	// idempotency key may have expired, so the payment's state is read first.
 	FirstSentAt time.Time
@@ -109,7 +112,7 @@ type Operation struct {
 type Status uint8
 
 const (
-	StatusOpen           Status = 1 // waits for the buyer; Payment.Failure says why an earlier card was declined
+	StatusOpen           Status = 1 // not paid yet; Payment.LastFailure says whether a card was declined
 	StatusRequiresAction Status = 2 // waits for the buyer to authenticate, for example with 3-D Secure
 	StatusProcessing     Status = 3 // the bank has not decided yet
 	StatusAuthorised     Status = 4 // the amount is reserved on the buyer's card until CaptureBefore
@@ -129,12 +132,12 @@ func (s Status) String() string {
 // Payment is the state of a payment when the provider was asked.
 type Payment struct {
 	Ref           Ref
-	Key           Key // zero if the payment was not created by holdfast
-	Mode          holdfast.PaymentMode
+	Key           Key                  // zero if the payment was not created by holdfast
+	Mode          holdfast.PaymentMode // test or live
 	Status        Status
 	CaptureMethod holdfast.CaptureMethod
 	Amount        holdfast.Money // the requested amount
-	CapturedMinor int64          // the amount taken
+	CapturedMinor int64          // the amount taken, in minor currency units such as cents
 	RefundedMinor int64          // the amount refunded, including pending refunds
 	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
 	Created       time.Time      // by the provider's clock, in whole seconds
@@ -167,13 +170,13 @@ const (
 
 // Refund is one refund of a payment.
 type Refund struct {
-	Ref           string
+	Ref           string // the provider's id of the refund
 	Payment       Ref
 	Amount        holdfast.Money
 	Status        RefundStatus
-	Key           Key               // the payment's key, from the refund's metadata; zero if the refund was not made by holdfast
+	Key           Key               // the payment's key; zero if the refund was not made by holdfast
 	Effect        holdfast.EffectID // Operation.Effect of the call that made the refund; 0 if not made by holdfast
-	FailureReason string            // the provider's reason for a failure
+	FailureReason string            // from the provider; empty unless the refund has failed
 	Created       time.Time
 }
 
@@ -206,11 +209,11 @@ type WebhookEvent struct {
 	Type    string // the provider's name for the type of event
 	Kind    WebhookEventKind
 	Payment Ref
-	// Key is the payment's key. It is zero in webhooks about refunds and disputes. If its Cluster or RestoreEpoch
-	// differs from ours, the payment was created by another cluster, or before a restore from a backup.
+	// Key is the payment's key. It is zero in webhooks about refunds and disputes. Several clusters can share a
+	// provider account, so check that it is one of ours.
 	Key     Key
 	Created time.Time
-	// StillPayable is set if the buyer can still pay, for example after a declined card. Paid is set if the payment
-	// was authorised or captured. Both are only hints for deciding whether to call Fetch.
+	// StillPayable is set if the payment is not complete yet, for example after a declined card. Paid is set if the
+	// payment was authorised or captured. Both are only hints for deciding whether to call Fetch.
 	StillPayable, Paid bool
 }

@@ -41,8 +41,8 @@ func (s Secret) GoString() string             { return s.String() }
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 func (s Secret) LogValue() slog.Value         { return slog.StringValue(s.String()) }
 
-// ReadSecret reads a secret from a file, or from an environment variable if file is empty. Errors never contain any
-// part of the secret. A file that other users can read is refused.
+// ReadSecret reads a secret from the named file, or from the environment variable if file is "". Errors never contain
+// any part of the secret. A file that other users can read is refused.
 func ReadSecret(file, variable string) (Secret, error) {
 	all, err := ReadSecrets(file, variable)
 	switch {

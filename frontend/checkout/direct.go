@@ -30,11 +30,11 @@ type DirectPayments struct {
 	refs     refCache
 }
 
-// NewDirectPayments returns a Settlement. The last argument holds the provider settings that are sent to browsers.
-func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, public ProviderInfo) *DirectPayments {
-	public.TestMode = p.Mode() != holdfast.ModeLive
-	public.OrdersPerSecond = w.RateLimits().OrdersPerSecond()
-	return &DirectPayments{client: c, provider: p, worker: w, info: public, log: w.Logger()}
+// NewDirectPayments returns a DirectPayments. info holds the provider settings that are sent to browsers.
+func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, info ProviderInfo) *DirectPayments {
+	info.TestMode = p.Mode() != holdfast.ModeLive
+	info.OrdersPerSecond = w.RateLimits().OrdersPerSecond()
+	return &DirectPayments{client: c, provider: p, worker: w, info: info, log: w.Logger()}
 }
 
 // Collectors returns the Prometheus metrics of the background worker.
@@ -45,8 +45,8 @@ func (s *DirectPayments) ProviderInfo() ProviderInfo { return s.info }
 
 // Create creates the provider's payment for an attempt, or finds the existing one.
 //
-// For an attempt that this process has just started, Begin saves a write by not storing the payment's id in the shard
-// yet. The id cannot get lost: repeating the idempotent create call returns the same payment.
+// If this process has just started the attempt, Create does not store the payment's id in the shard yet, which saves a
+// write. The id cannot get lost: repeating the idempotent create call returns the same payment.
 func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret st
 		}
 		return "", ErrAttemptFailed
 	}
-	// If a.terms is nil, the attempt may have come from another frontend and must be verified. AttachPayment stores the
+	// Without a quote, the attempt may have come from another frontend and must be verified. AttachPayment stores the
 	// payment's id in the shard, and fails if the shard knows no such attempt.
 	if a.quote == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
@@ -73,32 +73,33 @@ func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret st
 // createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a repeated
 // call returns the same payment.
 func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
-	q, err := s.quoteOf(ctx, a)
+	quote, err := s.quoteOf(ctx, a)
 	if err != nil {
 		return payment.Payment{}, client.ClusterIdentity{}, err
 	}
-	if account, mode := s.worker.Account(); account != "" && q.Mode != 0 && (q.Mode != mode || q.Account != account) {
+	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 && (quote.Mode != mode || quote.Account != account) {
 		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
 		// the payment, so fail before the buyer is asked for a card.
 		s.log.Error("the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here", "event", a.Event.Name,
-			"event_mode", q.Mode.String(), "event_account", q.Account, "key_mode", mode.String(), "key_account", account)
-		return payment.Payment{}, q.ClusterIdentity, ErrUnavailable
+			"event_mode", quote.Mode.String(), "event_account", quote.Account, "key_mode", mode.String(), "key_account", account)
+		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
 	}
 	if a.Mode != 0 && a.Mode != s.provider.Mode() {
 		s.log.Error("a frontend has a publishable key of another mode than the secret key, live or test; buyers cannot pay there", "publishable_key_mode", a.Mode.String(),
 			"key_mode", s.provider.Mode().String())
-		return payment.Payment{}, q.ClusterIdentity, ErrUnavailable
+		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
 	}
 	var p payment.Payment
 	err = s.worker.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
 		p, err = s.provider.Create(ctx, payment.CreateRequest{
-			Key:    payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
-			Amount: a.Amount, CaptureMethod: q.CaptureMethod, Methods: a.Methods, FirstSentAt: a.EarliestStart})
+			Key:    payment.Key{Cluster: quote.Cluster, RestoreEpoch: quote.RestoreEpoch, Event: a.Event.ID, Hold: a.Hold, Attempt: a.Number},
+			Amount: a.Amount, CaptureMethod: quote.CaptureMethod, Methods: a.Methods, FirstSentAt: a.EarliestStart})
 		return err
 	})
-	return p, q.ClusterIdentity, err
+	return p, quote.ClusterIdentity, err
 }
 
+// quoteOf returns the attempt's quote, which it reads from the shard if necessary.
 func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, error) {
 	if a.quote != nil {
 		return *a.quote, nil
@@ -106,8 +107,8 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (client.Quote, 
 	return s.client.Quote(ctx, a.Event, a.Hold, holdfast.PromoCode{})
 }
 
-// findRef returns the provider's id for an attempt's payment. If the id is not cached, it calls create, which is
-// idempotent and returns the existing payment.
+// findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is not
+// cached, it calls createAtProvider, which is idempotent and returns the existing payment.
 func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, client.ClusterIdentity, error) {
 	key := refCacheKey{a.Hold, a.Number}
 	if ref, ok := s.refs.get(key); ok {
@@ -115,31 +116,31 @@ func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, c
 		if err != nil {
 			return "", client.ClusterIdentity{}, err
 		}
-		id, err := s.worker.ClusterIdentity(ctx, event.Shard)
-		return ref, id, err
+		cluster, err := s.worker.ClusterIdentity(ctx, event.Shard)
+		return ref, cluster, err
 	}
-	p, id, err := s.createAtProvider(ctx, a)
+	p, cluster, err := s.createAtProvider(ctx, a)
 	if err == nil {
 		s.refs.put(key, p.Ref)
 	}
-	return p.Ref, id, err
+	return p.Ref, cluster, err
 }
 
 // CheckStatus reads the payment from the provider and records its status in the shard.
 func (s *DirectPayments) CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error) {
-	ref, id, err := s.findRef(ctx, a)
+	ref, cluster, err := s.findRef(ctx, a)
 	if err != nil {
 		return PaymentStatus{}, buyerError(err)
 	}
-	v, err := s.worker.CheckStatus(ctx, ref, id)
+	result, err := s.worker.CheckStatus(ctx, ref, cluster)
 	switch {
 	case err != nil:
 		return PaymentStatus{}, buyerError(err)
-	case v.Order != nil:
+	case result.Order != nil:
 		return PaymentStatus{State: PaymentSold}, nil
-	case v.Pending:
+	case result.Pending:
 		status := PaymentStatus{State: PaymentPending}
-		if p := v.Payment; p.Status == payment.StatusOpen && p.LastFailure.Code != "" {
+		if p := result.Payment; p.Status == payment.StatusOpen && p.LastFailure.Code != "" {
 			status.DeclineCode = cmp.Or(p.LastFailure.DeclineCode, p.LastFailure.Code)
 		}
 		return status, nil
@@ -185,8 +186,8 @@ func (r *refCache) get(key refCacheKey) (payment.Ref, bool) {
 	return ref, ok
 }
 
-// buyerError translates a provider's error into an error for buyers. It returns other errors unchanged. docs/providers.md
-// lists the same cases.
+// buyerError translates a provider's error into an error for buyers. It returns other errors unchanged.
+// docs/providers.md lists the same cases.
 func buyerError(err error) error {
 	failure, ok := errors.AsType[*payment.Error](err)
 	if !ok {

@@ -21,8 +21,9 @@ import (
 	"github.com/holdfast-db/holdfast/tracing"
 )
 
-// ForwardedPayments sends payment requests to settlement frontends. Requests are signed with a key that is derived from
-// the cluster secret. It is safe for concurrent use.
+// ForwardedPayments implements Payments for a frontend without the provider's secret key. It sends each request over
+// HTTP to a settlement frontend, which has that key. Requests are signed with a key derived from the cluster secret,
+// which all frontends share. It is safe for concurrent use.
 type ForwardedPayments struct {
 	addresses   []string
 	signingKeys func() mac.Keys
@@ -41,7 +42,9 @@ const (
 	// WebhookBytesMax bounds a webhook of the provider.
 	WebhookBytesMax = 256 << 10
 	// SettlementPath is the path at which settlement frontends serve other frontends. The action name is appended to
-	// it. Frontends of different versions talk to each other, so do not change the values of these constants.
+	// it.
+	//
+	// The strings below keep their historical values, because frontends of different versions talk to each other.
 	SettlementPath  = "/internal/payments/"
 	signatureHeader = "Holdfast-Fleet"
 	actionBegin     = "begin"
@@ -50,9 +53,9 @@ const (
 )
 
 // NewForwardedPayments returns a client that forwards payment requests to the given frontends, whose addresses are URLs
-// such as https://settle-1.internal:8443. provider holds the payment settings that are sent to browsers.
-func NewForwardedPayments(keys func() mac.Keys, addresses []string, provider ProviderInfo) (*ForwardedPayments, error) {
-	c := &ForwardedPayments{signingKeys: keys, info: provider, Now: time.Now,
+// such as https://settle-1.internal:8443. info holds the provider settings that are sent to browsers.
+func NewForwardedPayments(keys func() mac.Keys, addresses []string, info ProviderInfo) (*ForwardedPayments, error) {
+	c := &ForwardedPayments{signingKeys: keys, info: info, Now: time.Now,
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connsPerFrontendMax, MaxConnsPerHost: connsPerFrontendMax, IdleConnTimeout: time.Minute, ForceAttemptHTTP2: true,
 			HTTP2: &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}}}}
 	if len(addresses) == 0 {
@@ -118,35 +121,35 @@ func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, sign
 }
 
 // call tries the settlement frontends in order until one answers.
-func (c *ForwardedPayments) call(ctx context.Context, action string, in any, out *ForwardedResponse) error {
+func (c *ForwardedPayments) call(ctx context.Context, action string, request any, response *ForwardedResponse) error {
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	body, err := json.Marshal(in)
+	body, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
 	for i, address := range c.addresses {
 		// Split the remaining time among the frontends, so that one that hangs cannot use all of it.
-		end, _ := ctx.Deadline()
-		turn, cancel := context.WithTimeout(ctx, time.Until(end)/time.Duration(len(c.addresses)-i))
-		answered, failed := c.callOne(turn, address+SettlementPath+action, body, out)
+		deadline, _ := ctx.Deadline()
+		callCtx, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(len(c.addresses)-i))
+		answered, callErr := c.callOne(callCtx, address+SettlementPath+action, body, response)
 		if cancel(); answered {
-			return failed
+			return callErr
 		}
-		err = failed
+		err = callErr
 	}
 	return errors.Join(ErrUnavailable, err)
 }
 
 // callOne sends the request to one frontend. It returns false if the caller should try the next frontend.
-func (c *ForwardedPayments) callOne(ctx context.Context, to string, body []byte, out *ForwardedResponse) (answered bool, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+func (c *ForwardedPayments) callOne(ctx context.Context, endpoint string, body []byte, response *ForwardedResponse) (answered bool, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
 	if err != nil {
 		return false, err
 	}
-	at := strconv.FormatInt(c.Now().Unix(), 10)
+	timestamp := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(signatureHeader, at+"."+base64.RawURLEncoding.EncodeToString(c.signingKeys().Append(nil, signedParts(req.URL.Path, at, body)...)))
+	req.Header.Set(signatureHeader, timestamp+"."+base64.RawURLEncoding.EncodeToString(c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...)))
 	if parent := tracing.Parent(ctx); parent != "" {
 		req.Header.Set("Traceparent", parent)
 	}
@@ -160,21 +163,22 @@ func (c *ForwardedPayments) callOne(ctx context.Context, to string, body []byte,
 		return false, err
 	}
 	if res.StatusCode == http.StatusOK {
-		return true, json.Unmarshal(text, out)
+		return true, json.Unmarshal(text, response)
 	}
-	var refused struct {
+	var errorBody struct {
 		Error struct {
 			Code, Message, Field string
 			RetryAfterMs         int64 `json:"retry_after_ms"`
 		}
 	}
-	if json.Unmarshal(text, &refused) != nil || refused.Error.Code == "" {
+	if json.Unmarshal(text, &errorBody) != nil || errorBody.Error.Code == "" {
 		return false, &holdfast.Error{Kind: holdfast.Unavailable, Op: "settlement", Message: "the settlement frontend's answer cannot be read"}
 	}
-	e := &refused.Error
+	e := &errorBody.Error
 	if e.Code == ErrAttemptFailed.Code {
 		return true, ErrAttemptFailed
 	}
+	// Try the next frontend if this one is shutting down, cannot take payments, or rejects our signature.
 	answered = e.Code != apierror.Draining && e.Code != ErrUnavailable.Code && e.Code != ErrNotSigned.Code
 	return answered, &apierror.Error{Status: res.StatusCode, Code: e.Code, Message: e.Message, Field: e.Field, RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond}
 }
@@ -182,70 +186,70 @@ func (c *ForwardedPayments) callOne(ctx context.Context, to string, body []byte,
 // ErrNotSigned is returned for a request that was not signed by a frontend of this cluster.
 var ErrNotSigned = apierror.New(http.StatusUnauthorized, "signature_invalid", "only frontends with the same cluster secret may ask this; check the secret file and the clock")
 
-func signedParts(path, at string, body []byte) [][]byte {
-	return [][]byte{[]byte(path), {0}, []byte(at), {0}, body}
+func signedParts(path, timestamp string, body []byte) [][]byte {
+	return [][]byte{[]byte(path), {0}, []byte(timestamp), {0}, body}
 }
 
-// hasValidSignature reports whether a request was signed with one of the keys less than SignatureLife ago. A request that is
-// replayed within that time does no harm, since all actions are idempotent.
+// hasValidSignature reports whether a request was signed with one of the keys less than SignatureAgeMax ago. A request
+// that is replayed within that time does no harm, since all actions are idempotent.
 func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Time) bool {
-	at, sum, _ := strings.Cut(r.Header.Get(signatureHeader), ".")
-	seconds, err := strconv.ParseInt(at, 10, 64)
-	code, bad := base64.RawURLEncoding.DecodeString(sum)
-	if err != nil || bad != nil {
+	timestamp, encoded, _ := strings.Cut(r.Header.Get(signatureHeader), ".")
+	seconds, err := strconv.ParseInt(timestamp, 10, 64)
+	signature, decodeErr := base64.RawURLEncoding.DecodeString(encoded)
+	if err != nil || decodeErr != nil {
 		return false
 	}
 	age := now.Sub(time.Unix(seconds, 0))
-	return age.Abs() <= SignatureAgeMax && keys.Valid(code, signedParts(r.URL.Path, at, body)...)
+	return age.Abs() <= SignatureAgeMax && keys.Valid(signature, signedParts(r.URL.Path, timestamp, body)...)
 }
 
-// HandleForwardedRequest is the server side of SettlementClient: it verifies a forwarded payment request and executes
+// HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
-func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (out ForwardedResponse, err error) {
+func HandleForwardedRequest(r *http.Request, payments Payments, keys mac.Keys, now time.Time, locate func(holdfast.EventID) (client.EventRef, error)) (response ForwardedResponse, err error) {
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, MessageBytesMax))
 	if err != nil {
-		return out, apierror.Invalid("body", "it cannot be read")
+		return response, apierror.Invalid("body", "it cannot be read")
 	}
 	if !hasValidSignature(r, keys, body, now) {
-		return out, ErrNotSigned
+		return response, ErrNotSigned
 	}
-	own := payments
-	if bounded, ok := payments.(*LimitedPayments); ok {
-		own = bounded.Payments
+	unwrapped := payments
+	if limited, ok := payments.(*LimitedPayments); ok {
+		unwrapped = limited.Payments
 	}
-	if _, forwards := own.(*ForwardedPayments); forwards || own == nil {
-		return out, ErrUnavailable
+	if _, forwards := unwrapped.(*ForwardedPayments); forwards || unwrapped == nil {
+		return response, ErrUnavailable
 	}
 	action := r.PathValue("action")
 	if action == actionWebhook {
-		var in webhookMessage
-		if err := json.Unmarshal(body, &in); err != nil {
-			return out, apierror.Invalid("body", "this is not a webhook message")
+		var message webhookMessage
+		if err := json.Unmarshal(body, &message); err != nil {
+			return response, apierror.Invalid("body", "this is not a webhook message")
 		}
-		return out, payments.HandleWebhook(r.Context(), in.Body, in.Signature)
+		return response, payments.HandleWebhook(r.Context(), message.Body, message.Signature)
 	}
-	var in attemptMessage
-	if err := json.Unmarshal(body, &in); err != nil {
-		return out, apierror.Invalid("body", "this is not an attempt")
+	var message attemptMessage
+	if err := json.Unmarshal(body, &message); err != nil {
+		return response, apierror.Invalid("body", "this is not an attempt")
 	}
-	hold, err := holdfast.ParseHoldID(in.Hold)
+	hold, err := holdfast.ParseHoldID(message.Hold)
 	if err != nil {
-		return out, err
+		return response, err
 	}
-	event, err := locate(holdfast.EventID(in.Event))
+	event, err := locate(holdfast.EventID(message.Event))
 	if err != nil {
-		return out, err
+		return response, err
 	}
-	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(in.Attempt), Amount: in.Amount, EarliestStart: time.UnixMilli(in.SinceMs), Methods: in.Methods, Mode: holdfast.PaymentMode(in.Mode)}
+	attempt := Attempt{Event: event, Hold: hold, Number: holdfast.Attempt(message.Attempt), Amount: message.Amount, EarliestStart: time.UnixMilli(message.SinceMs), Methods: message.Methods, Mode: holdfast.PaymentMode(message.Mode)}
 	switch action {
 	case actionBegin:
-		out.ClientSecret, err = payments.Create(r.Context(), attempt)
+		response.ClientSecret, err = payments.Create(r.Context(), attempt)
 	case actionCheck:
 		var status PaymentStatus
 		status, err = payments.CheckStatus(r.Context(), attempt)
-		out.State, out.DeclineCode = status.State, status.DeclineCode
+		response.State, response.DeclineCode = status.State, status.DeclineCode
 	default:
 		err = apierror.NotFound("request")
 	}
-	return out, err
+	return response, err
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/overload"
 )
 
-// LimitedPayments limits how many requests wait for the payment provider at once. Webhooks have a separate limit, so that a flood
-// of them does not keep buyers from paying.
+// LimitedPayments wraps a Payments, and limits how many requests wait for the provider at once. Webhooks have a
+// separate limit, so that a flood of them does not keep buyers from paying.
 type LimitedPayments struct {
 	Payments
 	Buyers, Webhooks *overload.ServiceLimiter
 }
 
 const (
-	// buyerTimeout is longer than settlement.CallTimeout, so that a slow call to the provider hits its own timeout
-	// first.
+	// buyerTimeout is longer than settlement.ProviderCallTimeout, so that a slow call to the provider hits its own
+	// timeout first.
 	buyerTimeout   = 12 * time.Second
 	webhookTimeout = 4 * time.Second // short, since the provider repeats failed webhooks
 )
 
-// LimitConcurrency wraps p to allow at most max concurrent buyer requests and max/4 concurrent webhooks.
+// LimitConcurrency wraps p to allow at most max concurrent buyer requests and about max/4 concurrent webhooks.
 func LimitConcurrency(p Payments, max int64) *LimitedPayments {
 	busy := &apierror.Error{Status: http.StatusServiceUnavailable, Code: "payment_busy", RetryAfter: 3 * time.Second,
 		Message: "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again"}

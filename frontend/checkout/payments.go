@@ -1,9 +1,17 @@
-// Package checkout turns a hold into a paid order: it computes the amount due, starts the payment at the provider, and
-// checks whether it succeeded. Each payment attempt is recorded in the event's shard before the provider is called, so
-// any frontend can retry any step.
+// Package checkout turns a hold (seats reserved for a buyer) into a paid order. Start with Service.Begin in
+// checkout.go. A purchase has three steps:
 //
-// Only some frontends, called settlement frontends, have the provider's secret key; they use the type Settlement. The
-// others forward payment requests to them through a SettlementClient. This keeps the key off public-facing machines.
+//   - Service.Begin computes the amount due, records a payment attempt in the event's shard (the Raft group that stores
+//     the event), and then creates the payment at the provider.
+//   - The buyer's browser pays at the provider.
+//   - The browser polls Service.Status, which asks the provider for the result. Once the buyer has paid, the shard
+//     sells the seats.
+//
+// All state is in the shard and at the provider, so any frontend (web server) can retry any step.
+//
+// Service reaches the provider through the interface Payments. Only some frontends, called settlement frontends, have
+// the provider's secret key; they use DirectPayments. The others use ForwardedPayments, which sends each request to a
+// settlement frontend. This keeps the key off public-facing machines.
 package checkout
 
 import (
@@ -23,9 +31,10 @@ type Payments interface {
 	// ProviderInfo returns what browsers need to know about the provider.
 	ProviderInfo() ProviderInfo
 	// Create creates the provider's payment for an attempt, unless it already exists, and returns the secret that the
-	// browser needs in order to pay. It returns ErrAttemptOver if that payment has failed or was cancelled.
+	// browser needs in order to pay. It returns ErrAttemptFailed if that payment has failed or was cancelled.
 	Create(ctx context.Context, a Attempt) (clientSecret string, err error)
-	// CheckStatus asks the provider for the status of an attempt, and records it in the shard.
+	// CheckStatus asks the provider for the status of an attempt, and records it in the shard. If the buyer has paid,
+	// this creates the order.
 	CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error)
 	// HandleWebhook handles a webhook of the provider. It returns after the resulting changes are committed.
 	HandleWebhook(ctx context.Context, body []byte, signature string) error
@@ -33,9 +42,9 @@ type Payments interface {
 
 // ProviderInfo is what browsers need to know about the payment provider.
 type ProviderInfo struct {
-	Name            string // "stripe" or "sandbox"
-	PublishableKey  string
-	TestMode        bool
+	Name            string // "stripe", or "sandbox" for our fake provider
+	PublishableKey  string // the provider's public API key, for the payment form
+	TestMode        bool   // true if no real money moves
 	SandboxURL      string
 	TestCards       []TestCard      // only for the sandbox
 	Methods         payment.Methods // what buyers can pay with; empty means cards
@@ -53,27 +62,29 @@ func (p ProviderInfo) Mode() holdfast.PaymentMode {
 	return holdfast.ModeLive
 }
 
-// TestCard is a payment method of the sandbox.
+// TestCard is a fake card that the sandbox accepts, with its description.
 type TestCard struct{ ID, Text string }
 
 // Attempt is one attempt to pay for a hold, already recorded in the shard.
 type Attempt struct {
-	Event         client.EventRef
-	Hold          holdfast.HoldID
-	Number        holdfast.Attempt
-	Amount        holdfast.Money
-	EarliestStart time.Time // a lower bound on the attempt's start time
+	Event  client.EventRef
+	Hold   holdfast.HoldID
+	Number holdfast.Attempt // 1 for the hold's first attempt, 2 for the second, and so on
+	Amount holdfast.Money
+	// EarliestStart is a lower bound on when the attempt began. The provider's idempotency keys expire, so a retry
+	// needs to know how old its key may be.
+	EarliestStart time.Time
 	// Methods are the payment methods in the buyer's payment form. The provider's payment must allow the same ones.
 	Methods payment.Methods
 	Mode    holdfast.PaymentMode // whether the payment form uses a live or a test key
 
-	// quote caches the settings needed to create the payment, such as the provider account, if this process has just
-	// read them from the shard. It is nil in an attempt received from another frontend.
+	// quote has the settings needed to create the payment, such as the provider account. It is set only if this process
+	// has just read them from the shard. It is always nil in an attempt forwarded by another frontend.
 	quote *client.Quote
 }
 
-// withQuote returns a copy of a with the terms field set from q and capture, so that they need not be read from the
-// shard again. If q is nil, it returns a unchanged.
+// withQuote returns a copy of the attempt that carries the quote and the capture method, which saves reading them from
+// the shard again. A nil quote changes nothing.
 func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.quote = new(*q)
@@ -82,14 +93,14 @@ func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Atte
 	return a
 }
 
-// PaymentStatus is the status of an attempt.
+// PaymentStatus is the result of checking an attempt.
 type PaymentStatus struct {
 	State PaymentState
-	// DeclineCode is the provider's code for why the last card failed. The buyer may try another card.
+	// DeclineCode is the provider's reason for declining the last card, or empty. The buyer may try another card.
 	DeclineCode string
 }
 
-// PaymentState is the state of an attempt.
+// PaymentState is the state of an attempt as the buyer sees it. The shard's holdfast.PaymentState is more detailed.
 type PaymentState uint8
 
 // The payment states. Frontends send each other these numbers, so do not change them.

@@ -30,9 +30,9 @@ func AnswerKey(question string, seat holdfast.SeatIndex) string {
 
 // Questions yields the checkout questions that a buyer of the given seats must be asked. Per-ticket questions come
 // first, each with the ticket's seat. Per-order questions follow, with person.WholeOrder in place of a seat.
-func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
+func Questions(event *client.Event, seats []holdfast.SeatIndex) iter.Seq2[command.Question, holdfast.SeatIndex] {
 	return func(yield func(command.Question, holdfast.SeatIndex) bool) {
-		for _, seat := range append(event.Layout.Tickets(units), person.WholeOrder) {
+		for _, seat := range append(event.Layout.Tickets(seats), person.WholeOrder) {
 			for _, q := range event.Spec.Questions {
 				if q.PerTicket == (seat != person.WholeOrder) && !yield(q, seat) {
 					return
@@ -44,13 +44,13 @@ func Questions(event *client.Event, units []holdfast.SeatIndex) iter.Seq2[comman
 
 // CheckAnswers validates a buyer's answers to the checkout questions for the given seats. values is keyed by AnswerKey.
 // A bad answer yields an error of kind holdfast.Invalid, which names the field but does not quote the answer.
-func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
+func CheckAnswers(event *client.Event, seats []holdfast.SeatIndex, values map[string]string) (person.Answers, error) {
 	var list []person.Answer
-	known := 0
-	for q, seat := range Questions(event, units) {
+	recognized := 0
+	for q, seat := range Questions(event, seats) {
 		value, given := values[AnswerKey(q.Name, seat)]
 		if given {
-			known++
+			recognized++
 		}
 		value, problem := checkAnswer(&q, value)
 		if problem != "" {
@@ -60,7 +60,7 @@ func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[st
 			list = append(list, person.Answer{Question: q.Name, Seat: seat, Value: value})
 		}
 	}
-	if known < len(values) {
+	if recognized < len(values) {
 		return person.Answers{}, apierror.Invalid("answers", "%s",
 			locale.Message("an answer belongs to no question or ticket of this order; reload the page"))
 	}
@@ -71,6 +71,7 @@ func CheckAnswers(event *client.Event, units []holdfast.SeatIndex, values map[st
 	return answers, nil
 }
 
+// checkAnswer returns the cleaned answer, and a message for the buyer if the answer is not acceptable.
 func checkAnswer(q *command.Question, value string) (clean, problem string) {
 	ok := true
 	if q.Kind == command.AskText {

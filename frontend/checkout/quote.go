@@ -26,8 +26,8 @@ type LineItem struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-// LineItems translates the line items of an order into texts for buyers. If there are no items, amount is used as the
-// price of the seats.
+// LineItems turns the shard's line items into the lines that a buyer sees, with one line for each kind of ticket. If
+// items is empty, the whole amount is shown as the price of the seats.
 func LineItems(event *client.Event, items []command.LineItem, seats []holdfast.SeatIndex, prices []command.SeatPrice, amount holdfast.Money) (out []LineItem) {
 	if len(items) == 0 {
 		items = []command.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: amount.AmountMinor}}
@@ -69,7 +69,8 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 	return quote, nil
 }
 
-// SingleLineQuote returns the amount of a payment in progress, or the balance of an unpaid order.
+// SingleLineQuote returns the hold's amount as a quote with one line. It is used where the amount is already fixed: for
+// a payment in progress, and for an unpaid order.
 func SingleLineQuote(h client.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
 }
@@ -87,7 +88,7 @@ func hashPromoCode(code string) holdfast.PromoCode {
 }
 
 // ContactID returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
-// returns zero if s.Persons is nil.
+// returns zero if s.Vault is nil.
 func (s *Service) ContactID(event holdfast.EventID, address string) holdfast.ContactID {
 	if s.Vault == nil {
 		return holdfast.ContactID{}
@@ -95,15 +96,16 @@ func (s *Service) ContactID(event holdfast.EventID, address string) holdfast.Con
 	return s.Vault.ContactID(event, address)
 }
 
-// encryptDetails checks and encrypts the buyer's details. It returns nil if there is nothing to store: s.Persons is
-// nil, or the hold already has the same details. Each encryption uses up one of a limited number of keys per hold.
+// encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: s.Vault is
+// nil, or the hold already has the same details. Skipping unchanged details matters, because each encryption creates a
+// new encryption key, and a hold can have only a few.
 func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client.Hold, details BuyerDetails) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
 	case err != nil:
 		return nil, err
 	case s.Vault == nil && answers != (person.Answers{}):
-		// Without s.Persons, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
+		// Without s.Vault, the buyer's answers cannot be stored. They may include legal consent, so refuse the order
 		// instead of losing them.
 		return nil, ErrUnavailable
 	case s.Vault == nil:
@@ -113,6 +115,8 @@ func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client
 	if err != nil {
 		return nil, err
 	}
+	// Compare with the stored details, unless the hold is known to have none. (HasPerson is only set together with
+	// Quote.)
 	if h.Quote == nil || h.HasPerson {
 		if stored, found, err := s.Vault.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
 			return nil, nil

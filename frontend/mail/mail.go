@@ -33,15 +33,16 @@ type Message struct {
 }
 
 // Format makes package fmt print a placeholder instead of the message, whose links give access to tickets.
-func (l Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)") }
+func (Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)") }
 
 // LogValue redacts the message in logs.
-func (l Message) LogValue() slog.Value { return slog.StringValue("(email)") }
+func (Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
-// Sender sends messages. For a permanent failure, such as an unknown mailbox, Deliver must return a payment.Error of
-// kind Invalid. That tells the caller, package settlement, not to retry.
+// Sender sends messages. Mails are retried by the same worker as payments (package settlement), so errors are of type
+// *payment.Error. For a permanent failure, such as an unknown mailbox, Deliver must return the kind payment.Invalid,
+// which tells the worker not to retry.
 type Sender interface {
-	Deliver(ctx context.Context, l Message) error
+	Deliver(ctx context.Context, message Message) error
 }
 
 // Size limits of a message.
@@ -51,16 +52,16 @@ const (
 )
 
 // check refuses values that could inject headers or recipients.
-func (l Message) check() error {
-	if _, err := person.Clean(l.To); err != nil {
+func (message Message) check() error {
+	if _, err := person.Clean(message.To); err != nil {
 		return permanentError("recipient", "the recipient is not an email address")
 	}
 	switch {
-	case l.Subject == "" || len(l.Subject) > subjectBytesMax || oneLine(l.Subject) != l.Subject:
+	case message.Subject == "" || len(message.Subject) > subjectBytesMax || oneLine(message.Subject) != message.Subject:
 		return permanentError("subject", "the subject is empty, too long, or has control characters")
-	case !utf8.ValidString(l.Text) || !utf8.ValidString(l.HTML) || len(l.Text)+len(l.HTML) > bodyBytesMax || l.Text == "":
+	case !utf8.ValidString(message.Text) || !utf8.ValidString(message.HTML) || len(message.Text)+len(message.HTML) > bodyBytesMax || message.Text == "":
 		return permanentError("body", "the text is empty, too long, or not UTF-8")
-	case strings.ContainsFunc(l.ID, invalidInMessageID):
+	case strings.ContainsFunc(message.ID, invalidInMessageID):
 		return permanentError("id", "the Message-ID has invalid characters")
 	}
 	return nil
@@ -93,11 +94,11 @@ func temporaryError(code, message string) error {
 type LogSender struct{ Logger *slog.Logger }
 
 // Deliver logs the message.
-func (o LogSender) Deliver(_ context.Context, l Message) error {
-	if err := l.check(); err != nil {
+func (o LogSender) Deliver(_ context.Context, message Message) error {
+	if err := message.check(); err != nil {
 		return err
 	}
-	o.Logger.Info("mail not sent: this frontend is configured to log mails only", "message", l.ID, "text_bytes", len(l.Text), "html_bytes", len(l.HTML))
+	o.Logger.Info("mail not sent: this frontend is configured to log mails only", "message", message.ID, "text_bytes", len(message.Text), "html_bytes", len(message.HTML))
 	return nil
 }
 
@@ -110,8 +111,8 @@ const (
 
 // Open returns the Sender for a value of the --mail flag. With "log" and "none", receipts count as sent, so that they
 // do not accumulate in the shard's outbox.
-func Open(way, configFile string, log *slog.Logger) (Sender, error) {
-	switch way {
+func Open(mode, configFile string, log *slog.Logger) (Sender, error) {
+	switch mode {
 	case ModeSMTP:
 		cfg, err := ReadConfig(configFile)
 		if err != nil {

@@ -87,13 +87,13 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 }
 
 // compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
-func (t templates) compose(s *messageData, reason holdfast.NotificationReason, name string) (l Message, ok bool, err error) {
+func (t templates) compose(data *messageData, reason holdfast.NotificationReason, name string) (message Message, ok bool, err error) {
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
 	}
-	tr, link := t.locale, s.link
-	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: s.Title, Order: s.Order.String(), Total: tr.Money(s.Total), Link: link, LinkText: tr.Text(texts.linkText),
+	tr, link := t.locale, data.link
+	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title, Order: data.Order.String(), Total: tr.Money(data.Total), Link: link, LinkText: tr.Text(texts.linkText),
 		Footnote: tr.Text("You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")}
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
@@ -101,22 +101,22 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
-	v.addDetails(s, reason)
-	for _, seat := range s.Seats {
+	v.addDetails(data, reason)
+	for _, seat := range data.Seats {
 		label := seat.LabelIn(tr)
 		if !seat.Live && reason == holdfast.NotificationRefunded {
 			label += " (" + tr.Text("refunded") + ")"
 		}
 		v.Seats = append(v.Seats, label)
 	}
-	for _, item := range s.LineItems {
-		v.LineItems = append(v.LineItems, lineItemView{tr.Text(ordersummary.LineItemText(s.Spec, item.Kind)), tr.Money(item.Amount)})
+	for _, item := range data.LineItems {
+		v.LineItems = append(v.LineItems, lineItemView{tr.Text(ordersummary.LineItemText(data.Spec, item.Kind)), tr.Money(item.Amount)})
 	}
-	if s.Refunded.AmountMinor > 0 {
-		v.Refunded = tr.Money(s.Refunded)
+	if data.Refunded.AmountMinor > 0 {
+		v.Refunded = tr.Money(data.Refunded)
 	}
-	v.When, v.Doors, v.Where = eventinfo.When(s.Spec, tr), eventinfo.TimeOfDay(s.Spec.Details.Doors, s.Spec), eventinfo.Where(s.Spec)
-	d := &s.Spec.Details
+	v.When, v.Doors, v.Where = eventinfo.When(data.Spec, tr), eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec), eventinfo.Where(data.Spec)
+	d := &data.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
 	if reason == holdfast.NotificationPaid {
 		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
@@ -126,46 +126,46 @@ func (t templates) compose(s *messageData, reason holdfast.NotificationReason, n
 		site = u.Scheme + "://" + u.Host
 	}
 	if d.Picture.Width > 0 && site != "" {
-		v.Picture = site + eventinfo.PicturePath(s.Spec)
+		v.Picture = site + eventinfo.PicturePath(data.Spec)
 	}
-	if l, err = t.render(v); err != nil {
-		return l, true, err
+	if message, err = t.render(v); err != nil {
+		return message, true, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
 		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
-		l.Calendar = eventinfo.Calendar(s.Spec, site+"/e/"+s.EventName, s.EventVersion, s.SoldAt, tr)
+		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
-	l.Subject = oneLine(tr.Text(texts.subject, "title", s.Title))
-	return l, true, nil
+	message.Subject = oneLine(tr.Text(texts.subject, "title", data.Title))
+	return message, true, nil
 }
 
 // addDetails appends the paragraphs that depend on the particular order or event, such as deadlines.
-func (v *messageView) addDetails(s *messageData, reason holdfast.NotificationReason) {
+func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
 	tr := v.Locale
 	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
-	date := func(ms int64) string { return eventinfo.Date(ms, s.Spec, tr) }
+	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
 	case holdfast.NotificationOffered:
-		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(s.offerEnds.UnixMilli())))
+		add(tr.Text("Tickets were returned. We keep them for you until {time}.", "time", date(data.offerEnds.UnixMilli())))
 		v.Order, v.Footnote = "", tr.Text("You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationPostponed:
-		p := s.Spec.Postponed
-		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(s.Spec, tr), "old", date(p.FromMs)))
-		if p.RefundUntilMs > 0 && !s.PaidExternally {
+		p := data.Spec.Postponed
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old", date(p.FromMs)))
+		if p.RefundUntilMs > 0 && !data.PaidExternally {
 			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time", date(p.RefundUntilMs)))
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
-		if s.PaidExternally {
+		if data.PaidExternally {
 			add(tr.Text("The organizer returns what you have paid."))
-		} else if s.RefundPending.AmountMinor+s.Refunded.AmountMinor > 0 {
+		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {
 			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
 		}
 	}
 }
 
-func (t templates) render(v messageView) (l Message, err error) {
+func (t templates) render(v messageView) (message Message, err error) {
 	var plain, rich bytes.Buffer
 	if err := t.text.Execute(&plain, v); err != nil {
 		return Message{}, err

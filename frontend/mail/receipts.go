@@ -54,31 +54,31 @@ func (r *Receipts) Handle(ctx context.Context, e client.Effect) error {
 
 // Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
 // was erased.
-func (r *Receipts) Send(ctx context.Context, o ordersummary.Notification) error {
-	s, err := r.readMessageData(ctx, o)
-	if err != nil || s == nil {
+func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
+	data, err := r.readMessageData(ctx, notification)
+	if err != nil || data == nil {
 		return err
 	}
-	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, o.Event, o.Order.Hold())
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Order.Hold())
 	switch {
 	case err == nil && (!found || to.Mail == ""):
-		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order", o.Order.String())
+		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order", notification.Order.String())
 		return nil
 	case errors.Is(err, holdfast.Internal):
-		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order", o.Order.String(), "error", err)
+		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order", notification.Order.String(), "error", err)
 		return permanentError("unreadable", "the buyer's address cannot be decrypted: check the master keys of this frontend")
 	case err != nil:
 		return err
 	}
-	l, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(s, o.Reason, to.Name)
+	message, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(data, notification.Reason, to.Name)
 	if err != nil || !ok {
 		return err
 	}
-	l.To, l.ID = to, messageID(o)
-	if err := r.cfg.Sender.Deliver(ctx, l); err != nil {
+	message.To, message.ID = to, messageID(notification)
+	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
 		return err
 	}
-	r.cfg.Logger.Debug("receipt sent", "order", o.Order.String(), "topic", o.Reason.String(), "message", l.ID)
+	r.cfg.Logger.Debug("receipt sent", "order", notification.Order.String(), "topic", notification.Reason.String(), "message", message.ID)
 	return nil
 }
 
@@ -91,20 +91,20 @@ type messageData struct {
 
 // readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
 // sent any more, for example because the offer has ended.
-func (r *Receipts) readMessageData(ctx context.Context, o ordersummary.Notification) (*messageData, error) {
-	if o.Reason == holdfast.NotificationOffered {
-		s, ends, err := r.cfg.Orders.Offer(ctx, o.Event, o.Order.Hold())
+func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
+	if notification.Reason == holdfast.NotificationOffered {
+		data, ends, err := r.cfg.Orders.Offer(ctx, notification.Event, notification.Order.Hold())
 		if ends.IsZero() || r.cfg.OfferLink == nil {
 			return nil, err
 		}
-		o.Event.Name = s.EventName
-		return &messageData{s, r.cfg.OfferLink(o.Event, o.Order.Hold()), ends}, nil
+		notification.Event.Name = data.EventName
+		return &messageData{data, r.cfg.OfferLink(notification.Event, notification.Order.Hold()), ends}, nil
 	}
-	s, err := r.cfg.Orders.Summary(ctx, o.Event, o.Order)
-	if err != nil || s.EventCancelled() && o.Reason != holdfast.NotificationEventCancelled && o.Reason != holdfast.NotificationRefunded {
+	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
+	if err != nil || data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled && notification.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &messageData{Summary: s, link: r.cfg.OrderLink(s.Event, o.Order, s.TicketSerial)}, nil
+	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketSerial)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

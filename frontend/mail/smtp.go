@@ -113,26 +113,26 @@ func badConfig(field, message string) error {
 
 func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 	options := []gomail.Option{gomail.WithTimeout(timeout)}
-	trust := &tls.Config{ServerName: c.Host, MinVersion: tls.VersionTLS12}
+	tlsConfig := &tls.Config{ServerName: c.Host, MinVersion: tls.VersionTLS12}
 	if c.CAFile != "" {
 		pem, err := os.ReadFile(c.CAFile)
 		if err != nil {
 			return nil, badConfig("ca_file", err.Error())
 		}
-		if trust.RootCAs, err = x509.SystemCertPool(); err != nil {
-			trust.RootCAs = x509.NewCertPool()
+		if tlsConfig.RootCAs, err = x509.SystemCertPool(); err != nil {
+			tlsConfig.RootCAs = x509.NewCertPool()
 		}
-		if !trust.RootCAs.AppendCertsFromPEM(pem) {
+		if !tlsConfig.RootCAs.AppendCertsFromPEM(pem) {
 			return nil, badConfig("ca_file", "the file has no certificate")
 		}
 	}
 	port := c.Port
 	switch c.TLS {
 	case "", "starttls":
-		options = append(options, gomail.WithTLSPolicy(gomail.TLSMandatory), gomail.WithTLSConfig(trust))
+		options = append(options, gomail.WithTLSPolicy(gomail.TLSMandatory), gomail.WithTLSConfig(tlsConfig))
 		port = cmp.Or(port, gomail.DefaultPortTLS)
 	case "implicit":
-		options = append(options, gomail.WithSSL(), gomail.WithTLSConfig(trust))
+		options = append(options, gomail.WithSSL(), gomail.WithTLSConfig(tlsConfig))
 		port = cmp.Or(port, gomail.DefaultPortSSL)
 	case "none":
 		if !loopback.Is(c.Host) {
@@ -165,34 +165,34 @@ func (s *SMTP) Probe(ctx context.Context) error {
 }
 
 // Deliver sends a message and returns when the server has accepted it.
-func (s *SMTP) Deliver(ctx context.Context, l Message) error {
-	if err := l.check(); err != nil {
+func (s *SMTP) Deliver(ctx context.Context, message Message) error {
+	if err := message.check(); err != nil {
 		return err
 	}
-	to, err := asciiDomain(l.To.Mail)
+	to, err := asciiDomain(message.To.Mail)
 	if err != nil {
 		return permanentError("domain", "the domain of the recipient's address is invalid")
 	}
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	m.FromMailAddress(s.from)
-	m.AddToMailAddress(&mail.Address{Name: l.To.Name, Address: to})
+	m.AddToMailAddress(&mail.Address{Name: message.To.Name, Address: to})
 	if s.replyTo != nil {
 		m.ReplyToMailAddress(s.replyTo)
 	}
-	m.Subject(l.Subject)
+	m.Subject(message.Subject)
 	m.SetDate()
 	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: prevents automatic replies
-	if l.ID != "" {
-		m.SetMessageIDWithValue(l.ID + "@" + s.domain)
+	if message.ID != "" {
+		m.SetMessageIDWithValue(message.ID + "@" + s.domain)
 	} else {
 		m.SetMessageID()
 	}
-	m.SetBodyString(gomail.TypeTextPlain, l.Text)
-	if l.HTML != "" {
-		m.AddAlternativeString(gomail.TypeTextHTML, l.HTML)
+	m.SetBodyString(gomail.TypeTextPlain, message.Text)
+	if message.HTML != "" {
+		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
 	}
-	if l.Calendar != nil {
-		m.AttachReadSeeker("event.ics", bytes.NewReader(l.Calendar), gomail.WithFileContentType(eventinfo.CalendarType))
+	if message.Calendar != nil {
+		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar), gomail.WithFileContentType(eventinfo.CalendarType))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -203,8 +203,9 @@ func (s *SMTP) Deliver(ctx context.Context, l Message) error {
 	return classifyError(err)
 }
 
-// isPermanent reports whether sending the message again cannot help. Not every 5xx response is final: a full mailbox, a
-// quota or a block list can change within hours (RFC 3463: 5.2.2, 5.7.x and others).
+// isPermanent reports whether sending the message again cannot help. code is the SMTP status, and enhanced the optional
+// status of RFC 3463, such as "5.2.2". Not every 5xx response is final: a full mailbox, a quota or a block list can
+// change within hours.
 func isPermanent(code int, enhanced string) bool {
 	if code < 500 {
 		return false
@@ -227,7 +228,7 @@ func isPermanent(code int, enhanced string) bool {
 // address.
 func classifyError(err error) error {
 	var failure *gomail.SendError
-	var network net.Error
+	var netErr net.Error
 	switch {
 	case errors.As(err, &failure):
 		code := fmt.Sprintf("%d", failure.ErrorCode())
@@ -243,9 +244,9 @@ func classifyError(err error) error {
 			return permanentError("address", "the sender or recipient is not a valid address")
 		}
 		return temporaryError(code, "the mail server did not accept the message; it is sent again later")
-	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
+	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
 		return temporaryError("timeout", "the mail server did not respond in time")
-	case errors.As(err, &network):
+	case errors.As(err, &netErr):
 		return temporaryError("unreachable", "the mail server is unreachable")
 	}
 	return temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password")

@@ -25,12 +25,12 @@ type Config struct {
 type Endpoint struct {
 	URL    string   `yaml:"url"`
 	Events []string `yaml:"events"` // event names; empty means all that no other endpoint lists
-	Topics []string `yaml:"topics"` // paid, refunded, unpaid, cancelled, disputed; empty means all
+	Topics []string `yaml:"topics"` // reasons to notify, such as paid or refunded; empty means all
 	// SecretFiles names the files that hold the signing secrets. Each contains "whsec_" followed by 24 to 64
 	// base64-encoded bytes. Notifications are signed with every secret. To rotate a secret, add the new one here,
 	// update the receiver, and then remove the old one.
 	SecretFiles []string `yaml:"secret_files"`
-	// IncludePersonalData includes the buyer's name and email address in notifications, unless they have been erased.
+	// IncludePersonalData adds the buyer's name, address and answers to notifications, unless they have been erased.
 	IncludePersonalData bool `yaml:"personal"`
 	// AllowPrivate permits a URL that uses plain HTTP or points to a private or loopback address.
 	AllowPrivate bool `yaml:"allow_private"`

@@ -1,8 +1,9 @@
 // Package notify informs organizers' systems about orders with signed webhooks.
 //
 // The shard queues each notification as a task in its outbox (holdfast.EffectNotify). A worker retries it, always with
-// the same id, until the organizer's server responds with 2xx or the task is dead-lettered. Each try sends the
-// order's current state and the log index at which it was read, so receivers can tell which of two is newer.
+// the same id, until the organizer's server responds with 2xx or the retries run out. Each delivery contains the
+// order's current state and the Raft log index at which it was read, so receivers can tell which of two deliveries is
+// newer.
 //
 // Headers and signatures follow the Standard Webhooks specification, for which most languages have a library.
 // Notifications contain personal data only if the endpoint's configuration asks for it.
@@ -100,26 +101,26 @@ func (w *Webhooks) Handle(ctx context.Context, e client.Effect) error {
 
 // Send posts a webhook about an order to the organizer. It does nothing if no endpoint subscribes to this event and
 // topic.
-func (w *Webhooks) Send(ctx context.Context, o ordersummary.Notification) error {
+func (w *Webhooks) Send(ctx context.Context, notification ordersummary.Notification) error {
 	if len(w.endpoints) == 0 {
 		return nil
 	}
-	s, err := w.cfg.Orders.Summary(ctx, o.Event, o.Order)
+	summary, err := w.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
 	if err != nil {
 		return err
 	}
-	e, ok := findEndpoint(w.endpoints, s.EventName, o.Reason)
+	e, ok := findEndpoint(w.endpoints, summary.EventName, notification.Reason)
 	if !ok {
 		return nil
 	}
-	p := newPayload(o, s)
+	p := newPayload(notification, summary)
 	if e.IncludePersonalData {
-		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, o.Event, o.Order.Hold())
+		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, notification.Event, notification.Order.Hold())
 		if err != nil {
 			return err
 		}
 		if found {
-			p.Data.Buyer = newBuyerPayload(buyer, s.Seats)
+			p.Data.Buyer = newBuyerPayload(buyer, summary.Seats)
 		}
 	}
 	body, err := json.Marshal(p)
@@ -131,21 +132,21 @@ func (w *Webhooks) Send(ctx context.Context, o ordersummary.Notification) error 
 
 // post sends one notification.
 func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte) error {
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, e.URL, bytes.NewReader(body))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.URL, bytes.NewReader(body))
 	if err != nil {
 		return sendError(payment.Invalid, "url", "the endpoint's address is invalid")
 	}
-	at := time.Now()
-	q.Header.Set("Content-Type", "application/json")
-	q.Header.Set("User-Agent", "holdfast")
-	q.Header.Set(headerID, id)
-	q.Header.Set(headerTimestamp, strconv.FormatInt(at.Unix(), 10))
-	q.Header.Set(headerSignature, sign(e.secrets, id, at, body))
+	now := time.Now()
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("User-Agent", "holdfast")
+	request.Header.Set(headerID, id)
+	request.Header.Set(headerTimestamp, strconv.FormatInt(now.Unix(), 10))
+	request.Header.Set(headerSignature, sign(e.secrets, id, now, body))
 	client := w.publicOnlyClient
 	if e.AllowPrivate {
 		client = w.unrestrictedClient
 	}
-	response, err := client.Do(q)
+	response, err := client.Do(request)
 	if err != nil {
 		return classifyError(err)
 	}
@@ -168,12 +169,12 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 
 // classifyError converts an HTTP client error into one that omits the endpoint's URL, which may contain a secret token.
 func classifyError(err error) error {
-	var network net.Error
+	var netErr net.Error
 	var certificate *tls.CertificateVerificationError
 	switch {
 	case errors.Is(err, errPrivate):
 		return sendError(payment.Invalid, "private", "the endpoint's name resolves to a private address, and allow_private is not set")
-	case errors.As(err, &network) && network.Timeout():
+	case errors.As(err, &netErr) && netErr.Timeout():
 		return sendError(payment.ResultUnknown, "timeout", "the endpoint did not respond in time")
 	case errors.As(err, &certificate):
 		return sendError(payment.ResultUnknown, "certificate", "the endpoint's certificate is invalid")
@@ -181,6 +182,7 @@ func classifyError(err error) error {
 	return sendError(payment.ResultUnknown, "unreachable", "the endpoint is unreachable")
 }
 
+// sendError returns a *payment.Error, because the settlement worker decides by its kind whether to retry.
 func sendError(kind payment.ErrorKind, code, message string) error {
 	return &payment.Error{Kind: kind, Op: "notify", Code: code, Message: message}
 }

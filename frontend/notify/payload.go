@@ -13,14 +13,14 @@ const payloadVersion = 1
 type payload struct {
 	Version int         `json:"version"`
 	ID      string      `json:"id"`
-	Type    string      `json:"type"` // order.paid, order.refunded, order.unpaid, order.cancelled, order.disputed
+	Type    string      `json:"type"` // "order." and the reason, such as order.paid
 	Data    dataPayload `json:"data"`
 }
 
 type dataPayload struct {
 	Event eventPayload  `json:"event"`
 	Order orderPayload  `json:"order"`
-	Buyer *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.Personal is true
+	Buyer *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.IncludePersonalData is true
 	// Index is the position in the shard's log at which the order was read. Of two notifications about an order, the
 	// one with the larger index is newer.
 	Index uint64 `json:"index"`
@@ -82,7 +82,7 @@ func newBuyerPayload(buyer person.Person, seats []ordersummary.Seat) *buyerPaylo
 	return out
 }
 
-func newPayload(o ordersummary.Notification, s ordersummary.Summary) payload {
+func newPayload(notification ordersummary.Notification, s ordersummary.Summary) payload {
 	order := orderPayload{ID: s.Order.String(), State: s.State.String(), Disputed: s.Disputed, TicketsValid: s.TicketsValid(), SoldAtMs: s.SoldAt.UnixMilli(),
 		Currency: string(s.Total.Currency), AmountMinor: s.Total.AmountMinor, CapturedMinor: s.Captured.AmountMinor, OwedMinor: s.RefundPending.AmountMinor,
 		RefundedMinor: s.Refunded.AmountMinor, LineItems: []lineItemPayload{}, Seats: []seatPayload{}}
@@ -92,6 +92,6 @@ func newPayload(o ordersummary.Notification, s ordersummary.Summary) payload {
 	for _, seat := range s.Seats {
 		order.Seats = append(order.Seats, seatPayload{uint32(seat.Unit), seat.Label, seat.Live})
 	}
-	return payload{Version: payloadVersion, ID: messageID(o), Type: "order." + o.Reason.String(),
+	return payload{Version: payloadVersion, ID: messageID(notification), Type: "order." + notification.Reason.String(),
 		Data: dataPayload{Event: eventPayload{s.Event.String(), s.EventName, s.Title}, Order: order, Index: s.LogIndex}}
 }

@@ -19,13 +19,14 @@ import (
 // name or mail address.
 type Desk struct {
 	Event *client.Event
-	// StaffClient sends the commands. Its identity is used for permission checks and in the audit log.
+	// StaffClient sends the commands that change an order. It acts as the staff member, whose permissions the cluster
+	// checks and whose name goes into the audit log.
 	StaffClient *client.Client
-	// DataClient is the client that reads orders, and reads and writes buyers' personal data. Access to personal data (when
-	// Vault is set) requires a certificate with the settlement or operator role. Reader does not act as the staff
-	// member, so the caller must check that person's permissions.
+	// DataClient reads orders, and reads and writes buyers' personal data. Access to personal data requires a
+	// certificate with the settlement or operator role. DataClient does not act as the staff member, so the caller must
+	// check that person's permissions.
 	DataClient *client.Client
-	Vault      *person.Vault // nil means names and addresses are not available
+	Vault      *person.Vault // decrypts personal data; nil means names and mail addresses are not available
 }
 
 func invalid(field, format string, args ...any) error {
@@ -43,8 +44,8 @@ func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, e
 	return o, err
 }
 
-// ChangeBuyer corrects the name or the address of an order, and mails the order to the buyer. An empty name or address
-// is left unchanged. A name can be set without an address; then no mail is sent. It is safe to retry after an error.
+// ChangeBuyer corrects the name or the mail address of an order, and mails the order to the buyer. An empty argument
+// leaves that field unchanged. If the order has no address, no mail is sent. It is safe to retry after an error.
 func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
 	if d.Vault == nil {
 		return errNoVault
@@ -55,9 +56,11 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	// A contact that differs from the order's revokes its tickets. It also differs for an unchanged address, if the
-	// event stores no contacts or the oldest master key was removed. So the record says whether to send one, which
-	// also works for a retry after the address was stored.
+	// The contact is a hash of the address. If MailOrder gets a contact that differs from the order's, it reissues the
+	// tickets and increments the order's serial. That must happen only if the address has really changed. Comparing
+	// with the order's contact cannot tell: it may be missing, or hashed with a master key that was removed since. So a
+	// change of address is noted in TicketSerialMin, and the contact is passed until the order has reached that serial.
+	// This also works for a retry after the new address was stored.
 	contact := d.Vault.ContactID(d.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.Contact != holdfast.ContactID{}
 	if hadAddress && contact != d.Vault.ContactID(d.Event.ID, o.Person.Mail) {
@@ -96,31 +99,31 @@ func (d Desk) Reseat(ctx context.Context, id holdfast.OrderID, from []holdfast.S
 	if err != nil {
 		return err
 	}
-	q := client.ReseatRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
-	if q.To, err = d.findSeats(to,
+	request := client.ReseatRequest{Event: d.Event.EventRef, Order: id, From: from, Block: block}
+	if request.To, err = d.findSeats(to,
 		func(unit holdfast.SeatIndex) bool { return states.States[unit] == holdfast.Free }); err != nil {
 		return err
 	}
-	for _, unit := range q.To {
+	for _, unit := range request.To {
 		if state := states.States[unit]; state != holdfast.Free && !slices.Contains(from, unit) {
 			return invalid("to", "%s is %s; nothing was moved", d.Event.Layout.Label(unit), state)
 		}
 	}
-	if err := d.StaffClient.ReseatOrder(ctx, q); err != nil {
+	if err := d.StaffClient.ReseatOrder(ctx, request); err != nil {
 		return err
 	}
-	if err := d.moveAnswers(ctx, &o, q); err != nil {
+	if err := d.moveAnswers(ctx, &o, request); err != nil {
 		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "move order", Err: err,
 			Message: "the tickets were moved, but the buyer's answers for them were not"}
 	}
 	return nil
 }
 
-func (d Desk) moveAnswers(ctx context.Context, o *report.Order, q client.ReseatRequest) error {
+func (d Desk) moveAnswers(ctx context.Context, o *report.Order, request client.ReseatRequest) error {
 	answers, moved := o.Person.Answers.List(o.Seats), false
 	for i, a := range answers {
-		if at := slices.Index(q.From, a.Seat); at >= 0 {
-			answers[i].Seat, moved = q.To[at], true
+		if at := slices.Index(request.From, a.Seat); at >= 0 {
+			answers[i].Seat, moved = request.To[at], true
 		}
 	}
 	if !moved {

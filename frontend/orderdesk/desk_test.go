@@ -133,7 +133,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
 		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
-		// The contact was hashed with a master key that has been removed since.
+		// Simulate an order whose address hash (contact) was made with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
 			Amount: h.Amount, Contact: holdfast.ContactID{1}})).ID
 		send := func(name, mail string, serial uint16) {

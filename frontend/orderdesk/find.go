@@ -23,12 +23,12 @@ import (
 // queryBytesMax limits the search text. It is large enough for a pasted order link.
 const queryBytesMax = 512
 
-// Find returns the orders that match a text, in the order of sale; all orders if it is empty. The text can be:
+// Find returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
 //
 //   - parts of the buyer's name and address, in any order, with or without accents; this needs a Vault;
 //   - a seat, as Stalls/C/12 or as tickets print it, or a row, as Stalls/C;
 //   - a ticket code, an access code or a promotion code;
-//   - the reference of a payment attempt, an invoice or a refund by hand;
+//   - the reference of a payment attempt, an invoice or a manual refund;
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
@@ -71,11 +71,11 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 		return false
 	}
 	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
-		o, known := report.Order{Order: order}, false
+		o, hasPerson := report.Order{Order: order}, false
 		if err == nil {
-			o.Person, known, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, o.ID.Hold())
+			o.Person, hasPerson, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, o.ID.Hold())
 		}
-		if err == nil && !known { // skip orders whose personal data was erased
+		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue
 		}
 		if found = true; !yield(o, err) || err != nil {
@@ -92,6 +92,7 @@ var (
 	seatLabelToPath       = strings.NewReplacer(", row ", "/", ", seat ", "/")
 )
 
+// namedOrder returns the order that text identifies directly, by a full id or a ticket code.
 func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
 		_, err := hex.Decode(id[:], []byte(match[1]))
@@ -104,7 +105,7 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 // query holds each possible interpretation of a search text. Fields that do not apply are zero.
 type query struct {
 	text           string
-	words          []string // without case and accents; see fold
+	words          []string // without case and accents; see foldForSearch
 	partialOrderID string
 	seats          []holdfast.SeatIndex
 	buyer          holdfast.BuyerID
@@ -147,8 +148,8 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	return q, nil
 }
 
-// findByPaymentOrEffect adds an order to q.orders if the search text identifies one of its payment attempts (such as
-// pi_3Mt1abc), or one of its outbox tasks, for example a pending refund (such as eff_1).
+// findByPaymentOrEffect adds an order to q.orders if the search text is the id of one of its payments (such as
+// pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
 func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
 		for e, err := range d.DataClient.Effects(ctx, d.Event.Shard) {

@@ -23,9 +23,9 @@ import (
 // Summary is the current state of an order.
 type Summary struct {
 	Event     holdfast.EventID
-	EventName string // name in the API
+	EventName string // the event's short name, as used in URLs
 	Title     string // display title
-	// Spec and Version describe the event. Spec is read only.
+	// Spec holds the event's settings and must not be modified. EventVersion increases when they change.
 	Spec           *command.EventSpec
 	EventVersion   uint32
 	Order          holdfast.OrderID
@@ -110,14 +110,14 @@ func NewOrderReader(c *client.Client) *OrderReader {
 }
 
 // Summary reads an order and its event, and returns the order's summary.
-func (b *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Summary, error) {
-	order, err := b.client.GetOrder(ctx, ref, id)
+func (reader *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdfast.OrderID) (Summary, error) {
+	order, err := reader.client.GetOrder(ctx, ref, id)
 	if err != nil {
 		return Summary{}, err
 	}
-	event, err := b.event(ctx, ref, false)
+	event, err := reader.event(ctx, ref, false)
 	if err == nil && event.Version < order.EventVersion {
-		event, err = b.event(ctx, ref, true) // bypass the cache: its version of the event is out of date
+		event, err = reader.event(ctx, ref, true) // bypass the cache: its version of the event is out of date
 	}
 	if err != nil {
 		return Summary{}, err
@@ -127,21 +127,21 @@ func (b *OrderReader) Summary(ctx context.Context, ref client.EventRef, id holdf
 	return s, nil
 }
 
-// Offer returns the summary for a waitlist offer, and the time at which the offer expires. That time is zero if the
-// offer has ended or its buyer has begun to pay.
-func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
-	hold, err := b.client.GetHold(ctx, ref, id)
+// Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
+// expires. That time is zero if the offer has ended or its buyer has begun to pay.
+func (reader *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfast.HoldID) (s Summary, ends time.Time, err error) {
+	hold, err := reader.client.GetHold(ctx, ref, id)
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) || errors.Is(err, holdfast.HoldReleased) {
 		return s, ends, nil
 	}
 	if err != nil || hold.State != holdfast.HoldHeld {
 		return s, ends, err
 	}
-	quote, err := b.client.Quote(ctx, ref, id, holdfast.PromoCode{})
+	quote, err := reader.client.Quote(ctx, ref, id, holdfast.PromoCode{})
 	if err != nil || quote.Refused > holdfast.OK && quote.Refused != holdfast.AmountTooSmall {
 		return s, ends, err
 	}
-	event, err := b.event(ctx, ref, true)
+	event, err := reader.event(ctx, ref, true)
 	if err != nil {
 		return s, ends, err
 	}
@@ -149,25 +149,25 @@ func (b *OrderReader) Offer(ctx context.Context, ref client.EventRef, id holdfas
 	return New(order, event.Spec, event.Layout), time.Now().Add(hold.Remaining), nil
 }
 
-func (b *OrderReader) event(ctx context.Context, ref client.EventRef, anew bool) (client.Event, error) {
+func (reader *OrderReader) event(ctx context.Context, ref client.EventRef, bypassCache bool) (client.Event, error) {
 	now := time.Now()
-	b.mu.Lock()
-	known, ok := b.events[ref]
-	b.mu.Unlock()
-	if ok && !anew && now.Sub(known.readAt) < eventCacheTTL {
-		return known.event, nil
+	reader.mu.Lock()
+	cached, ok := reader.events[ref]
+	reader.mu.Unlock()
+	if ok && !bypassCache && now.Sub(cached.readAt) < eventCacheTTL {
+		return cached.event, nil
 	}
-	event, err := b.client.Event(ctx, ref)
+	event, err := reader.client.Event(ctx, ref)
 	if err != nil {
 		return client.Event{}, err
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if _, ok := b.events[ref]; !ok && len(b.events) >= eventsMax {
-		byAge := func(x, y client.EventRef) int { return b.events[x].readAt.Compare(b.events[y].readAt) }
-		delete(b.events, slices.MinFunc(slices.Collect(maps.Keys(b.events)), byAge))
+	reader.mu.Lock()
+	defer reader.mu.Unlock()
+	if _, ok := reader.events[ref]; !ok && len(reader.events) >= eventsMax {
+		byAge := func(x, y client.EventRef) int { return reader.events[x].readAt.Compare(reader.events[y].readAt) }
+		delete(reader.events, slices.MinFunc(slices.Collect(maps.Keys(reader.events)), byAge))
 	}
-	b.events[ref] = cachedEvent{event, now}
+	reader.events[ref] = cachedEvent{event, now}
 	return event, nil
 }
 
@@ -205,7 +205,8 @@ type Notification struct {
 	Reason holdfast.NotificationReason
 }
 
-// NotificationFor returns the notification that an effect of kind EffectReceipt or EffectNotify asks for.
+// NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
+// of kind EffectReceipt or EffectNotify.
 func NotificationFor(e client.Effect) Notification {
 	return Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason}
 }

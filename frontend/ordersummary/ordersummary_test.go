@@ -23,7 +23,7 @@ func TestTicketsValid(t *testing.T) {
 	}
 }
 
-// The reader caches seat names, and reads the event again when it has more seats than the cache knows.
+// OrderReader caches events. It must read an event again if the order belongs to a newer version of that event.
 func TestSummary(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	c, ctx := cluster.Client(), t.Context()

@@ -5,14 +5,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// TicketItem groups an order's tickets that have the same price category and price type.
+// TicketItem groups an order's tickets that have the same tier (price category) and price type (such as child).
 type TicketItem struct {
 	Text        string
 	Count       int
 	AmountMinor int64
 }
 
-// TicketItems breaks the seat total down by price category and price type. If the prices do not add up to the total,
+// TicketItems breaks the seat total down by tier and price type. If the prices do not add up to the total,
 // because some seats were returned, it returns a single combined item.
 func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice, totalMinor int64) (items []TicketItem) {
 	type group struct {
@@ -38,18 +38,18 @@ func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfa
 }
 
 // ticketText labels tickets with their tier and price type, where needed to tell them from the event's other tickets.
-func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, kind string) string {
+func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, priceType string) string {
 	switch {
 	case spec.Tiers[tier].Extra:
 		return spec.Tiers[tier].Name
-	case len(spec.Tiers) == 1 && kind == "":
+	case len(spec.Tiers) == 1 && priceType == "":
 		return LineItemTexts[holdfast.LineItemSeats]
 	case len(spec.Tiers) == 1:
-		return kind
-	case kind == "":
+		return priceType
+	case priceType == "":
 		return spec.Tiers[tier].Name
 	}
-	return spec.Tiers[tier].Name + ", " + kind
+	return spec.Tiers[tier].Name + ", " + priceType
 }
 
 // LineItemText names a kind of line item. Fees have the name that the organizer gave them.

@@ -20,7 +20,7 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 	if want == (holdfast.ContactID{}) {
 		return nil, invalidField("mail", "not an email address")
 	}
-	others := map[holdfast.HoldID]bool{} // orders with a ContactID, which need not be decrypted
+	hasContact := map[holdfast.HoldID]bool{} // orders with a ContactID, which need not be decrypted
 	for o, err := range c.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
@@ -29,18 +29,18 @@ func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.E
 			found = append(found, o.ID.Hold())
 		}
 		if o.Contact != (holdfast.ContactID{}) {
-			others[o.ID.Hold()] = true
+			hasContact[o.ID.Hold()] = true
 		}
 	}
-	holds, all, err := c.PersonHolds(ctx, event.ID)
+	holds, complete, err := c.PersonHolds(ctx, event.ID)
 	if err != nil {
 		return nil, err
 	}
-	if !all {
+	if !complete {
 		return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "find by mail", Message: "too many open holds to search"}
 	}
 	for _, hold := range holds {
-		if others[hold] {
+		if hasContact[hold] {
 			continue
 		}
 		p, ok, err := v.Lookup(ctx, c, event, hold)
@@ -95,9 +95,9 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 	return withoutPayments(ctx, c, event, abandoned)
 }
 
-// onWaitlist reports whether the personal data stored under a hold id is still needed for the waitlist. It assumes so
-// for any recently created waitlist id, because the data's key is stored first and the waitlist entry may not exist
-// yet.
+// onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
+// waitlist. For a recently created waitlist id it always returns true, because the data key is stored before the
+// waitlist entry is created.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil
@@ -111,12 +111,12 @@ func withoutPayments(ctx context.Context, c *client.Client, event client.EventRe
 	if len(holds) == 0 {
 		return nil, nil
 	}
-	book, err := c.Payments(ctx, event)
+	payments, err := c.Payments(ctx, event)
 	if err != nil {
 		return nil, err
 	}
 	pending := map[holdfast.HoldID]bool{}
-	for _, p := range book.Payments {
+	for _, p := range payments.Payments {
 		if p.State != holdfast.PaymentVoided && p.State != holdfast.PaymentFailed && p.State != holdfast.PaymentReturned {
 			pending[p.Hold] = true
 		}

@@ -1,10 +1,10 @@
 // Package person encrypts buyers' personal data: names and email addresses.
 //
 // A frontend encrypts each buyer's data with a separate data key before sending it to the cluster (Vault.Encrypt). The
-// ciphertext is stored in the shard's log with the hold, and stays in logs, snapshots, archives and backups for as long
-// as those are kept. The nodes store the data key outside the log, and it is never backed up. Erasing personal data
-// means destroying its data key: then every copy of the ciphertext is unreadable. Data keys are encrypted with a master
-// key that only frontends have, so that a member's disk alone reveals nothing.
+// ciphertext goes into the Raft log, and stays in logs, snapshots, archives and backups for as long as those are kept.
+// The nodes store the data key outside the log, and never back it up. Erasing personal data means destroying its data
+// key, which makes every copy of the ciphertext unreadable. Data keys are in turn encrypted with a master key that only
+// frontends have, so that a node's disk alone reveals nothing.
 //
 // docs/personal-data.md says what this guarantees and what it does not.
 package person
@@ -24,15 +24,16 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Person is a buyer's name and email address. Printing or logging a Person does not reveal them.
+// Person is a buyer's personal data. Printing or logging a Person does not reveal it.
 type Person struct {
 	Mail string
 	Name string // may be empty
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
-	// TicketSerialMin is the serial that the order gets from the latest correction of Mail. While the order's serial is
-	// lower, the links that went to the previous address are not revoked yet.
+	// TicketSerialMin records that Mail was corrected. A correction increments the order's serial number, which revokes
+	// the ticket links sent to the old address. This field is the serial that the order must reach; while the order's
+	// is lower, the links are not revoked yet.
 	TicketSerialMin uint16
 }
 
@@ -92,7 +93,7 @@ func plainSpace(r rune) rune {
 	return r
 }
 
-// cleanMail removes what is invisible in a copied address: zero-width spaces, byte order marks and soft hyphens.
+// cleanMail removes invisible characters from a pasted address: zero-width spaces, byte order marks and soft hyphens.
 func cleanMail(s string) string {
 	return strings.TrimSpace(strings.NewReplacer("\u200b", "", "\u2060", "", "\ufeff", "", "\u00ad", "").Replace(s))
 }
@@ -134,8 +135,8 @@ func invalidField(field, format string, args ...any) error {
 const (
 	plaintextVersion = 1
 	padBytes         = 128
-	// SerialMin is appended to the language as a private-use subtag, so that older builds can still read the record
-	// after a rollback.
+	// TicketSerialMin is appended to the language as a private-use subtag, as in "de-x-s2", so that older builds can
+	// still read the record after a rollback.
 	serialSubtag      = "-x-s"
 	serialSubtagBytes = len(serialSubtag + "65535")
 )
@@ -152,9 +153,9 @@ func (p Person) pack() []byte {
 }
 
 func unpack(b []byte) (p Person, err error) {
-	broken := errors.New("the decrypted data is not a person")
+	errMalformed := errors.New("the decrypted data is not a person")
 	if len(b) == 0 || b[0] != plaintextVersion {
-		return Person{}, broken
+		return Person{}, errMalformed
 	}
 	b = b[1:]
 	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed} {
@@ -162,16 +163,16 @@ func unpack(b []byte) (p Person, err error) {
 			break // older records have no language or answers
 		}
 		if len(b) < 2 {
-			return Person{}, broken
+			return Person{}, errMalformed
 		}
 		n := int(binary.LittleEndian.Uint16(b))
 		if len(b) < 2+n {
-			return Person{}, broken
+			return Person{}, errMalformed
 		}
 		*text, b = string(b[2:2+n]), b[2+n:]
 	}
 	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
-		return Person{}, broken
+		return Person{}, errMalformed
 	}
 	language, serial, _ := strings.Cut(p.Language, serialSubtag)
 	if n, err := strconv.ParseUint(serial, 10, 16); err == nil {

@@ -102,7 +102,7 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 }
 
-// keyFile writes a file that is old enough for its newest key to be in use.
+// keyFile writes a master key file. It backdates the file, because a new key is used only after a delay.
 func keyFile(t *testing.T, content string) string {
 	t.Helper()
 	file, spread := filepath.Join(t.TempDir(), "keys"), time.Now().Add(-secretfile.PropagationDelay)

@@ -127,7 +127,7 @@ func unreadable(hold holdfast.HoldID, message string) error {
 	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
 }
 
-// open decrypts blob with the stored data key. The caller must have validated blob's format with keyOf.
+// open decrypts blob with the stored data key. The caller must have validated blob's format with keyRefOf.
 func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
 	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
 	if stored.Event != event {
@@ -159,8 +159,8 @@ type CiphertextReader interface {
 	Person(ctx context.Context, event client.EventRef, hold holdfast.HoldID) (blob []byte, err error)
 }
 
-// Lookup reads and decrypts the buyer of a hold or an order. found is false if the buyer gave no address, or it was
-// erased.
+// Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
+// was erased.
 func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event client.EventRef, hold holdfast.HoldID) (p Person, found bool, err error) {
 	blob, err := from.Person(ctx, event, hold)
 	if err != nil || len(blob) == 0 {

@@ -97,7 +97,8 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			}
 		}
 		for second, n := range bank.seconds {
-			// One second can have up to twice the rate, because unused permits accumulate. rate/4 is a tolerance.
+			// Unused permits accumulate, so a single second can see up to twice the rate. Allow another rate/4 as
+			// tolerance.
 			if n > 2*rate+rate/4 {
 				t.Errorf("in second %d there were %d calls", second, n)
 			}

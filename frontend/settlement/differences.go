@@ -18,17 +18,18 @@ const (
 	AuthorisedWithoutRecord     DifferenceKind = "authorised_unknown"    // authorised, but the shard does not know the payment
 	ChargedAfterAttemptEnded    DifferenceKind = "charged_after_end"     // captured, although the payment attempt has ended
 	AuthorisedAfterAttemptEnded DifferenceKind = "authorised_after_end"  // authorised, although the payment attempt has ended
-	SoldButNotCaptured          DifferenceKind = "sold_unpaid"           // the order counts as paid, but nothing was captured
-	AmountDiffers               DifferenceKind = "amount_differs"        // the payment and attempt amounts differ
+	SoldButNotCaptured          DifferenceKind = "sold_unpaid"           // sold, but no money was captured
+	AmountDiffers               DifferenceKind = "amount_differs"        // the requested amounts differ
 	CapturedDiffers             DifferenceKind = "captured_differs"      // the captured amounts differ
 	RefundNotRecorded           DifferenceKind = "refunded_outside"      // the provider refunded more than the shard recorded
 	RefundMissingAtProvider     DifferenceKind = "refund_missing"        // the provider refunded less than the shard recorded
 	DisputeDiffers              DifferenceKind = "dispute_differs"       // the dispute states differ
 	MissingAtProvider           DifferenceKind = "missing_at_provider"   // the provider does not know the payment of an order
-	EffectDeadLettered          DifferenceKind = "effect_dead_lettered"  // a task such as a refund has failed for good
+	EffectDeadLettered          DifferenceKind = "effect_dead_lettered"  // a refund or other effect has failed for good
 	OrderWithoutPayment         DifferenceKind = "order_without_payment" // a paid order has no payment
 )
 
+// repairAdvice tells an operator what to do about each kind of difference.
 var repairAdvice = map[DifferenceKind]string{
 	ChargedWithoutRecord:        "run payments reconcile --repair: the payment is refunded, or sells the same seats after all",
 	AuthorisedWithoutRecord:     "run payments reconcile --repair: the payment is cancelled",
@@ -56,12 +57,12 @@ type Difference struct {
 	Attempt        holdfast.Attempt
 	ShardState     holdfast.PaymentState // state in the shard; 0 if the payment is unknown there
 	ProviderStatus payment.Status        // status at the provider; 0 if the payment is unknown there
-	ShardMinor     int64                 // amount that the shard expects, in minor currency units
-	ProviderMinor  int64                 // amount captured and not refunded, according to the provider
+	ShardMinor     int64                 // captured minus refunded according to the shard, in minor currency units
+	ProviderMinor  int64                 // captured minus refunded according to the provider
 	Currency       holdfast.Currency
-	Effect         holdfast.EffectID
-	RepairAdvice   string // suggested fix
-	Repaired       bool   // true if the provider's state has now been reported to the shard
+	Effect         holdfast.EffectID // the payment's pending or dead-lettered effect; 0 if none
+	RepairAdvice   string            // what an operator should do
+	Repaired       bool              // true if the provider's state has now been reported to the shard
 
 	shardCapturedMinor int64 // captured amount according to the shard
 }
@@ -109,20 +110,20 @@ func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind 
 	return "" // in all other states the payment is still being processed, so a mismatch is expected
 }
 
-// unexpectedMoney classifies a payment that should hold no money. It returns its "authorised" argument if p is
-// authorised, its "charged" argument if p has captured money that was not refunded, and "" otherwise.
-func unexpectedMoney(p *payment.Payment, charged, authorised DifferenceKind) DifferenceKind {
+// unexpectedMoney checks a payment that should hold no money. It returns ifAuthorised if p is authorised, ifCharged if
+// p has captured money that was not refunded, and "" otherwise.
+func unexpectedMoney(p *payment.Payment, ifCharged, ifAuthorised DifferenceKind) DifferenceKind {
 	switch {
 	case p.Status == payment.StatusAuthorised:
-		return authorised
+		return ifAuthorised
 	case p.CapturedMinor > p.RefundedMinor:
-		return charged
+		return ifCharged
 	}
 	return ""
 }
 
-// refundedByProvider returns the amount that the shard has recorded as refunded through the provider, excluding manual
-// refunds.
+// refundedByProvider returns the amount that the shard has recorded as refunded through the provider. It excludes
+// manual refunds, which the organizer paid by other means.
 func refundedByProvider(recorded *client.Payment) int64 {
 	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
 }
@@ -137,6 +138,7 @@ func isFullyRefunded(recorded *client.Payment, p *payment.Payment) bool {
 	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.OwedMinor == 0 && recorded.CapturedMinor == recorded.RefundedMinor && left <= recorded.ManuallyRefundedMinor
 }
 
+// compareCaptured is compareStates for a payment that the shard has recorded as captured.
 func compareCaptured(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	refunded := refundedSinceRecorded(*p, recorded.CapturedMinor)
 	switch {

@@ -1,26 +1,32 @@
 // Package settlement captures, voids and refunds payments at the payment provider, and reports the results to the
 // shards. It has nothing to do with payouts to organizers.
 //
-// An effect is a piece of work that a shard has recorded in its outbox, such as a capture or a refund. A Worker leases
-// the effect, which reserves it for a limited time. The worker executes it, and then acknowledges it: it sends the
-// result to the shard as a command. Workers keep no durable state: if one crashes, another executes the effect again.
-// Every call to the provider is idempotent, and commands to the shard may be repeated and reordered.
+// A shard is a Raft group that stores events, such as concerts, with their orders. It decides what happens to each
+// payment, but it cannot call the provider. Instead it adds a task, such as a capture or a refund, to its outbox. Such
+// a task is called an effect. A Worker, which runs in a frontend (a web server), takes each effect through three steps:
+//
+//   - It leases the effect, so that other workers leave it alone for a limited time.
+//   - It executes the effect, by calling the provider.
+//   - It acknowledges (acks) the effect, by sending the result to the shard as a command.
+//
+// Workers keep no durable state: if one crashes, another executes the effect again. This is safe because every call to
+// the provider is idempotent, and the shard tolerates repeated and reordered commands.
 //
 // # Terms
 //
 //	capture       charge a payment that the buyer's bank has authorised
 //	void          cancel a payment that is not captured
 //	status check  read a payment's status from the provider, and report it to the shard
-//	attempt       a buyer's attempt to pay for a hold; it has one payment at the provider
+//	attempt       a buyer's attempt to pay for a hold (reserved seats); it has one payment at the provider
 //	payment key   our id of an attempt (payment.Key), from which the idempotency keys for the provider are derived
-//	try           one execution of an effect by a worker; the capture of one attempt can take several tries
+//	dead-letter   stop retrying an effect, and leave it to an operator
 //
 // # Files
 //
 //	worker.go       Worker, which leases effects and executes a limited number concurrently
-//	executor.go     Executor, which Worker calls for each effect, status check and webhook
+//	executor.go     Executor, which does the work on a single payment for the Worker
 //	effects.go      the Executor's methods for captures, voids and refunds
-//	status.go       the status check, which sells the seats once the card is authorised
+//	status.go       the Executor's status check, which turns an authorised payment into a sale
 //	webhook.go      receives the provider's webhooks, and checks the payments that they name
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	differences.go  the mismatches that this comparison can find, and how to repair each
@@ -28,11 +34,10 @@
 //
 // # Errors
 //
-// There are three kinds of errors. If the provider refuses a request, the worker reports the refusal, and the shard
-// decides what happens to the order. If the result is unknown (time-out, server error), the effect is repeated later
-// with the same idempotency key. If the shard is unreachable, the lease of the effect expires, and another worker gets
-// it.
+// What happens after an error depends on its cause:
 //
-// Code behind faultinject.Active is a deliberate bug that shows whether the tests notice it. Normal builds do not
-// contain it.
+//   - If the provider refuses a request, the worker reports the refusal, and the shard decides what happens to the
+//     order.
+//   - If the result is unknown (timeout, server error), the effect is retried later with the same idempotency key.
+//   - If the shard is unreachable, the effect stays in the outbox, and a worker leases it again later.
 package settlement

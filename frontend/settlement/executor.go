@@ -16,25 +16,25 @@ import (
 type Executor struct {
 	Cluster  Cluster
 	Provider payment.Provider
-	Handlers map[holdfast.EffectKind]EffectHandler
+	Handlers map[holdfast.EffectKind]EffectHandler // for effects that do not need the provider, such as mails
 
-	// The executor makes every request to the provider through Call, and sends every command to the cluster through
-	// Command. This lets the owner add timeouts and rate limits. Each runs its callback and returns the callback's
-	// error, or an error that prevented it from running. class is the request's priority under the provider's rate
-	// limit; step names the operation, such as "capture".
+	// CallProvider wraps every request to the provider, and SendCommand wraps every command to a shard. The Worker uses
+	// them to add timeouts and rate limits. Each must run its callback and return the callback's error, or return an
+	// error without running it. step names the operation, such as "capture"; see Config.CrashPoint.
 	CallProvider func(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error
 	SendCommand  func(ctx context.Context, step string, send func(context.Context) error) error
 
-	// ProviderAccountID returns the id of the provider account whose payments this executor handles.
+	// ProviderAccountID returns the id of our account at the provider, such as "acct_1abc".
 	ProviderAccountID func(context.Context) (string, error)
-	// ClusterIdentity returns the cluster's name and restore epoch, by which the executor recognizes this cluster's payments.
+	// ClusterIdentity returns the cluster's name and its restore epoch, a number that increases with every restore from
+	// a backup. Both are part of each payment key, which lets the executor recognize this cluster's payments.
 	ClusterIdentity func(context.Context, holdfast.ShardID) (client.ClusterIdentity, error)
-	Now             func() time.Time // wall clock
 
-	// FindPaidOrder looks up whether a payment has already bought its order, and returns that order or nil. It only saves work
-	// and may be nil: without it, the executor sends the sale again, and the shard deduplicates it.
+	// FindPaidOrder returns the order that the given payment has already paid for, or nil if it finds none. This
+	// optional lookup avoids sending a second Sell command for one payment, which would be harmless but wasteful.
 	FindPaidOrder func(context.Context, client.EventRef, payment.Key, payment.Ref) *client.Order
 
+	Now   func() time.Time // wall clock
 	Stats *Stats
 	Log   *slog.Logger
 }
@@ -44,10 +44,10 @@ type Cluster interface {
 	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
 	Locate(ctx context.Context, event client.EventRef) (client.EventRef, error)
 	GetOrder(ctx context.Context, event client.EventRef, id holdfast.OrderID, opts ...client.ReadOption) (client.Order, error)
-	Sell(ctx context.Context, q client.SellRequest) (client.Order, error)
-	ReportPaymentFailure(ctx context.Context, q client.AttemptRef) error
-	ReportUnmatchedPayment(ctx context.Context, q client.UnmatchedPayment) error
-	ReportRefunds(ctx context.Context, q client.RefundReport) error
-	ReportDispute(ctx context.Context, q client.DisputeRequest) error
-	ReportEffect(ctx context.Context, q client.EffectReport) error
+	Sell(ctx context.Context, request client.SellRequest) (client.Order, error)
+	ReportPaymentFailure(ctx context.Context, request client.AttemptRef) error
+	ReportUnmatchedPayment(ctx context.Context, request client.UnmatchedPayment) error
+	ReportRefunds(ctx context.Context, request client.RefundReport) error
+	ReportDispute(ctx context.Context, request client.DisputeRequest) error
+	ReportEffect(ctx context.Context, request client.EffectReport) error
 }

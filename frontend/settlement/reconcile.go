@@ -15,29 +15,30 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Reconciliation compares the payments of this cluster at the provider with those in the shards, and reports every
-// difference. Payments in progress are counted separately. Payments can change during the comparison, so a difference
-// is reported only if a second check finds it again.
+// Reconciliation compares the provider's records of this cluster's payments with the shards' records, and reports every
+// difference. Payments can change during the comparison, so a difference is reported only if a second check finds it
+// again.
 
 // Report is the result of a reconciliation of one event.
 type Report struct {
 	Event              client.EventRef
-	From, To           time.Time // time range of the payments listed at the provider
-	LogIndex           uint64    // shard log index at which the payments were read
-	RestoreEpoch       holdfast.RestoreEpoch
-	PaymentsInShard    int       // payments of the event in the shard
-	PaymentsAtProvider int       // payments of the event at the provider
-	PaymentsInProgress int       // payments with work in progress
-	OldestWaitingSince time.Time // start of the oldest payment attempt that is waiting for the provider; zero if none
-	Ledger             client.Ledger
-	CapturedMinor      int64 // total captured at the provider, in minor currency units
-	RefundedMinor      int64
-	// ManuallyRefundedMinor is the part of Ledger.Refunded that the organizer paid back without the provider.
+	From, To           time.Time             // time range of the payments listed at the provider
+	LogIndex           uint64                // shard log index at which the payments were read
+	RestoreEpoch       holdfast.RestoreEpoch // increases with every restore of the cluster from a backup
+	PaymentsInShard    int
+	PaymentsAtProvider int
+	PaymentsInProgress int           // payments that are not paid yet or have a pending effect
+	OldestWaitingSince time.Time     // start of the oldest attempt that is waiting for the provider; zero if none
+	Ledger             client.Ledger // the money totals according to the shard
+	CapturedMinor      int64         // total according to the provider, in minor units such as cents
+	RefundedMinor      int64         // total according to the provider
+	// ManuallyRefundedMinor is the part of the shard's refund total that the organizer paid back without the provider,
+	// for example by bank transfer.
 	ManuallyRefundedMinor int64
 	Differences           []Difference
 }
 
-// ReconcileOptions selects the payments to compare.
+// ReconcileOptions selects the payments to compare, and the differences to repair.
 type ReconcileOptions struct {
 	// LookBack is how far back to list the provider's payments (default one week). The range is extended to cover the
 	// oldest payment in the shard.
@@ -65,25 +66,27 @@ func (w *Worker) Reconcile(ctx context.Context, event client.EventRef, options R
 	return w.reconcile(ctx, event, options, nil)
 }
 
-// providerPayments is the provider's list of payments by event.
+// providerPayments holds the payments that the provider has listed for a period.
 type providerPayments struct {
 	period  payment.TimeRange
 	byEvent map[holdfast.EventID][]payment.Payment
 }
 
-func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, list *providerPayments) (Report, error) {
+// reconcile implements Reconcile. listed is an optional list of the provider's payments, which lets the caller share
+// one list among several events.
+func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return Report{}, err
 	}
 	from := records.listingStart(time.Now().Add(-cmp.Or(options.LookBack, lookBackDefault)))
-	if list == nil || list.period.From.After(from) {
-		if list, err = w.listProviderPayments(ctx, records.Cluster, from); err != nil {
+	if listed == nil || listed.period.From.After(from) {
+		if listed, err = w.listProviderPayments(ctx, records.Cluster, from); err != nil {
 			return Report{}, err
 		}
 	}
-	r := Report{Event: event, From: list.period.From, To: list.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Ledger: records.Ledger}
-	suspected := records.compare(list.byEvent[event.ID], &r)
+	r := Report{Event: event, From: listed.period.From, To: listed.period.To, LogIndex: records.LogPosition.Index, RestoreEpoch: records.RestoreEpoch, PaymentsInShard: len(records.Payments), Ledger: records.Ledger}
+	suspected := records.compare(listed.byEvent[event.ID], &r)
 	if len(suspected) == 0 {
 		return r, nil
 	}
@@ -110,14 +113,14 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 	if err != nil {
 		return nil, err
 	}
-	b := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*client.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(payments.Payments))}
+	records := &shardRecords{EventPayments: payments, byRef: make(map[payment.Ref]*client.Payment, len(payments.Payments)), byHold: make(map[holdfast.HoldID][]*client.Payment, len(payments.Payments))}
 	hasOrder := make(map[holdfast.HoldID]bool, len(payments.Payments))
 	for i := range payments.Payments {
 		p := &payments.Payments[i]
 		if p.Ref != "" {
-			b.byRef[payment.Ref(p.Ref)] = p
+			records.byRef[payment.Ref(p.Ref)] = p
 		}
-		b.byHold[p.Hold] = append(b.byHold[p.Hold], p)
+		records.byHold[p.Hold] = append(records.byHold[p.Hold], p)
 		hasOrder[p.Hold] = hasOrder[p.Hold] || p.Ordered
 	}
 	for o, err := range w.cfg.Client.Orders(ctx, event) {
@@ -125,17 +128,17 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 			return nil, err
 		}
 		if o.SaleKind == command.SoldByPayment && !hasOrder[o.ID.Hold()] && (o.State == holdfast.OrderPaid || o.State == holdfast.OrderCapturing) {
-			b.ordersWithoutPayment = append(b.ordersWithoutPayment, o)
+			records.ordersWithoutPayment = append(records.ordersWithoutPayment, o)
 		}
 	}
-	return b, nil
+	return records, nil
 }
 
-// listingStart returns where to start listing the provider's payments: at since or at the shard's oldest payment,
-// whichever is earlier.
-func (b *shardRecords) listingStart(since time.Time) time.Time {
-	for i := range b.Payments {
-		if begun := b.Payments[i].StartedAt.Add(-clockSkewMax); !b.Payments[i].StartedAt.IsZero() && begun.Before(since) {
+// listingStart returns the time from which to list the provider's payments. That is the given time, or the start of the
+// shard's oldest payment if that is earlier.
+func (records *shardRecords) listingStart(since time.Time) time.Time {
+	for i := range records.Payments {
+		if begun := records.Payments[i].StartedAt.Add(-clockSkewMax); !records.Payments[i].StartedAt.IsZero() && begun.Before(since) {
 			since = begun
 		}
 	}
@@ -144,12 +147,12 @@ func (b *shardRecords) listingStart(since time.Time) time.Time {
 
 // listProviderPayments reads the provider's payments of all events of the cluster.
 func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from time.Time) (*providerPayments, error) {
-	l := &providerPayments{period: payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)}, byEvent: map[holdfast.EventID][]payment.Payment{}}
+	listed := &providerPayments{period: payment.TimeRange{From: from, To: time.Now().Add(clockSkewMax)}, byEvent: map[holdfast.EventID][]payment.Payment{}}
 	count := 0
 	for after := payment.Cursor(""); ; {
 		var page payment.Page
 		err := w.CallProvider(ctx, payment.PriorityReconcile, "list", func(ctx context.Context) (err error) {
-			page, err = w.cfg.Provider.List(ctx, l.period, after)
+			page, err = w.cfg.Provider.List(ctx, listed.period, after)
 			return err
 		})
 		if payment.KindOf(err).Retryable() && err != nil {
@@ -162,24 +165,24 @@ func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from 
 		}
 		for _, p := range page.Payments {
 			if p.Key.Cluster == cluster {
-				l.byEvent[p.Key.Event] = append(l.byEvent[p.Key.Event], p)
+				listed.byEvent[p.Key.Event] = append(listed.byEvent[p.Key.Event], p)
 			}
 		}
 		if count += len(page.Payments); count > listedPaymentsMax {
 			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Op: "reconcile", Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period", listedPaymentsMax)}
 		}
 		if after = page.Next; after == "" {
-			return l, nil
+			return listed, nil
 		}
 	}
 }
 
 // find returns the shard's record of a provider's payment, or nil.
-func (b *shardRecords) find(p *payment.Payment) *client.Payment {
-	if recorded := b.byRef[p.Ref]; recorded != nil {
+func (records *shardRecords) find(p *payment.Payment) *client.Payment {
+	if recorded := records.byRef[p.Ref]; recorded != nil {
 		return recorded
 	}
-	for _, recorded := range b.byHold[p.Key.Hold] {
+	for _, recorded := range records.byHold[p.Key.Hold] {
 		if recorded.Attempt == p.Key.Attempt && recorded.Ref == "" {
 			return recorded
 		}
@@ -187,15 +190,15 @@ func (b *shardRecords) find(p *payment.Payment) *client.Payment {
 	return nil
 }
 
-// compare returns all differences and fills in the report's counters.
-func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
+// compare returns all differences and fills in the counters of r.
+func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
 	r.PaymentsAtProvider = len(listed)
 	seen := make(map[*client.Payment]bool, len(listed))
 	for i := range listed {
 		p := &listed[i]
 		r.CapturedMinor += p.CapturedMinor
 		r.RefundedMinor += p.RefundedMinor
-		recorded := b.find(p)
+		recorded := records.find(p)
 		if recorded != nil {
 			seen[recorded] = true
 		}
@@ -207,8 +210,8 @@ func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Dif
 		}
 		found = appendDifference(found, recorded, p)
 	}
-	for i := range b.Payments {
-		recorded := &b.Payments[i]
+	for i := range records.Payments {
+		recorded := &records.Payments[i]
 		r.ManuallyRefundedMinor += recorded.ManuallyRefundedMinor
 		if inProgress(recorded) {
 			r.PaymentsInProgress++
@@ -220,7 +223,7 @@ func (b *shardRecords) compare(listed []payment.Payment, r *Report) (found []Dif
 			found = appendDifference(found, recorded, nil)
 		}
 	}
-	for _, o := range b.ordersWithoutPayment {
+	for _, o := range records.ordersWithoutPayment {
 		found = append(found, Difference{Kind: OrderWithoutPayment, Hold: o.ID.Hold(), Attempt: o.Attempt, Payment: payment.Ref(o.Payment), ShardMinor: o.Amount.AmountMinor,
 			Currency: o.Amount.Currency, RepairAdvice: repairAdvice[OrderWithoutPayment]})
 	}
@@ -232,8 +235,8 @@ func inProgress(p *client.Payment) bool {
 	return p.State == holdfast.PaymentBegun || p.Effect != 0
 }
 
-// awaitsProvider reports whether a status check, a capture or a void is pending. Refunds do not count, since they may
-// take days.
+// awaitsProvider reports whether p is waiting for a status check, a capture or a void. Refunds do not count, since they
+// may take days.
 func awaitsProvider(p *client.Payment) bool {
 	switch p.State {
 	case holdfast.PaymentBegun, holdfast.PaymentVoidPending, holdfast.PaymentCapturing:
@@ -253,7 +256,7 @@ func appendDifference(found []Difference, recorded *client.Payment, p *payment.P
 // recheck reads the payments of the given differences again, from the shard and from the provider, and returns the
 // differences that persist.
 func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected []Difference) (found []Difference, err error) {
-	b, err := w.readShardRecords(ctx, event)
+	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
 		return suspected, err
 	}
@@ -262,7 +265,7 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
-			if slices.ContainsFunc(b.ordersWithoutPayment, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
+			if slices.ContainsFunc(records.ordersWithoutPayment, func(o client.Order) bool { return o.ID.Hold() == d.Hold }) {
 				found = append(found, d)
 			}
 			continue
@@ -276,12 +279,12 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 				return suspected, err
 			}
 		}
-		recorded := b.byRef[d.Payment]
+		recorded := records.byRef[d.Payment]
 		if p != nil {
-			recorded = b.find(p)
+			recorded = records.find(p)
 		}
 		if recorded == nil && p == nil {
-			for _, other := range b.byHold[d.Hold] {
+			for _, other := range records.byHold[d.Hold] {
 				if other.Attempt == d.Attempt {
 					recorded = other
 				}
@@ -320,7 +323,7 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	every := w.cfg.ReconcileEvery
 	for timing.Sleep(ctx, every/2+mathrand.N(every)) {
-		n, err := w.ReconcileAll(ctx)
+		differences, err := w.ReconcileAll(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -330,9 +333,9 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 			continue
 		}
 		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
-		w.stats.Differences.Store(int64(n))
-		if n > 0 {
-			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile", "differences", n)
+		w.stats.Differences.Store(int64(differences))
+		if differences > 0 {
+			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile", "differences", differences)
 		}
 	}
 }

@@ -9,24 +9,26 @@ import (
 
 // Stats are a worker's counters since its start, for metrics.
 type Stats struct {
-	LeaseRequests, LeaseFailures atomic.Uint64 // requests for effects, and those that failed
+	LeaseRequests, LeaseFailures atomic.Uint64 // requests to lease effects, and those that failed
 
 	Effects       [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
-	ProviderCalls [payment.NumPriorityClasses]CallStats  // provider calls, indexed by class
+	ProviderCalls [payment.NumPriorityClasses]CallStats  // indexed by priority class
 
 	// Done, Failed and Retried count effect results that the shard accepted. Unacknowledged counts results that could
 	// not be committed to its log.
 	Done, Failed, Retried, Unacknowledged atomic.Uint64
 
-	UnmatchedPayments  atomic.Uint64 // captured or authorised money without an order, reported to the shard
-	UnreportedPayments atomic.Uint64 // unmatched payments whose report the shard refused; an operator must act
+	UnmatchedPayments  atomic.Uint64 // the buyer paid, but the shard refused the sale: see CheckResult.Unmatched
+	UnreportedPayments atomic.Uint64 // like UnmatchedPayments, but the shard did not record them; an operator must act
 
-	// Webhook counts by result. Handled ones caused a status check, foreign ones belong to another cluster, forged ones
-	// had a bad signature, deferred ones got status 503, and ignored ones were not about a payment.
-	WebhooksHandled, WebhooksForeign, WebhooksForged, WebhooksDeferred, WebhooksIgnored atomic.Uint64
+	WebhooksHandled  atomic.Uint64 // processed successfully
+	WebhooksForeign  atomic.Uint64 // about a payment of another cluster or account
+	WebhooksForged   atomic.Uint64 // with a bad signature
+	WebhooksDeferred atomic.Uint64 // answered with an error, so that the provider sends them again
+	WebhooksIgnored  atomic.Uint64 // not about a payment, or about one that the buyer has not paid yet
 
-	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation, Unix milliseconds
-	// Differences counts the mismatches that the last complete reconciliation found. Each needs an operator.
+	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation
+	// Differences counts the mismatches that the last complete reconciliation found and could not repair.
 	Differences atomic.Int64
 	// OldestWaitSeconds is the age of the oldest attempt that was waiting for the provider at the last reconciliation.
 	OldestWaitSeconds atomic.Int64
@@ -39,7 +41,7 @@ type EffectStats struct {
 	Acknowledged, Abandoned atomic.Uint64
 }
 
-// CallStats counts one class of calls to the provider.
+// CallStats counts the provider calls of one priority class, by result.
 type CallStats struct {
 	OK, Refused, ResultUnknown, RateLimited atomic.Uint64
 	// Denied counts calls that failed because of the API keys or the account's settings. An operator must fix those.

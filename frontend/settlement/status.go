@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// A status check reads a payment from the provider and sends the matching command to the shard, such as a sale if the
-// buyer has paid. A webhook, the buyer's browser or an effect triggers it. Status checks may be repeated any number of
-// times, in any order.
+// A status check reads a payment from the provider and sends the matching command to the shard, such as Sell if the
+// buyer has paid. It runs when a webhook arrives, when the buyer's browser asks for the result, and when the time to
+// pay runs out. Status checks may be repeated any number of times, in any order.
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
@@ -29,83 +29,84 @@ type paymentAttempt struct {
 }
 
 // operation builds the request to the provider for a capture, void or refund.
-func (a paymentAttempt) operation(e client.Effect) payment.Operation {
+func (attempt paymentAttempt) operation(effect client.Effect) payment.Operation {
+	// A deliberate bug, which the tests must detect: every retry gets a new id. Normal builds do not contain it.
 	if faultinject.Active(faultinject.EffectTwice) {
-		e.ID += holdfast.EffectID(e.Tries) << 32
+		effect.ID += holdfast.EffectID(effect.Tries) << 32
 	}
-	// The provider forgets idempotency keys after a while, so it matters when this request may first have been sent
-	// (FirstSentAt). That time is not recorded, but it cannot be before the start of the attempt.
-	return payment.Operation{Payment: a.Ref, Key: a.Key, Amount: e.Amount, Effect: e.ID, FirstSentAt: a.StartedAt}
+	// FirstSentAt tells the Provider whether the idempotency key may have expired. It only has to be a lower bound, so
+	// the start of the attempt will do.
+	return payment.Operation{Payment: attempt.Ref, Key: attempt.Key, Amount: effect.Amount, Effect: effect.ID, FirstSentAt: attempt.StartedAt}
 }
 
 // attemptRef returns the attempt in the form in which package client sends it to the shard.
-func (a paymentAttempt) attemptRef() client.AttemptRef {
-	return client.AttemptRef{Event: a.Event, Hold: a.Key.Hold, Attempt: a.Key.Attempt, Payment: string(a.Ref)}
+func (attempt paymentAttempt) attemptRef() client.AttemptRef {
+	return client.AttemptRef{Event: attempt.Event, Hold: attempt.Key.Hold, Attempt: attempt.Key.Attempt, Payment: string(attempt.Ref)}
 }
 
 // CheckResult describes a payment after CheckStatus has read it from the provider and reported it to the shard.
 type CheckResult struct {
 	Payment payment.Payment
-	Order   *client.Order // the order that the payment bought, in this check or an earlier one
-	Pending bool          // the provider has not decided yet
+	Order   *client.Order // the order that the payment has paid for; nil if none
+	Pending bool          // the buyer has not paid yet, or the bank has not decided yet
 	Failed  bool          // the attempt failed and nothing was charged
 	// Unmatched means that the buyer paid, but the shard refused the sale, for example because the hold had expired.
 	// The shard has recorded the payment, and returns the money unless it can still sell the seats.
 	Unmatched     bool
-	RefusalReason holdfast.Outcome // why the shard refused to sell
+	RefusalReason holdfast.Outcome // why the shard refused the command, such as Sell; 0 if it did not
 }
 
 // CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
-func (c *Executor) CheckStatus(ctx context.Context, ref payment.Ref, id client.ClusterIdentity) (CheckResult, error) {
-	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
+func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster client.ClusterIdentity) (CheckResult, error) {
+	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
 		return CheckResult{}, err
 	}
-	if p.Key.Cluster != id.Cluster || p.Key.RestoreEpoch != id.RestoreEpoch {
+	if p.Key.Cluster != cluster.Cluster || p.Key.RestoreEpoch != cluster.RestoreEpoch {
 		return CheckResult{Payment: p}, ErrForeignPayment
 	}
-	return c.reportPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
+	return x.reportPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
 }
 
 // ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
 var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
 
 // checkAttempt is CheckStatus for a caller that knows the attempt, but perhaps not the provider's id of its payment.
-func (c *Executor) checkAttempt(ctx context.Context, a paymentAttempt) (CheckResult, error) {
-	p, err := c.fetchOrCreatePayment(ctx, a)
+func (x *Executor) checkAttempt(ctx context.Context, attempt paymentAttempt) (CheckResult, error) {
+	p, err := x.fetchOrCreatePayment(ctx, attempt)
 	if payment.KindOf(err) == payment.NotFound {
-		// This is final: the provider does not know the payment's id, or the attempt is too old to get a payment.
-		return c.failAttempt(ctx, a, CheckResult{})
+		// The provider has no payment for this attempt, so the attempt can never be paid.
+		return x.failAttempt(ctx, attempt, CheckResult{})
 	}
 	if err != nil {
 		return CheckResult{}, err
 	}
-	return c.reportPayment(ctx, a, p)
+	return x.reportPayment(ctx, attempt, p)
 }
 
-// fetchOrCreatePayment returns an attempt's payment from the provider, or an error of kind Missing:
+// fetchOrCreatePayment returns an attempt's payment from the provider, or an error of kind NotFound:
 //
-//   - If the payment's id (a.Ref) is known, it only reads the payment.
+//   - If the payment's id (attempt.Ref) is known, it only reads the payment.
 //   - Otherwise it resends the create request with the original idempotency key, so that the provider returns the
 //     existing payment. At worst this creates a new, unpaid payment, which is harmless.
 //   - If the provider may have forgotten that key by now, it searches the provider's list of payments instead.
-func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (p payment.Payment, err error) {
+func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAttempt) (p payment.Payment, err error) {
 	switch {
-	case a.Ref != "":
-		err = c.CallProvider(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
-			p, err = c.Provider.Fetch(ctx, a.Ref)
+	case attempt.Ref != "":
+		err = x.CallProvider(ctx, payment.PriorityFetch, "fetch", func(ctx context.Context) (err error) {
+			p, err = x.Provider.Fetch(ctx, attempt.Ref)
 			return err
 		})
-	case !payment.IdempotencyKeyMayHaveExpired(a.StartedAt, c.Now()):
-		err = c.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
-			p, err = c.Provider.Create(ctx, payment.CreateRequest{Key: a.Key, Amount: a.Total, CaptureMethod: a.CaptureMethod, FirstSentAt: a.StartedAt})
+	case !payment.IdempotencyKeyMayHaveExpired(attempt.StartedAt, x.Now()):
+		err = x.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
+			p, err = x.Provider.Create(ctx, payment.CreateRequest{Key: attempt.Key, Amount: attempt.Total, CaptureMethod: attempt.CaptureMethod, FirstSentAt: attempt.StartedAt})
 			return err
 		})
 	default:
 		var found []payment.Payment
-		err = c.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = c.Provider.Find(ctx, a.Key, payment.TimeRange{From: a.StartedAt.Add(-clockSkewMax), To: a.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax)})
+		err = x.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
+			found, err = x.Provider.Find(ctx, attempt.Key, payment.TimeRange{From: attempt.StartedAt.Add(-clockSkewMax), To: attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax)})
 			return err
 		})
 		if err == nil && len(found) == 0 {
@@ -120,50 +121,51 @@ func (c *Executor) fetchOrCreatePayment(ctx context.Context, a paymentAttempt) (
 // clockSkewMax is the largest expected difference between the provider's clock and ours.
 const clockSkewMax = 10 * time.Minute
 
-// reportPayment sends the shard the command that follows from the payment's state.
-func (c *Executor) reportPayment(ctx context.Context, a paymentAttempt, p payment.Payment) (CheckResult, error) {
+// reportPayment tells the shard the state of p: it sends Sell if the buyer has paid, or reports a failure if the
+// payment was cancelled or fully refunded. It sends nothing while the payment is pending.
+func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p payment.Payment) (CheckResult, error) {
 	result := CheckResult{Payment: p}
-	otherAttempt := p.Key != a.Key
-	mixesTestAndLive := p.Mode != c.Provider.Mode()
+	otherAttempt := p.Key != attempt.Key
+	mixesTestAndLive := p.Mode != x.Provider.Mode()
 	if otherAttempt || mixesTestAndLive {
 		return result, &payment.Error{Kind: payment.WrongAccount, Op: "fetch", Message: "the payment has the key of another attempt, or is of another mode"}
 	}
-	a.Ref = p.Ref
-	available := p.Amount
+	attempt.Ref = p.Ref
+	paid := p.Amount
 	switch p.Status {
 	case payment.StatusAuthorised:
 	case payment.StatusCaptured:
 		// Money that was refunded at the provider directly cannot pay for seats.
-		if available.AmountMinor = p.CapturedMinor - p.RefundedMinor; available.AmountMinor <= 0 {
-			return c.failAttempt(ctx, a, result)
+		if paid.AmountMinor = p.CapturedMinor - p.RefundedMinor; paid.AmountMinor <= 0 {
+			return x.failAttempt(ctx, attempt, result)
 		}
 	case payment.StatusCancelled:
-		return c.failAttempt(ctx, a, result)
+		return x.failAttempt(ctx, attempt, result)
 	default:
 		result.Pending = true
 		return result, nil
 	}
-	result, err := c.sell(ctx, a, available, p, result)
+	result, err := x.sell(ctx, attempt, paid, p, result)
 	if err != nil || p.Dispute.State == 0 {
 		return result, err
 	}
-	return result, c.reportDispute(ctx, a, p)
+	return result, x.reportDispute(ctx, attempt, p)
 }
 
 // sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
 // unmatched, that is, paid but without an order.
-func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfast.Money, p payment.Payment, result CheckResult) (CheckResult, error) {
+func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfast.Money, p payment.Payment, result CheckResult) (CheckResult, error) {
 	// The order may exist already, because both the buyer's browser and the webhook report the payment.
-	if result.Order = c.paidOrder(ctx, a); result.Order != nil {
+	if result.Order = x.paidOrder(ctx, attempt); result.Order != nil {
 		return result, nil
 	}
-	account, err := c.ProviderAccountID(ctx)
+	account, err := x.ProviderAccountID(ctx)
 	if err != nil {
 		return result, err
 	}
-	err = c.SendCommand(ctx, "sell", func(ctx context.Context) error {
-		order, err := c.Cluster.Sell(ctx, client.SellRequest{Event: a.Event, Hold: a.Key.Hold, SaleKind: command.SoldByPayment, Attempt: a.Key.Attempt,
-			Amount: available, Payment: string(a.Ref), Mode: p.Mode, Account: account, CaptureBefore: p.CaptureBefore})
+	err = x.SendCommand(ctx, "sell", func(ctx context.Context) error {
+		order, err := x.Cluster.Sell(ctx, client.SellRequest{Event: attempt.Event, Hold: attempt.Key.Hold, SaleKind: command.SoldByPayment, Attempt: attempt.Key.Attempt,
+			Amount: paid, Payment: string(attempt.Ref), Mode: p.Mode, Account: account, CaptureBefore: p.CaptureBefore})
 		if err == nil {
 			result.Order = &order
 		}
@@ -174,59 +176,60 @@ func (c *Executor) sell(ctx context.Context, a paymentAttempt, available holdfas
 		return result, err
 	}
 	result.RefusalReason = refused.Outcome
-	err = c.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
-		return c.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: a.attemptRef(), Amount: available,
+	err = x.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
+		return x.Cluster.ReportUnmatchedPayment(ctx, client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
 			Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account})
 	})
 	switch {
 	case err == nil:
 		result.Unmatched = true
-		c.Stats.UnmatchedPayments.Add(1)
-		c.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(a.Ref),
-			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", result.RefusalReason.String(), "captured", p.Status == payment.StatusCaptured)
+		x.Stats.UnmatchedPayments.Add(1)
+		x.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment", string(attempt.Ref),
+			"event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused", result.RefusalReason.String(), "captured", p.Status == payment.StatusCaptured)
 	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
 		// The shard refuses the report. Reconciliation lists the payment until an operator has dealt with it.
-		c.Stats.UnreportedPayments.Add(1)
-		c.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(a.Ref),
-			"event", a.Key.Event.String(), "hold", a.Key.Hold.String(), "refused", refused.Outcome.String())
+		x.Stats.UnreportedPayments.Add(1)
+		x.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(attempt.Ref),
+			"event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused", refused.Outcome.String())
 		err = nil
 	}
 	return result, err
 }
 
-func (c *Executor) paidOrder(ctx context.Context, a paymentAttempt) *client.Order {
-	if c.FindPaidOrder == nil {
+// paidOrder returns the order that the attempt has already paid for, or nil if none is found.
+func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *client.Order {
+	if x.FindPaidOrder == nil {
 		return nil
 	}
-	return c.FindPaidOrder(ctx, a.Event, a.Key, a.Ref)
+	return x.FindPaidOrder(ctx, attempt.Event, attempt.Key, attempt.Ref)
 }
 
 // browserHeadStart is how long webhook handling is delayed so that the buyer's browser can report the payment first. If
 // it does, the webhook needs no call to the provider.
 const browserHeadStart = 250 * time.Millisecond
 
-// awaitPaidOrder reports whether the payment already has its order, or gets it within browserHeadStart.
-func (c *Executor) awaitPaidOrder(ctx context.Context, a paymentAttempt) bool {
-	if c.FindPaidOrder == nil {
+// awaitPaidOrder reports whether the attempt's order exists already, or is created within browserHeadStart.
+func (x *Executor) awaitPaidOrder(ctx context.Context, attempt paymentAttempt) bool {
+	if x.FindPaidOrder == nil {
 		return false
 	}
-	if c.paidOrder(ctx, a) != nil {
+	if x.paidOrder(ctx, attempt) != nil {
 		return true
 	}
-	return timing.Sleep(ctx, browserHeadStart) && c.paidOrder(ctx, a) != nil
+	return timing.Sleep(ctx, browserHeadStart) && x.paidOrder(ctx, attempt) != nil
 }
 
-// temporaryRefusals are outcomes that do not depend on the payment, so that a later try may succeed.
+// temporaryRefusals are the shard's refusals that have nothing to do with the payment. A retry may succeed.
 var temporaryRefusals = map[holdfast.Outcome]bool{
 	holdfast.CommandExpired: true, holdfast.CommandIDInFuture: true, holdfast.DedupTableFull: true, holdfast.EventUnknown: true, holdfast.PaymentsPaused: true,
 }
 
 // failAttempt reports that the attempt has failed.
-func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result CheckResult) (CheckResult, error) {
-	err := c.SendCommand(ctx, "fail", func(ctx context.Context) error {
-		return c.Cluster.ReportPaymentFailure(ctx, a.attemptRef())
+func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, result CheckResult) (CheckResult, error) {
+	err := x.SendCommand(ctx, "fail", func(ctx context.Context) error {
+		return x.Cluster.ReportPaymentFailure(ctx, attempt.attemptRef())
 	})
 	if refused, ok := errors.AsType[*client.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
 		result.RefusalReason, err = refused.Outcome, nil // the attempt has ended already, or is unknown
@@ -235,128 +238,131 @@ func (c *Executor) failAttempt(ctx context.Context, a paymentAttempt, result Che
 	return result, err
 }
 
-// reportDispute reports a dispute's state to the shard, reads it from the provider again, and repeats until it is
-// unchanged. This is needed because two workers' reports may arrive out of order, and the shard cannot tell which is
-// newer. If the shard has not recorded the capture yet, it refuses the report, and the caller must retry.
-func (c *Executor) reportDispute(ctx context.Context, a paymentAttempt, p payment.Payment) error {
+// reportDispute reports the state of a dispute to the shard. Two workers' reports may arrive out of order, and the
+// shard cannot tell which is newer. So after each report, reportDispute reads the dispute from the provider again, and
+// sends another report if it has changed.
+//
+// If the shard has not recorded the capture yet, reportDispute returns an error, and the caller must retry.
+func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
 	for {
-		err := c.SendCommand(ctx, "dispute", func(ctx context.Context) error {
-			return c.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: a.Event, Payment: string(a.Ref), State: p.Dispute.State,
+		err := x.SendCommand(ctx, "dispute", func(ctx context.Context) error {
+			return x.Cluster.ReportDispute(ctx, client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
 				Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}})
 		})
 		var refused *client.Refusal
 		switch {
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
-			c.Log.Warn("the shard refused the state of a dispute", "payment", string(a.Ref), "refused", refused.Outcome.String())
+			x.Log.Warn("the shard refused the state of a dispute", "payment", string(attempt.Ref), "refused", refused.Outcome.String())
 			return nil
 		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
 			return err
 		}
 		reported := p.Dispute
-		if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
+		if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
 			return err
 		}
 	}
 }
 
 // HandleWebhook reads the payment named in a webhook from the provider, and reports its state to the shard. It skips
-// this if the payment belongs to another cluster, or if the webhook only confirms a payment that already has its order.
-func (c *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
+// this if the payment belongs to another cluster, or if the webhook announces a payment whose order exists already.
+func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
-		event, err := c.resolveEvent(ctx, webhook.Key)
-		if err != nil || webhook.Paid && c.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
+		event, err := x.resolveEvent(ctx, webhook.Key)
+		if err != nil || webhook.Paid && x.awaitPaidOrder(ctx, paymentAttempt{Event: event, Key: webhook.Key, Ref: webhook.Payment}) {
 			return err
 		}
 	}
-	p, err := c.fetchOrCreatePayment(ctx, paymentAttempt{Ref: webhook.Payment})
+	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: webhook.Payment})
 	if payment.KindOf(err) == payment.NotFound {
 		return ErrForeignPayment // the payment belongs to another account or mode (test or live)
 	} else if err != nil {
 		return err
 	}
-	event, err := c.resolveEvent(ctx, p.Key)
+	event, err := x.resolveEvent(ctx, p.Key)
 	if err != nil {
 		return err
 	}
-	a := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}
-	if _, err = c.reportPayment(ctx, a, p); err != nil || webhook.Kind != payment.WebhookRefund {
+	attempt := paymentAttempt{Event: event, Key: p.Key, Ref: p.Ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}
+	if _, err = x.reportPayment(ctx, attempt, p); err != nil || webhook.Kind != payment.WebhookRefund {
 		return err
 	}
-	return c.checkRefunds(ctx, a, p)
+	return x.checkRefunds(ctx, attempt, p)
 }
 
 // checkRefunds detects refunds of an order that first succeeded but later failed, and reports them to the shard.
 // Payments without an order are skipped, because reconciliation checks those.
-func (c *Executor) checkRefunds(ctx context.Context, a paymentAttempt, p payment.Payment) error {
-	order, err := c.Cluster.GetOrder(ctx, a.Event, a.Key.Hold.Order())
+func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
+	order, err := x.Cluster.GetOrder(ctx, attempt.Event, attempt.Key.Hold.Order())
 	if errors.Is(err, holdfast.NotFound) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	recorded := order.RefundedMinor
+	shardRefundedMinor := order.RefundedMinor
 	for _, r := range order.ManualRefunds {
-		recorded -= r.AmountMinor
+		shardRefundedMinor -= r.AmountMinor
 	}
-	if order.Payment != string(a.Ref) || refundedSinceRecorded(p, order.CapturedMinor) >= recorded {
+	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
 		return nil
 	}
 	// Fetch the payment again. p was read before the order, so it may lack a refund that the order already shows, and
 	// that refund would appear to have failed.
-	if p, err = c.fetchOrCreatePayment(ctx, a); err != nil || refundedSinceRecorded(p, order.CapturedMinor) >= recorded {
+	if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
 		return err
 	}
-	return c.reportRefunds(ctx, a.Event, p, order.CapturedMinor, recorded)
+	return x.reportRefunds(ctx, attempt.Event, p, order.CapturedMinor, shardRefundedMinor)
 }
 
-// refundedSinceRecorded returns a payment's refunded amount, excluding refunds made before the shard learned of the payment. Those
-// were already deducted from recordedCaptured.
-func refundedSinceRecorded(p payment.Payment, recordedCaptured int64) int64 {
-	return p.RefundedMinor - max(p.CapturedMinor-recordedCaptured, 0)
+// refundedSinceRecorded returns how much of p the provider has refunded since the shard recorded the payment. The shard
+// does not count earlier refunds as refunds: it records a smaller captured amount instead. For example, if 100 were
+// captured and 40 refunded before the shard learned of the payment, shardCapturedMinor is 60 and the result is 0.
+func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
+	return p.RefundedMinor - max(p.CapturedMinor-shardCapturedMinor, 0)
 }
 
-// reportRefunds tells the shard how much of p the provider has refunded. The arguments "captured" and "recorded" are
-// the captured and refunded amounts according to the shard. The caller must read them before fetching p. Otherwise a
-// refund made in between would be missing from p, and would appear to have failed.
-func (c *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, captured, recorded int64) error {
-	q := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, captured), Currency: p.Amount.Currency}, RecordedMinor: recorded}
-	if q.Refunded.AmountMinor < recorded {
+// reportRefunds tells the shard how much of p the provider has refunded. The caller must read the two amounts from the
+// shard before it fetches p. Otherwise they could include a refund that is not in p yet, and that refund would appear
+// to have failed.
+func (x *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64) error {
+	report := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, shardCapturedMinor), Currency: p.Amount.Currency}, RecordedMinor: shardRefundedMinor}
+	if report.Refunded.AmountMinor < shardRefundedMinor {
 		var refunds []payment.Refund // the provider lists the newest refund first
-		err := c.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
-			refunds, err = c.Provider.Refunds(ctx, p.Ref)
+		err := x.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
+			refunds, err = x.Provider.Refunds(ctx, p.Ref)
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		q.Code = "refund_failed"
+		report.Code = "refund_failed"
 		if i := slices.IndexFunc(refunds, func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" }); i >= 0 {
-			q.Code = refunds[i].FailureReason
+			report.Code = refunds[i].FailureReason
 		}
 	}
-	c.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", q.Payment,
+	x.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", report.Payment,
 		"event", p.Key.Event.String(), "hold", p.Key.Hold.String(),
-		"refunded", q.Refunded.String(), "recorded_minor", recorded, "code", q.Code)
-	return c.SendCommand(ctx, "report refunds", func(ctx context.Context) error { return c.Cluster.ReportRefunds(ctx, q) })
+		"refunded", report.Refunded.String(), "recorded_minor", shardRefundedMinor, "code", report.Code)
+	return x.SendCommand(ctx, "report refunds", func(ctx context.Context) error { return x.Cluster.ReportRefunds(ctx, report) })
 }
 
 // resolveEvent returns the event that a payment's key names. It returns ErrForeignPayment if the key was made by
 // another cluster, or by this one before its last restore.
-func (c *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.EventRef, error) {
+func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.EventRef, error) {
 	if key.IsZero() {
 		return client.EventRef{}, ErrForeignPayment
 	}
-	event, err := c.Cluster.Locate(ctx, client.EventRef{ID: key.Event})
+	event, err := x.Cluster.Locate(ctx, client.EventRef{ID: key.Event})
 	if errors.Is(err, holdfast.NotFound) {
 		return event, ErrForeignPayment
 	} else if err != nil {
 		return event, err
 	}
-	id, err := c.ClusterIdentity(ctx, event.Shard)
+	cluster, err := x.ClusterIdentity(ctx, event.Shard)
 	if err != nil {
 		return event, err
 	}
-	if key.Cluster != id.Cluster || key.RestoreEpoch != id.RestoreEpoch {
+	if key.Cluster != cluster.Cluster || key.RestoreEpoch != cluster.RestoreEpoch {
 		return event, ErrForeignPayment
 	}
 	return event, nil

@@ -10,9 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// A webhook is only a trigger to read the payment from the provider: webhooks may be late, duplicate or in any order.
-// The frontend answers only after the shard has committed the result, so that the provider redelivers webhooks that
-// were lost.
+// Webhooks may arrive late, twice or out of order, so a webhook only triggers a status check, which reads the payment
+// from the provider. The frontend responds with success only after the shard has committed the result. If anything
+// fails before that, the provider sends the webhook again.
 
 // HandleWebhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
 // If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider should
@@ -49,11 +49,11 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 	return nil
 }
 
-// findPaidOrderTimeout limits the optional order lookup in sold, so that an unresponsive node does not delay a sale.
+// findPaidOrderTimeout is short, because the lookup is optional and an unresponsive node must not delay a sale.
 const findPaidOrderTimeout = 500 * time.Millisecond
 
-// findPaidOrder returns the order that the payment has paid for, or nil if none is found. A stale read is enough: a payment's
-// order never changes, and if the read misses an order, the caller just repeats the sale, which the shard deduplicates.
+// findPaidOrder implements Executor.FindPaidOrder. A stale read is enough: if it misses the order, the caller sends
+// Sell again, which is harmless.
 func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
@@ -64,8 +64,9 @@ func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key p
 	return &o
 }
 
-// ClusterIdentity returns the cluster's name and its restore epoch, which changes with each restore from backup. The values
-// are cached from the shard's last lease response, so the epoch may be out of date for a few seconds after a restore.
+// ClusterIdentity returns the cluster's name and its restore epoch, which increases with each restore from a backup.
+// The values are cached from the shard's last lease response, so the epoch may be out of date for a few seconds after a
+// restore.
 func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	if id, ok := w.identityByShard.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil

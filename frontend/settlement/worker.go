@@ -24,20 +24,20 @@ type Config struct {
 	Client     *client.Client
 	Provider   payment.Provider
 	Name       string             // process name, for logs; New appends a random suffix
-	RateLimits payment.RateLimits // rate limits of our account at the provider; default 80 reads and 80 writes per second
+	RateLimits payment.RateLimits // the provider's limits for our account; default 80 reads and 80 writes per second
 
-	// ConcurrentEffectsMax limits the effects that run concurrently for each external service. Zero means
-	// EffectsAtOnceDefault.
+	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
+	// limit separately. Zero means ConcurrentEffectsMaxDefault.
 	ConcurrentEffectsMax int
-	// Handlers send receipts and notifications. Effects of kinds without a handler are left to other workers.
+	// Handlers send mails to buyers and webhooks to organizers. Kinds without a handler are left to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is how often Run compares the provider's payments with the shards' records. Zero means
 	// ReconcileEveryDefault, negative means never.
 	ReconcileEvery time.Duration
 	Logger         *slog.Logger // nil means no logs
 
-	// CrashPoint lets tests simulate a crash. It is called before and after each call to the provider or the cluster, with a
-	// name such as "before capture". If it returns an error, the work on the effect stops there.
+	// CrashPoint lets tests simulate a crash. It is called before and after each call to the provider or the cluster,
+	// with a step name such as "before capture". If it returns an error, the work on the effect stops there.
 	CrashPoint func(ctx context.Context, step string) error
 }
 
@@ -54,16 +54,17 @@ const (
 
 	leaseWait    = 5 * time.Second  // long-poll time of a lease request
 	leaseTimeout = 10 * time.Second // timeout of a whole lease request
-	// The worker pauses between lease requests, so that each request gets more effects and their results share log
-	// entries. An idle worker does not pause.
-	busyPause       = 50 * time.Millisecond  // while effects are running
-	lightLoadPause  = 250 * time.Millisecond // instead of busyPause, if the last request got only a few effects
-	shardsInterval  = 2 * time.Second        // how often to check for new shards
-	commandTimeout  = 10 * time.Second       // timeout of one command to the shard
-	nameBytesMax    = 128                    // length limit of Config.Name
-	accountInterval = 2 * time.Second        // retry interval for looking up the provider's account
-	startTimeout    = 2 * time.Second        // how long New waits for the first account lookup
-	errorPause      = time.Second            // backoff after a cluster error
+	// While effects are running, the worker pauses between lease requests. Each request then returns a larger batch,
+	// which saves requests and lets the acknowledgements share Raft log entries.
+	busyPause      = 50 * time.Millisecond  // the normal pause
+	lightLoadPause = 250 * time.Millisecond // the pause if the last request returned only a few effects
+
+	shardsInterval  = 2 * time.Second  // how often to check for new shards
+	commandTimeout  = 10 * time.Second // timeout of one command to the shard
+	nameBytesMax    = 128              // length limit of Config.Name
+	accountInterval = 2 * time.Second  // retry interval for looking up the provider's account
+	startTimeout    = 2 * time.Second  // how long New waits for the first account lookup
+	errorPause      = time.Second      // backoff after a cluster error
 )
 
 // Worker leases effects, such as captures, refunds and mails, from the shards and executes them. It is safe for
@@ -73,33 +74,33 @@ type Worker struct {
 	log      *slog.Logger
 	limiter  *RateLimiter
 	executor *Executor
-	name     string // Config.Name plus a random suffix
-	mode     holdfast.PaymentMode
-	services []externalService // the payment provider, if there is one, and one for each handler
+	name     string               // Config.Name plus a random suffix
+	mode     holdfast.PaymentMode // test or live
+	services []externalService    // the payment provider, if there is one, and one for each handler
 	stats    Stats
 
-	lastConfigurationLogUnix atomic.Int64 // lets logDenied log at most once a minute
+	lastConfigurationLogUnix atomic.Int64 // when logConfigurationError last logged
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	identityByShard sync.Map // ShardID → ClusterIdentity: the part of a payment key that names the cluster
+	identityByShard sync.Map // ShardID → client.ClusterIdentity; the cache of Worker.ClusterIdentity
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
-// are never touched. If the provider does not respond in time, New still succeeds, since queues and holds work without
-// it; Run asks again.
+// are never touched. If the provider does not respond in time, New still succeeds, because the rest of the shop works
+// without it. Run then asks again.
 func New(ctx context.Context, cfg Config) (*Worker, error) {
-	refuse := func(field, message string) error {
+	invalid := func(field, message string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "settlement", Field: field, Message: message}
 	}
 	switch {
 	case cfg.Client == nil:
-		return nil, refuse("client", "the client is missing")
+		return nil, invalid("client", "the client is missing")
 	case cfg.Provider == nil && len(cfg.Handlers) == 0:
-		return nil, refuse("provider", "the payment provider is missing")
+		return nil, invalid("provider", "the payment provider is missing")
 	case cfg.Name == "":
-		return nil, refuse("name", "the worker's name is missing")
+		return nil, invalid("name", "the worker's name is missing")
 	}
 	cfg.ConcurrentEffectsMax = cmp.Or(cfg.ConcurrentEffectsMax, ConcurrentEffectsMaxDefault)
 	cfg.ReconcileEvery = cmp.Or(cfg.ReconcileEvery, ReconcileEveryDefault)
@@ -168,7 +169,7 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 	return account, nil
 }
 
-// awaitAccount repeats providerAccount until it succeeds.
+// awaitAccount repeats providerAccountID until it succeeds.
 func (w *Worker) awaitAccount(ctx context.Context) {
 	for ctx.Err() == nil && w.cfg.Provider != nil {
 		_, err := w.providerAccountID(ctx)
@@ -265,8 +266,8 @@ func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
 	return slices.Collect(maps.Keys(inFlight.effects))
 }
 
-// nextSequence returns the sequence number for a new lease request. It is based on the time, so that it keeps increasing
-// after a restart.
+// nextSequence returns the sequence number for a new lease request, which lets the leader ignore a delayed older
+// request. It is based on the time, so that it keeps increasing after a restart.
 func (inFlight *inFlightEffects) nextSequence() uint64 {
 	inFlight.lastSequence = max(inFlight.lastSequence+1, uint64(time.Now().UnixNano()))
 	return inFlight.lastSequence
@@ -293,15 +294,15 @@ func (inFlight *inFlightEffects) remove(id holdfast.EffectID) {
 	}
 }
 
-// runShard leases and executes one shard's effects for the service s, until ctx ends.
-func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, s externalService) {
+// runShard leases and executes one shard's effects for one external service, until ctx ends.
+func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service externalService) {
 	inFlight := &inFlightEffects{effects: map[holdfast.EffectID]bool{}, removed: make(chan struct{}, 1)}
 	var handlers sync.WaitGroup
-	defer w.releaseLeases(shard, s, inFlight)
+	defer w.releaseLeases(shard, service, inFlight)
 	defer handlers.Wait()
-	for leased := 0; ctx.Err() == nil; {
-		trickling := leased > 0 && leased < w.leasesPerShardMax()/4 && len(inFlight.ids()) <= leased
-		if trickling {
+	for lastBatchSize := 0; ctx.Err() == nil; {
+		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()/4 && len(inFlight.ids()) <= lastBatchSize
+		if lightLoad {
 			timing.Sleep(ctx, lightLoadPause)
 		} else if len(inFlight.ids()) > 0 {
 			timing.Sleep(ctx, busyPause)
@@ -314,8 +315,8 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, s externa
 			}
 			continue
 		}
-		lease, err := w.lease(ctx, shard, s, inFlight, free)
-		leased = len(lease.Effects)
+		lease, err := w.lease(ctx, shard, service, inFlight, free)
+		lastBatchSize = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
 			// This frontend has no payment provider, and its role does not allow it to lease effects. Stop asking: a
 			// frontend with the settlement role will execute them.
@@ -334,7 +335,7 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, s externa
 		}
 		for _, e := range lease.Effects {
 			if inFlight.add(e.ID) {
-				handlers.Go(func() { w.runEffect(ctx, s, inFlight, e, lease) })
+				handlers.Go(func() { w.runEffect(ctx, service, inFlight, e, lease) })
 			}
 		}
 	}
@@ -347,10 +348,11 @@ func (w *Worker) leasesPerShardMax() int {
 	return min(w.cfg.ConcurrentEffectsMax, max(startableSoon, 1))
 }
 
-// lease long-polls the shard's leader for effects to execute. The request lists the effects that this worker is still
-// executing, and the leader does not hand those out. If one of them finishes during the poll, lease cancels the
-// request, because the outdated list would delay a retry of that effect.
-func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
+// lease long-polls the shard's leader for at most free new effects. The request lists the effects that this worker is
+// still executing, and the leader does not hand those out. One of them may finish during the poll and need a retry,
+// which the outdated list would delay. So lease cancels the request when an effect finishes, and returns an empty
+// lease.
+func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
 	select {
@@ -368,7 +370,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s externalSe
 		}
 	}()
 	w.stats.LeaseRequests.Add(1)
-	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: s.workerName, Number: inFlight.nextSequence(), Kinds: s.kinds, Account: w.cachedAccountID(), Mode: w.mode,
+	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Number: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
 		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
@@ -379,33 +381,33 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, s externalSe
 
 var errEffectFinished = errors.New("an effect has finished")
 
-// releaseLeases gives up this worker's leases, so that other workers can take over its effects without waiting for the
-// leases to expire.
-func (w *Worker) releaseLeases(shard holdfast.ShardID, s externalService, inFlight *inFlightEffects) {
+// releaseLeases gives up this worker's leases, so that other workers need not wait for them to expire. It sends a lease
+// request that asks for no effects: the leader releases every lease that a request does not list as in progress.
+func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: s.workerName, Number: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Number: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
 // from inFlight. Otherwise the shard would hand it out again at once, causing a tight retry loop.
-func (w *Worker) runEffect(ctx context.Context, s externalService, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
+func (w *Worker) runEffect(ctx context.Context, service externalService, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer inFlight.remove(e.ID)
-	if err := w.executeWithinLease(ctx, s, e, lease); err != nil {
+	if err := w.executeWithinLease(ctx, service, e, lease); err != nil {
 		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard", uint32(e.Event.Shard),
 			"effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment", e.Payment, "error", err)
 		timing.Sleep(ctx, errorPause)
 	}
 }
 
-// executeWithinLease executes one effect, with the lease's duration as its timeout. Cancelling ctx does not interrupt
-// it.
-func (w *Worker) executeWithinLease(ctx context.Context, s externalService, e client.Effect, lease client.Lease) error {
+// executeWithinLease executes one effect, with the lease's duration as its timeout. It ignores the cancellation of ctx,
+// so that running effects can finish during a shutdown.
+func (w *Worker) executeWithinLease(ctx context.Context, service externalService, e client.Effect, lease client.Lease) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()
 	select {
-	case s.slots <- struct{}{}:
-		defer func() { <-s.slots }()
+	case service.slots <- struct{}{}:
+		defer func() { <-service.slots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -417,7 +419,8 @@ func (w *Worker) executeWithinLease(ctx context.Context, s externalService, e cl
 	return err
 }
 
-// logConfigurationError logs, at most once a minute, that the provider refuses requests for a reason that only an operator can fix.
+// logConfigurationError logs err if only an operator can fix it, such as a wrong API key. It logs at most once a
+// minute.
 func (w *Worker) logConfigurationError(err error) {
 	switch payment.KindOf(err) {
 	case payment.WrongAccount, payment.Invalid, payment.IdempotencyConflict:
@@ -430,7 +433,8 @@ func (w *Worker) logConfigurationError(err error) {
 	}
 }
 
-// CallProvider makes one call to the provider within the rate limits, and counts its result.
+// CallProvider waits for the rate limit, runs call with a timeout, and counts the result. call must make one call to
+// the provider. step names it for Config.CrashPoint.
 func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err
@@ -452,7 +456,7 @@ func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, 
 	return err
 }
 
-// sendCommand sends one command to the shard.
+// sendCommand runs send with a timeout. send must send one command to a shard.
 func (w *Worker) sendCommand(ctx context.Context, step string, send func(context.Context) error) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err

@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// world is a cluster, a payment sandbox, and a settlement worker, in a synctest bubble.
+// world is the test fixture: a cluster, a fake payment provider (the sandbox) and a settlement worker, in virtual time.
 type world struct {
 	methods  payment.Methods // methods for new payments; nil uses the provider's default
 	t        *testing.T
@@ -45,8 +45,8 @@ type world struct {
 
 	leaping chan struct{} // non-nil while leap is advancing the clocks; closed when it is done
 
-	// These settings apply from the next call of start. Reconciliation is off by default, since its repairs could hide
-	// bugs.
+	// The next call of start passes these settings to the worker. Reconciliation is off by default, because its repairs
+	// could hide bugs.
 	handlers       map[holdfast.EffectKind]settlement.EffectHandler
 	reconcileEvery time.Duration
 }
@@ -344,7 +344,7 @@ func (w *world) await(what string, within time.Duration, condition func() bool) 
 	}
 }
 
-// quiet reports whether no hold, payment or effect is open.
+// quiet reports whether all holds, payments and effects have finished.
 func (w *world) quiet() bool {
 	quiet := false
 	w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) {

@@ -1,9 +1,10 @@
 // Package ticket creates and verifies the codes on tickets.
 //
 // A code identifies one seat of one order. It is signed, so a scanner with the public key can detect forgeries offline.
-// It cannot show whether the order has since been refunded, so the shop displays only the codes of valid tickets (see
-// ordersummary.TicketsValid), and online scanners can ask the API. When a ticket is reissued, for example to a corrected
-// email address, its serial number increases. A scanner that has seen the new number refuses the old one.
+// The code cannot show whether the order has since been refunded; for that, a scanner has to ask the API. The shop
+// displays only the codes of valid tickets (see ordersummary.Summary.TicketsValid). When a ticket is reissued, for
+// example to a corrected email address, its serial number increases. A scanner that has seen the new number refuses the
+// old one.
 //
 // Codes contain no personal data.
 package ticket
@@ -132,14 +133,14 @@ const keysMax = 64
 
 // NewVerifier returns a verifier for codes that were signed with one of these keys.
 func NewVerifier(keys ...ed25519.PublicKey) (*Verifier, error) {
-	d := &Verifier{keys: map[[keyIDBytes]byte]ed25519.PublicKey{}}
+	v := &Verifier{keys: map[[keyIDBytes]byte]ed25519.PublicKey{}}
 	for _, key := range keys {
-		if len(key) != ed25519.PublicKeySize || len(d.keys) == keysMax || d.keys[KeyID(key)] != nil {
+		if len(key) != ed25519.PublicKeySize || len(v.keys) == keysMax || v.keys[KeyID(key)] != nil {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "ticket keys", Field: "keys", Message: "a key is invalid, duplicate, or exceeds the limit"}
 		}
-		d.keys[KeyID(key)] = key
+		v.keys[KeyID(key)] = key
 	}
-	return d, nil
+	return v, nil
 }
 
 // Reasons why a code is refused.
@@ -153,12 +154,12 @@ var (
 )
 
 // Verify returns the content of a code with a valid signature. It cannot know whether the order is still paid.
-func (d *Verifier) Verify(code string) (Ticket, error) {
+func (v *Verifier) Verify(code string) (Ticket, error) {
 	b, err := decode(code)
 	if err != nil {
 		return Ticket{}, err
 	}
-	key, ok := d.keys[[keyIDBytes]byte(b[1:])]
+	key, ok := v.keys[[keyIDBytes]byte(b[1:])]
 	if !ok {
 		return Ticket{}, ErrUnknownKey
 	}

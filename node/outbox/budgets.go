@@ -25,7 +25,7 @@ const (
 	// Every request states its account's rate limits. If callers disagree, the lowest limits apply, until no caller has
 	// stated them for limitsValidFor. An account that is idle for this long may be removed.
 	limitsValidFor = 30 * time.Second
-	// callsPerSecondDefault is the limit in calls per second if none is set. It matches the default of payment.Limits.
+	// callsPerSecondDefault is the limit if none is set. It matches the default of payment.RateLimits.
 	callsPerSecondDefault = 80
 )
 
@@ -52,7 +52,7 @@ type PermitGrant struct {
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
-// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent payment.Class.
+// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent payment.PriorityClass.
 func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 	a := b.account(now, request.Account, request.Limits)
 	if a == nil {

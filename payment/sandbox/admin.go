@@ -104,12 +104,12 @@ type Act string
 
 // The changes that Server.Act can make.
 const (
-	ActConfirm      Act = "confirm"      // the buyer pays with Arguments.Method
+	ActConfirm      Act = "confirm"      // the buyer pays with ActArguments.Method
 	ActAuthenticate Act = "authenticate" // the buyer authenticates successfully
 	ActAbandon      Act = "abandon"      // the buyer fails to authenticate
 	ActCancel       Act = "cancel"
 	ActCapture      Act = "capture"
-	ActRefund       Act = "refund"       // refund Arguments.AmountMinor, or all that is left if it is 0
+	ActRefund       Act = "refund"       // refund ActArguments.AmountMinor; 0 means all that is left
 	ActFailRefunds  Act = "fail_refunds" // fail all refunds of the payment
 	ActDispute      Act = "dispute"
 	ActWinDispute   Act = "win_dispute"
@@ -124,25 +124,25 @@ type ActArguments struct {
 }
 
 // Act changes a payment directly, without rate limits or faults.
-func (s *Server) Act(ref payment.Ref, act Act, with ActArguments) error {
+func (s *Server) Act(ref payment.Ref, act Act, args ActArguments) error {
 	var refused *apiError
-	s.withLock(func() { refused = s.act(string(ref), act, with) })
+	s.withLock(func() { refused = s.act(string(ref), act, args) })
 	if refused != nil {
 		return &payment.Error{Kind: payment.WrongState, Op: "sandbox " + string(act), Code: refused.Code, Message: refused.Message}
 	}
 	return nil
 }
 
-func (s *Server) act(id string, act Act, with ActArguments) (refused *apiError) {
+func (s *Server) act(id string, act Act, args ActArguments) (refused *apiError) {
 	in := s.data.intents[id]
 	if in == nil {
 		return missing("payment_intent", id)
 	}
 	switch act {
 	case ActConfirm:
-		m, ok := methodByID(with.Method)
+		m, ok := methodByID(args.Method)
 		if !ok {
-			return missing("PaymentMethod", with.Method)
+			return missing("PaymentMethod", args.Method)
 		}
 		return s.confirm(in, m, "", "")
 	case ActAuthenticate, ActAbandon:
@@ -157,7 +157,7 @@ func (s *Server) act(id string, act Act, with ActArguments) (refused *apiError) 
 	case ActCapture:
 		return s.capture(in, in.Amount)
 	case ActRefund:
-		_, refused = s.refund(in, with.AmountMinor, "requested_by_customer", map[string]string{})
+		_, refused = s.refund(in, args.AmountMinor, "requested_by_customer", map[string]string{})
 		return refused
 	case ActFailRefunds:
 		for _, r := range s.data.refundsOf[id] {
@@ -173,14 +173,14 @@ func (s *Server) act(id string, act Act, with ActArguments) (refused *apiError) 
 }
 
 func (s *Server) adminAct(r *http.Request) (any, error) {
-	var with ActArguments
+	var args ActArguments
 	if r.ContentLength != 0 {
-		if err := readJSON(r, &with); err != nil {
+		if err := readJSON(r, &args); err != nil {
 			return nil, err
 		}
 	}
 	id := r.PathValue("id")
-	if err := s.Act(payment.Ref(id), Act(r.PathValue("act")), with); err != nil {
+	if err := s.Act(payment.Ref(id), Act(r.PathValue("act")), args); err != nil {
 		return nil, err
 	}
 	var view intent

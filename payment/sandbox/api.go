@@ -94,8 +94,8 @@ func (s *Server) requestedIntent(r *request) (*intent, *apiError) {
 	return in, nil
 }
 
-// visibleIntent returns a copy of the intent for the response. It embeds the latest charge if the expand parameter asks
-// for it, and hides the metadata from browsers.
+// visibleIntent returns a copy of the intent for the response. It hides the metadata from browsers, and embeds the
+// latest charge if the request has expand=latest_charge. In lists, that value has the prefix "data.".
 func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, *apiError) {
 	view := *in
 	for _, what := range r.form.takeList("expand") {
@@ -174,6 +174,7 @@ func (s *Server) cancelIntent(r *request) (any, *apiError) {
 	})
 }
 
+// changeIntent applies do to the requested intent, and returns the intent as the response.
 func (s *Server) changeIntent(r *request, do func(in *intent) *apiError) (any, *apiError) {
 	in, refused := s.requestedIntent(r)
 	if refused != nil {
@@ -211,7 +212,7 @@ func pageSize(r *request) (int, *apiError) {
 }
 
 func (s *Server) listIntents(r *request) (any, *apiError) {
-	most, refused := pageSize(r)
+	limit, refused := pageSize(r)
 	if refused != nil {
 		return nil, refused
 	}
@@ -245,7 +246,7 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 		if s.data.intentsByAge[at].Created > to {
 			continue
 		}
-		if len(list.Data) == most {
+		if len(list.Data) == limit {
 			list.HasMore = true
 			break
 		}
@@ -285,7 +286,7 @@ func (s *Server) createRefund(r *request) (any, *apiError) {
 }
 
 func (s *Server) listRefunds(r *request) (any, *apiError) {
-	most, refused := pageSize(r)
+	limit, refused := pageSize(r)
 	if refused != nil {
 		return nil, refused
 	}
@@ -302,7 +303,7 @@ func (s *Server) listRefunds(r *request) (any, *apiError) {
 		switch {
 		case skipping:
 			skipping = have.ID != after
-		case len(list.Data) == most:
+		case len(list.Data) == limit:
 			list.HasMore = true
 		default:
 			list.Data = append(list.Data, have)

@@ -1,6 +1,7 @@
-// Package sandbox is a test payment provider that moves no money. It is an HTTP server that imitates the parts of
-// Stripe's API that holdfast uses. It can simulate delays, faults, refunds and disputes, on demand or at random. Tests
-// can also advance its clock, and compare its payments with the cluster's records.
+// Package sandbox is a fake payment provider for tests and demos; it moves no money. It is an HTTP server that imitates
+// the parts of Stripe's API that holdfast uses. It can simulate delays, faults, refunds and disputes, on demand or at
+// random. Tests can also advance its clock, and compare its payments with the cluster's records. Start with Server in
+// sandbox.go.
 //
 // docs/reference/sandbox.md lists its payment methods and faults.
 package sandbox
@@ -27,7 +28,7 @@ type Config struct {
 	// Journal is a file in which the sandbox stores its data across restarts. The file is not synced, so a crash of the
 	// machine can lose data. Journal requires SecretKey and PublishableKey.
 	Journal string
-	// ReadsPerSecond and WritesPerSecond are the account's rate limits. Default 100 each, as Stripe's.
+	// ReadsPerSecond and WritesPerSecond are the account's rate limits. Default 100 each, as at Stripe.
 	ReadsPerSecond, WritesPerSecond uint32
 	// Latency is the random delay added to each answer.
 	Latency Latency
@@ -66,7 +67,7 @@ type Webhooks struct {
 // Limits of the stored data.
 const (
 	paymentsMax            = 1_000_000
-	idempotencyKeysMax     = 2_000_000 // idempotency keys, which are kept for a day
+	idempotencyKeysMax     = 2_000_000 // stored idempotency keys
 	deliveriesMax          = 100_000   // pending webhooks; more are dropped and counted as lost
 	endpointsMax           = 16
 	faultsMax              = 64
@@ -80,7 +81,7 @@ const (
 	shortAuthorisedFor = 2 * time.Minute    // replaces authorisedFor for pm_sandbox_shortAuthorisation
 	deliveryTimeout    = 10 * time.Second   // for one attempt to send a webhook
 	webhookRetryDelay  = time.Second        // a webhook's first retry delay; it doubles up to 1 h
-	webhookRetryPeriod = 72 * time.Hour
+	webhookRetryPeriod = 72 * time.Hour     // how long a webhook is retried
 )
 
 func (c *Config) setDefaults() error {
@@ -109,9 +110,9 @@ func (c *Config) setDefaults() error {
 	if len(c.Endpoints) > endpointsMax {
 		return invalidError("too many webhook endpoints")
 	}
-	for do := range c.FaultsPerMille {
-		if !do.valid() {
-			return invalidError("unknown fault " + string(do))
+	for kind := range c.FaultsPerMille {
+		if !kind.valid() {
+			return invalidError("unknown fault " + string(kind))
 		}
 	}
 	return nil

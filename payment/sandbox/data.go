@@ -9,6 +9,7 @@ import (
 // This file defines the objects that the sandbox stores. Their exported fields match the JSON of Stripe's API version
 // 2023-10-16.
 
+// intent is a Stripe PaymentIntent: one payment.
 type intent struct {
 	ID                 string            `json:"id"`
 	Object             string            `json:"object"`
@@ -37,7 +38,7 @@ type intent struct {
 // intentState is the part of an intent that is not in Stripe's JSON.
 type intentState struct {
 	Method    string `json:"method,omitempty"`     // id of the payment method
-	DueMs     int64  `json:"due_ms,omitempty"`     // when the bank answers, or the authorisation expires
+	DueMs     int64  `json:"due_ms,omitempty"`     // Unix ms of the next scheduled change, such as a late answer
 	ReturnURL string `json:"return_url,omitempty"` // where the buyer goes after authenticating
 }
 
@@ -114,10 +115,10 @@ const (
 
 // data holds the sandbox's payment intents, charges, refunds and disputes.
 type data struct {
-	lastID       uint64
+	lastID       uint64 // counter from which ids are generated
 	intents      map[string]*intent
-	intentsByAge []*intent      // in creation order
-	indexByID    map[string]int // maps an intent's id to its index in the order slice
+	intentsByAge []*intent
+	indexByID    map[string]int // maps an intent's id to its index in intentsByAge
 	charges      map[string]*charge
 	refunds      map[string]*refund
 	refundsOf    map[string][]*refund // keyed by intent id, in order of creation

@@ -40,7 +40,7 @@ type Fault struct {
 	ForMs   int64  `json:"for_ms,omitempty"`   // duration, measured on the sandbox's clock
 	AfterMs int64  `json:"after_ms,omitempty"` // response delay of the Slow fault; default 30 s
 
-	untilMs int64
+	untilMs int64 // when ForMs runs out, in Unix ms; 0 means never
 }
 
 // slowDelayDefault is the default of Fault.AfterMs.
@@ -106,10 +106,10 @@ func (s *Server) pickFault(op string) (FaultKind, time.Duration) {
 		return "", 0
 	}
 	drawn := s.data.random.Uint32N(1000)
-	for _, do := range faultKinds { // fixed order, so that a seed always gives the same faults
-		if share := s.cfg.FaultsPerMille[do]; drawn < share {
+	for _, kind := range faultKinds { // fixed order, so that a seed always gives the same faults
+		if share := s.cfg.FaultsPerMille[kind]; drawn < share {
 			s.counts.Faults++
-			return do, slowDelayDefault
+			return kind, slowDelayDefault
 		} else {
 			drawn -= share
 		}

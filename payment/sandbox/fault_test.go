@@ -242,8 +242,8 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 }
 
-// A payment is created with an Intent.Since far in the future, as if the clock were wrong, and the call returns an
-// error. A retry must find that payment, although it was created before Intent.Since.
+// A payment is created with a FirstSentAt far in the future, as if the clock were wrong, and the call returns an error.
+// A retry must find that payment, although it was created before FirstSentAt.
 func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)

@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// submittedByForm reports whether a browser submitted a form without JavaScript. Then the buyer is redirected, because no
-// script would read the API's JSON answer.
+// submittedByForm reports whether a browser submitted a form without JavaScript. The buyer must then be redirected,
+// because no script would read the API's JSON response.
 func submittedByForm(r *http.Request, e endpoint, req *request) bool {
 	return e.op == "confirm" && req.fromBrowser && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
-// redirectBuyer redirects a buyer to the bank page if the buyer has to authenticate, and otherwise back to the shop, which
-// then reads the payment's state. It returns false if there is no valid URL to redirect to.
-func redirectBuyer(w http.ResponseWriter, r *http.Request, shop string, body []byte) bool {
-	var shown struct {
+// redirectBuyer redirects the buyer to the bank page if authentication is required, and otherwise to target, the shop's
+// return URL. It returns false if there is no valid URL to redirect to.
+func redirectBuyer(w http.ResponseWriter, r *http.Request, target string, body []byte) bool {
+	var response struct {
 		NextAction *nextAction `json:"next_action"`
 	}
-	if json.Unmarshal(body, &shown) == nil && shown.NextAction != nil && shown.NextAction.RedirectToURL != nil {
-		shop = shown.NextAction.RedirectToURL.URL
+	if json.Unmarshal(body, &response) == nil && response.NextAction != nil && response.NextAction.RedirectToURL != nil {
+		target = response.NextAction.RedirectToURL.URL
 	}
-	if to, err := url.Parse(shop); err != nil || to.Scheme != "http" && to.Scheme != "https" {
+	if to, err := url.Parse(target); err != nil || to.Scheme != "http" && to.Scheme != "https" {
 		return false
 	}
-	http.Redirect(w, r, shop, http.StatusSeeOther)
+	http.Redirect(w, r, target, http.StatusSeeOther)
 	return true
 }

@@ -33,10 +33,10 @@ func missing(what, id string) *apiError {
 	return &apiError{Type: "invalid_request_error", Code: "resource_missing", Message: fmt.Sprintf("No such %s: '%.80s'", what, id), status: http.StatusNotFound}
 }
 
-func unexpectedState(in *intent, wish string) *apiError {
+func unexpectedState(in *intent, action string) *apiError {
 	return &apiError{
 		Type: "invalid_request_error", Code: "payment_intent_unexpected_state", PaymentIntent: in, status: http.StatusBadRequest, stored: true,
-		Message: "This PaymentIntent cannot be " + wish + " because it has a status of " + in.Status + ".",
+		Message: "This PaymentIntent cannot be " + action + " because it has a status of " + in.Status + ".",
 	}
 }
 
@@ -57,7 +57,7 @@ type request struct {
 	baseURL     string // the sandbox's base URL, as used in this request
 }
 
-// endpoint is one method of the API. Its do function runs with the server's lock held, and returns the response object.
+// endpoint is one method of the API. handle runs with the server's lock held, and returns the response object.
 type endpoint struct {
 	op             string
 	openToBrowsers bool // also allowed with the publishable key
@@ -122,27 +122,27 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		writeError(w, refused)
 		return
 	}
-	m, refused := s.admit(w, r, e, req)
+	fault, refused := s.admit(w, r, e, req)
 	if refused != nil {
-		timing.Sleep(r.Context(), m.latency)
+		timing.Sleep(r.Context(), fault.latency)
 		writeError(w, refused)
 		return
 	}
-	switch m.kind {
+	switch fault.kind {
 	case Silent:
 		<-r.Context().Done() // never answer; wait until the client disconnects
 		panic(http.ErrAbortHandler)
 	case Down:
 		panic(http.ErrAbortHandler) // closes the connection without an answer
 	}
-	status, body := s.executeOnce(w, r, e, req, m)
-	if m.kind == Slow {
-		timing.Sleep(r.Context(), m.slowDelay)
+	status, body := s.executeOnce(w, r, e, req, fault)
+	if fault.kind == Slow {
+		timing.Sleep(r.Context(), fault.slowDelay)
 	}
-	if with, ok := methodByID(req.form.method()); ok && with.hangs && e.op == "confirm" && status == http.StatusOK {
+	if method, ok := methodByID(req.form.method()); ok && method.hangs && e.op == "confirm" && status == http.StatusOK {
 		timing.Sleep(r.Context(), s.cfg.HangFor)
 	}
-	if m.kind == DropAfter {
+	if fault.kind == DropAfter {
 		panic(http.ErrAbortHandler)
 	}
 	if submittedByForm(r, e, req) && redirectBuyer(w, r, r.Form.Get("return_url"), body) {
@@ -152,28 +152,28 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 }
 
 // admit checks the rate limit, and picks the fault and the latency to simulate for the request.
-func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (m requestFault, refused *apiError) {
+func (s *Server) admit(w http.ResponseWriter, r *http.Request, e endpoint, req *request) (fault requestFault, refused *apiError) {
 	s.withLock(func() {
 		s.counts.Requests++
 		w.Header().Set("Request-Id", s.data.newID("req"))
-		m.kind, m.slowDelay = s.pickFault(e.op)
-		m.latency = s.latency()
-		pool := &s.reads
+		fault.kind, fault.slowDelay = s.pickFault(e.op)
+		fault.latency = s.latency()
+		limiter := &s.reads
 		if r.Method == http.MethodPost {
-			pool = &s.writes
+			limiter = &s.writes
 		}
 		switch {
-		case m.kind == Unavailable:
+		case fault.kind == Unavailable:
 			refused = errUnavailable
-		case m.kind == Busy:
+		case fault.kind == Busy:
 			refused = errKeyInUse
-		case m.kind == RateLimit, m.kind != Down && !req.fromBrowser && !pool.allow(time.Now()):
+		case fault.kind == RateLimit, fault.kind != Down && !req.fromBrowser && !limiter.allow(time.Now()):
 			s.counts.Limited++
 			w.Header().Set("Retry-After", "1")
 			refused = errRateLimited
 		}
 	})
-	return m, refused
+	return fault, refused
 }
 
 // requestFault holds the fault and the latency to simulate for one request.
@@ -185,7 +185,7 @@ type requestFault struct {
 
 // executeOnce executes the request, or replays the answer stored under its idempotency key. The key stays reserved
 // during the simulated latency, so a concurrent retry finds it in use.
-func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, m requestFault) (status int, body []byte) {
+func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, fault requestFault) (status int, body []byte) {
 	key := ""
 	if r.Method == http.MethodPost && !req.fromBrowser {
 		key = r.Header.Get("Idempotency-Key")
@@ -193,31 +193,33 @@ func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint,
 	if len(key) > 255 {
 		return renderError(invalid("", "", "The idempotency key is longer than 255 characters."))
 	}
-	var mine *storedAnswer
+	var reserved *storedAnswer
 	if key != "" {
 		w.Header().Set("Idempotency-Key", key)
-		s.withLock(func() { mine, status, body = s.reserveKey(w, key, fingerprint(r.Method, r.URL.Path, r.Form.Encode())) })
+		s.withLock(func() {
+			reserved, status, body = s.reserveKey(w, key, fingerprint(r.Method, r.URL.Path, r.Form.Encode()))
+		})
 	}
-	timing.Sleep(r.Context(), m.latency)
+	timing.Sleep(r.Context(), fault.latency)
 	if status != 0 {
 		return status, body
 	}
 	s.withLock(func() {
 		keep := true
-		if m.kind == ErrorBefore {
+		if fault.kind == ErrorBefore {
 			status, body = renderError(errServer)
-		} else if m.kind == BankTimeout {
+		} else if fault.kind == BankTimeout {
 			status, body = renderError(errBankTimeout)
 		} else if object, refused := e.handle(s, req); refused != nil {
 			keep = refused.stored
 			status, body = renderError(refused)
-		} else if status, body = renderObject(object); m.kind == ErrorAfter {
+		} else if status, body = renderObject(object); fault.kind == ErrorAfter {
 			status, body = renderError(errServer)
 		}
-		if mine != nil {
-			s.idempotencyKeys.finish(mine, status, body, keep)
+		if reserved != nil {
+			s.idempotencyKeys.finish(reserved, status, body, keep)
 			if keep {
-				s.journal.add(journalLine{Key: mine})
+				s.journal.add(journalLine{Key: reserved})
 			}
 		}
 		if s.journal.flush() != nil {
@@ -228,19 +230,19 @@ func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint,
 }
 
 // reserveKey reserves an idempotency key for a request, or returns the answer stored under it.
-func (s *Server) reserveKey(w http.ResponseWriter, key, asked string) (mine *storedAnswer, status int, body []byte) {
-	have, mine := s.idempotencyKeys.reserve(key, asked, s.now())
+func (s *Server) reserveKey(w http.ResponseWriter, key, requestHash string) (reserved *storedAnswer, status int, body []byte) {
+	existing, reserved := s.idempotencyKeys.reserve(key, requestHash, s.now())
 	switch {
-	case have == nil:
-		return mine, 0, nil
-	case have.inProgress:
+	case existing == nil:
+		return reserved, 0, nil
+	case existing.inProgress:
 		status, body = renderError(errKeyInUse)
-	case have.Fingerprint != asked:
+	case existing.Fingerprint != requestHash:
 		status, body = renderError(errKeyReused)
 	default:
 		w.Header().Set("Idempotent-Replayed", "true")
 		s.counts.Replayed++
-		return nil, have.Status, have.Body
+		return nil, existing.Status, existing.Body
 	}
 	return nil, status, body
 }

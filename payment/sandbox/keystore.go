@@ -19,8 +19,9 @@ type storedAnswer struct {
 	Status      int    `json:"status"`
 	Body        []byte `json:"body"`
 	BeganMs     int64  `json:"began_ms"`
-	inProgress,
-	released bool
+
+	inProgress bool // the first request with this key is still running
+	released   bool // the request was rejected before it was executed, so the key is free again
 }
 
 func newKeyStore() *keyStore { return &keyStore{answers: map[string]*storedAnswer{}} }
@@ -45,17 +46,17 @@ func (k *keyStore) deleteOld(now time.Time) {
 }
 
 // reserve returns the stored answer of a key, or reserves the key for the caller.
-func (k *keyStore) reserve(key string, request string, now time.Time) (have *storedAnswer, mine *storedAnswer) {
+func (k *keyStore) reserve(key string, requestHash string, now time.Time) (existing *storedAnswer, reserved *storedAnswer) {
 	k.deleteOld(now)
-	if have = k.answers[key]; have != nil {
-		return have, nil
+	if existing = k.answers[key]; existing != nil {
+		return existing, nil
 	}
 	if len(k.answers) >= idempotencyKeysMax {
 		return &storedAnswer{inProgress: true}, nil // too many keys: report the key as in use, so that the caller retries later
 	}
-	mine = &storedAnswer{Key: key, Fingerprint: request, BeganMs: now.UnixMilli(), inProgress: true}
-	k.put(mine)
-	return nil, mine
+	reserved = &storedAnswer{Key: key, Fingerprint: requestHash, BeganMs: now.UnixMilli(), inProgress: true}
+	k.put(reserved)
+	return nil, reserved
 }
 
 func (k *keyStore) put(r *storedAnswer) {
@@ -63,8 +64,8 @@ func (k *keyStore) put(r *storedAnswer) {
 	k.byAge = append(k.byAge, r)
 }
 
-// finish finishes the request for which begin reserved a key. If keep is true, it saves the response for retries;
-// otherwise it frees the key.
+// finish ends the request that reserved a key. If keep is true, it saves the response for retries; otherwise it frees
+// the key.
 func (k *keyStore) finish(r *storedAnswer, status int, body []byte, keep bool) {
 	r.inProgress = false
 	if keep {

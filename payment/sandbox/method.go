@@ -10,13 +10,13 @@ type Method struct {
 	Description string
 
 	errorCode, declineCode string // if set, the bank declines the payment with these codes
-	needsAuthentication    bool   // the buyer has to authenticate
+	needsAuthentication    bool   // as with 3-D Secure
 	answersLate            bool   // the payment stays in processing for Config.LateAfter
 	captureFails           bool
 	disputed               bool // a dispute opens once DisputeAfter has passed since the capture
 	refund                 refundBehaviour
 	hangs                  bool // confirm is executed at once and answered after HangFor
-	expiresSoon            bool // the authorisation expires after shortFor
+	expiresSoon            bool // the authorisation expires after shortAuthorisedFor
 }
 
 // refundBehaviour selects how a test method's refunds turn out.

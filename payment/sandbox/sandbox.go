@@ -20,8 +20,8 @@ type Server struct {
 	done    chan struct{} // closed when the run goroutine and all webhook senders have ended
 	wake    chan struct{} // wakes the run goroutine; has capacity 1
 
-	mu               sync.Mutex // guards the fields below
-	clockOffset      time.Duration
+	mu               sync.Mutex    // guards the fields below
+	clockOffset      time.Duration // how far Advance has moved the clock ahead of real time
 	data             *data
 	idempotencyKeys  *keyStore
 	reads            rateLimiter
@@ -119,14 +119,14 @@ func (s *Server) Advance(d time.Duration) {
 		return
 	}
 	s.withLock(func() {
-		goal := s.now().Add(d)
-		for len(s.scheduled.items) > 0 && s.scheduled.items[0].dueMs <= goal.UnixMilli() {
+		target := s.now().Add(d)
+		for len(s.scheduled.items) > 0 && s.scheduled.items[0].dueMs <= target.UnixMilli() {
 			if at := time.UnixMilli(s.scheduled.items[0].dueMs); at.After(s.now()) {
 				s.clockOffset += at.Sub(s.now())
 			}
 			s.applyDue()
 		}
-		s.clockOffset += max(0, goal.Sub(s.now()))
+		s.clockOffset += max(0, target.Sub(s.now()))
 		s.idempotencyKeys.deleteOld(s.now())
 		s.journal.add(journalLine{AheadMs: s.clockOffsetMs()})
 	})
@@ -199,11 +199,11 @@ func (s *Server) applyDue() {
 
 // reschedule rebuilds the queue of scheduled changes after the sandbox's data was loaded from the journal.
 func (s *Server) reschedule() {
-	for _, in := range s.data.intentsByAge {
-		if in.private.DueMs != 0 {
-			s.scheduled.push(in.private.DueMs, in.ID)
+	for _, pi := range s.data.intentsByAge {
+		if pi.private.DueMs != 0 {
+			s.scheduled.push(pi.private.DueMs, pi.ID)
 		}
-		for _, r := range s.data.refundsOf[in.ID] {
+		for _, r := range s.data.refundsOf[pi.ID] {
 			if r.dueMs != 0 {
 				s.scheduled.push(r.dueMs, r.ID)
 			}
@@ -223,9 +223,9 @@ func (s *Server) run(ctx context.Context) {
 		s.journal.flush()
 		now := s.now().UnixMilli()
 		for s.webhooksInFlight < sendersMax && len(s.deliveries.items) > 0 && s.deliveries.items[0].dueMs <= now {
-			letter := s.deliveries.pop().value
+			webhook := s.deliveries.pop().value
 			s.webhooksInFlight++
-			senders.Go(func() { s.send(ctx, letter) })
+			senders.Go(func() { s.send(ctx, webhook) })
 		}
 		if len(s.scheduled.items) > 0 {
 			wait = min(wait, time.Duration(s.scheduled.items[0].dueMs-now)*time.Millisecond)
@@ -255,9 +255,9 @@ type queued[T any] struct {
 	value T
 }
 
-func (q *queue[T]) push(ms int64, what T) {
+func (q *queue[T]) push(dueMs int64, value T) {
 	q.seq++
-	heap.Push((*queueHeap[T])(&q.items), queued[T]{ms, q.seq, what})
+	heap.Push((*queueHeap[T])(&q.items), queued[T]{dueMs, q.seq, value})
 }
 
 func (q *queue[T]) pop() queued[T] { return heap.Pop((*queueHeap[T])(&q.items)).(queued[T]) }

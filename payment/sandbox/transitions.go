@@ -10,7 +10,7 @@ import (
 
 // confirm attempts to pay an intent with method m. If m requires authentication, the buyer is sent to the simulated
 // bank page under the base URL, and from there to returnURL.
-func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError {
+func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiError {
 	if in.Status != needsMethod {
 		return unexpectedState(in, "confirmed")
 	}
@@ -25,7 +25,7 @@ func (s *Server) confirm(in *intent, m Method, returnURL, base string) *apiError
 	case m.needsAuthentication:
 		in.Status = needsAction
 		in.NextAction = &nextAction{Type: "redirect_to_url", RedirectToURL: &redirectToURL{
-			ReturnURL: returnURL, URL: base + "/sandbox/authenticate/" + in.ID + "?client_secret=" + in.ClientSecret,
+			ReturnURL: returnURL, URL: baseURL + "/sandbox/authenticate/" + in.ID + "?client_secret=" + in.ClientSecret,
 		}}
 		s.save(in)
 		s.emitWebhook("payment_intent.requires_action", in)
@@ -54,8 +54,7 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 	return nil
 }
 
-// applyBankAnswer applies the bank's answer, which depends on the payment method m: the payment is authorised, captured or
-// declined.
+// applyBankAnswer authorises, captures or declines the payment, as the test method m and the capture method require.
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.private.DueMs = 0
 	c := &charge{
@@ -78,11 +77,11 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 		s.captureCharge(in, c, m)
 		return nil
 	}
-	lasts := authorisedFor
+	validFor := authorisedFor
 	if m.expiresSoon {
-		lasts = shortAuthorisedFor
+		validFor = shortAuthorisedFor
 	}
-	in.Status, in.AmountCapturable, in.private.DueMs = needsCapture, in.Amount, s.now().Add(lasts).UnixMilli()
+	in.Status, in.AmountCapturable, in.private.DueMs = needsCapture, in.Amount, s.now().Add(validFor).UnixMilli()
 	c.PaymentMethodDetails["card"] = map[string]any{"brand": "visa", "last4": m.Number[len(m.Number)-4:], "capture_before": in.private.DueMs / 1000}
 	s.save(c, in)
 	s.emitWebhook("payment_intent.amount_capturable_updated", in)
@@ -213,10 +212,10 @@ func (s *Server) closeDispute(in *intent, won bool) *apiError {
 	return nil
 }
 
-// applyScheduled makes the state change that was scheduled at Unix millisecond ms for the refund or payment intent with
-// the given id.
-func (s *Server) applyScheduled(id string, ms int64) {
-	if r := s.data.refunds[id]; r != nil && r.dueMs == ms {
+// applyScheduled makes the state change that was scheduled for the refund or payment intent with the given id. It does
+// nothing if the object is no longer due at dueMs, because it has changed since.
+func (s *Server) applyScheduled(id string, dueMs int64) {
+	if r := s.data.refunds[id]; r != nil && r.dueMs == dueMs {
 		m, _ := methodByID(s.data.intents[r.PaymentIntent].private.Method)
 		if m.refund != refundPending {
 			s.failRefund(r)
@@ -227,7 +226,7 @@ func (s *Server) applyScheduled(id string, ms int64) {
 		s.emitWebhook("charge.refund.updated", r)
 	}
 	in := s.data.intents[id]
-	if in == nil || in.private.DueMs != ms {
+	if in == nil || in.private.DueMs != dueMs {
 		return
 	}
 	m, _ := methodByID(in.private.Method)

@@ -21,7 +21,7 @@ type delivery struct {
 	body       []byte
 	to         Endpoint
 	tries      int
-	firstDueMs int64
+	firstDueMs int64 // when the first try was due, in Unix ms
 }
 
 // emitWebhook queues a webhook of the given kind for every endpoint, with the current state of object as its payload. The

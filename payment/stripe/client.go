@@ -1,9 +1,9 @@
 // Package stripe implements payment.Provider with Stripe's HTTP API, through stripe-go. It also works with package
-// sandbox, which has the same API.
+// sandbox, our fake Stripe server.
 //
-// stripe-go's automatic retries are disabled. They would bypass the cluster's rate limiting, and they cannot get past
-// an error that Stripe has saved under the idempotency key and replays. Callers retry instead, and runOnce makes that
-// safe.
+// stripe-go's automatic retries are disabled, for two reasons. They would bypass the cluster's rate limiting. And they
+// reuse the idempotency key, so after a server error Stripe would only replay that error. Callers retry instead, and
+// runOnce in operation.go makes that safe.
 package stripe
 
 import (
@@ -32,20 +32,20 @@ const (
 	MetadataEffect = "holdfast_effect" // on refunds: the holdfast.EffectID of the refund task, such as eff_7
 )
 
-// Config configures the access to a Stripe account. Only Key is required.
+// Config configures the access to a Stripe account. Only APIKey is required.
 type Config struct {
 	// APIKey is a secret or restricted API key. Its prefix says whether payments move real money.
 	APIKey payment.Secret
 	// WebhookSecrets verify the signatures of webhooks. During a rotation, list both the old and the new secret.
 	WebhookSecrets []payment.Secret
-	// CurrentKeys, if set, overrides Key and WebhookSecrets, so that they can be rotated while the client is in use. The new
-	// values must be for the same account and mode.
+	// CurrentKeys, if set, overrides APIKey and WebhookSecrets, so that they can be rotated while the client is in use.
+	// The new values must be for the same account and mode (test or live).
 	CurrentKeys func() (payment.Secret, []payment.Secret)
-	// BaseURL is the API's base URL; empty means Stripe's own. Any other URL is allowed only with a test key.
+	// BaseURL is the address of the API; empty means Stripe's own. Any other URL is allowed only with a test key.
 	BaseURL string
 	// Timeout is the time limit of one request. Default 20 s.
 	Timeout time.Duration
-	// Methods lists the payment methods to offer if Intent.Methods is empty. Default: cards.
+	// Methods lists the payment methods to offer if CreateRequest.Methods is empty. Default: cards.
 	Methods payment.Methods
 	// Transport sends the requests. Default: a private copy of http.DefaultTransport.
 	Transport http.RoundTripper
@@ -149,9 +149,9 @@ func modeOf(key payment.Secret) (holdfast.PaymentMode, error) {
 
 // SameMode reports whether two keys are valid and both for real money, or both for tests.
 func SameMode(a, b payment.Secret) bool {
-	one, err := modeOf(a)
-	other, failed := modeOf(b)
-	return err == nil && failed == nil && one == other
+	modeA, errA := modeOf(a)
+	modeB, errB := modeOf(b)
+	return errA == nil && errB == nil && modeA == modeB
 }
 
 // CheckPublishable returns an error unless the publishable key, which browsers use, has the same mode (test or live) as

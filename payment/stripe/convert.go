@@ -29,29 +29,29 @@ var statuses = map[api.PaymentIntentStatus]payment.Status{
 
 // paymentOf converts Stripe's payment intent to a payment.Payment. It returns an error if a client with a test key gets
 // a live payment, or the other way round.
-func (c *Client) paymentOf(op string, in *api.PaymentIntent) (payment.Payment, error) {
-	if in.Livemode != (c.mode == holdfast.ModeLive) {
+func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Payment, error) {
+	if intent.Livemode != (c.mode == holdfast.ModeLive) {
 		return payment.Payment{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the payment's mode (live or test) is not the key's"}
 	}
-	status, known := statuses[in.Status]
+	status, known := statuses[intent.Status]
 	if !known {
-		return payment.Payment{}, invalidError(op, "this version does not know the payment's state: "+strconv.Quote(string(in.Status)))
+		return payment.Payment{}, invalidError(op, "this version does not know the payment's state: "+strconv.Quote(string(intent.Status)))
 	}
-	key, _ := payment.ParseKey(in.Metadata[MetadataKey])
+	key, _ := payment.ParseKey(intent.Metadata[MetadataKey])
 	p := payment.Payment{
-		Ref: payment.Ref(in.ID), Key: key, Mode: c.mode, Status: status, CaptureMethod: holdfast.CaptureAutomatic,
-		Amount: fromStripe(in.Amount, in.Currency), CapturedMinor: fromStripe(in.AmountReceived, in.Currency).AmountMinor,
-		Created: time.Unix(in.Created, 0).UTC(), ClientSecret: payment.NewSecret(in.ClientSecret),
+		Ref: payment.Ref(intent.ID), Key: key, Mode: c.mode, Status: status, CaptureMethod: holdfast.CaptureAutomatic,
+		Amount: fromStripe(intent.Amount, intent.Currency), CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
+		Created: time.Unix(intent.Created, 0).UTC(), ClientSecret: payment.NewSecret(intent.ClientSecret),
 	}
-	if in.CaptureMethod == api.PaymentIntentCaptureMethodManual {
+	if intent.CaptureMethod == api.PaymentIntentCaptureMethodManual {
 		p.CaptureMethod = holdfast.CaptureManual
 	}
-	if e := in.LastPaymentError; e != nil {
+	if e := intent.LastPaymentError; e != nil {
 		p.LastFailure = payment.Failure{Code: string(e.Code), DeclineCode: string(e.DeclineCode)}
 	}
 	// Object is empty if Stripe sent only the charge's id instead of the full charge.
-	if charge := in.LatestCharge; charge != nil && charge.Object != "" {
-		p.RefundedMinor = fromStripe(charge.AmountRefunded, in.Currency).AmountMinor
+	if charge := intent.LatestCharge; charge != nil && charge.Object != "" {
+		p.RefundedMinor = fromStripe(charge.AmountRefunded, intent.Currency).AmountMinor
 		if d := charge.PaymentMethodDetails; d != nil && d.Card != nil && d.Card.CaptureBefore > 0 {
 			p.CaptureBefore = time.Unix(d.Card.CaptureBefore, 0).UTC()
 		}
@@ -66,19 +66,19 @@ var disputeStates = map[api.DisputeStatus]holdfast.DisputeState{
 	api.DisputeStatusLost: holdfast.DisputeLost,
 }
 
-func refundOf(in *api.Refund) payment.Refund {
+func refundOf(stripeRefund *api.Refund) payment.Refund {
 	r := payment.Refund{
-		Ref: in.ID, Amount: fromStripe(in.Amount, in.Currency), Status: payment.RefundPending,
-		FailureReason: string(in.FailureReason), Created: time.Unix(in.Created, 0).UTC(),
+		Ref: stripeRefund.ID, Amount: fromStripe(stripeRefund.Amount, stripeRefund.Currency), Status: payment.RefundPending,
+		FailureReason: string(stripeRefund.FailureReason), Created: time.Unix(stripeRefund.Created, 0).UTC(),
 	}
-	if in.PaymentIntent != nil {
-		r.Payment = payment.Ref(in.PaymentIntent.ID)
+	if stripeRefund.PaymentIntent != nil {
+		r.Payment = payment.Ref(stripeRefund.PaymentIntent.ID)
 	}
-	r.Key, _ = payment.ParseKey(in.Metadata[MetadataKey])
-	if effect, err := holdfast.ParseEffectID(in.Metadata[MetadataEffect]); err == nil && !r.Key.IsZero() {
+	r.Key, _ = payment.ParseKey(stripeRefund.Metadata[MetadataKey])
+	if effect, err := holdfast.ParseEffectID(stripeRefund.Metadata[MetadataEffect]); err == nil && !r.Key.IsZero() {
 		r.Effect = effect
 	}
-	switch in.Status {
+	switch stripeRefund.Status {
 	case api.RefundStatusSucceeded:
 		r.Status = payment.RefundDone
 	case api.RefundStatusFailed, api.RefundStatusCanceled:
@@ -87,8 +87,8 @@ func refundOf(in *api.Refund) payment.Refund {
 	return r
 }
 
-// compareByProgress orders payments by how far they have advanced: captured first, cancelled last, and the oldest first among
-// equals.
+// compareByProgress orders payments by how far they have advanced: captured first, cancelled last, and the oldest first
+// among equals.
 func compareByProgress(a, b payment.Payment) int {
 	weight := map[payment.Status]int{
 		payment.StatusCaptured: 5, payment.StatusAuthorised: 4, payment.StatusProcessing: 3, payment.StatusRequiresAction: 2, payment.StatusOpen: 1,

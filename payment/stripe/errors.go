@@ -29,21 +29,22 @@ func (c *Client) convertError(ctx context.Context, op string, err error) error {
 	return c.classify(ctx, op, err).Error
 }
 
+// classify is like convertError, but also reports whether the error was replayed.
 func (c *Client) classify(ctx context.Context, op string, err error) apiError {
-	var from *api.Error
-	if !errors.As(err, &from) {
+	var stripeErr *api.Error
+	if !errors.As(err, &stripeErr) {
 		return apiError{Error: &payment.Error{Kind: payment.ResultUnknown, Op: op, Message: "no readable answer; the request may have been executed", Err: cause(ctx, err)}}
 	}
 	e := &payment.Error{
-		Kind: kindOf(from), Op: op, Code: string(from.Code), DeclineCode: string(from.DeclineCode), RequestID: from.RequestID,
-		Message: from.Msg[:min(len(from.Msg), messageBytesMax)],
+		Kind: kindOf(stripeErr), Op: op, Code: string(stripeErr.Code), DeclineCode: string(stripeErr.DeclineCode), RequestID: stripeErr.RequestID,
+		Message: stripeErr.Msg[:min(len(stripeErr.Msg), messageBytesMax)],
 	}
-	f := apiError{Error: e, replayed: isReplay(from.LastResponse)}
+	classified := apiError{Error: e, replayed: isReplay(stripeErr.LastResponse)}
 	switch e.Kind {
 	case payment.RateLimited:
 		e.RetryAfter = time.Second
-		if from.LastResponse != nil {
-			if s, err := strconv.Atoi(from.LastResponse.Header.Get("Retry-After")); err == nil && s > 0 {
+		if stripeErr.LastResponse != nil {
+			if s, err := strconv.Atoi(stripeErr.LastResponse.Header.Get("Retry-After")); err == nil && s > 0 {
 				e.RetryAfter = time.Duration(min(s, 600)) * time.Second
 			}
 		}
@@ -51,7 +52,7 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 		// Replace Stripe's message, which quotes part of the API key.
 		e.Message = "Stripe does not accept the key for this request: check the key, its permissions and the account's settings"
 	}
-	return f
+	return classified
 }
 
 // cause returns the underlying network or context error, without the request's URL or the response body.
@@ -59,17 +60,17 @@ func cause(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	var sent *url.Error
-	if !errors.As(err, &sent) {
+	var urlErr *url.Error
+	if !errors.As(err, &urlErr) {
 		return nil // drop the error, because its text quotes the unparsable response body
 	}
-	if sent.Timeout() {
+	if urlErr.Timeout() {
 		return context.DeadlineExceeded
 	}
-	return sent.Err
+	return urlErr.Err
 }
 
-// kindOf maps Stripe's errors to payment.Kind. docs/providers.md documents the same mapping.
+// kindOf maps Stripe's errors to payment.ErrorKind. docs/providers.md documents the same mapping.
 func kindOf(e *api.Error) payment.ErrorKind {
 	if kind := kindOfCode[e.Code]; kind != 0 {
 		return kind

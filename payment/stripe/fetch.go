@@ -60,17 +60,17 @@ func (c *Client) fetchDispute(ctx context.Context, op string, ref payment.Ref) (
 	return payment.Dispute{State: state, AmountMinor: fromStripe(d.Amount, d.Currency).AmountMinor}, nil
 }
 
-// List returns one page of the payments that were created in the span.
-func (c *Client) List(ctx context.Context, span payment.TimeRange, after payment.Cursor) (payment.Page, error) {
-	return c.list(ctx, "list", span, after)
+// List returns one page of the payments that were created in the period.
+func (c *Client) List(ctx context.Context, period payment.TimeRange, after payment.Cursor) (payment.Page, error) {
+	return c.list(ctx, "list", period, after)
 }
 
-func (c *Client) list(ctx context.Context, op string, span payment.TimeRange, after payment.Cursor) (payment.Page, error) {
-	if span.From.IsZero() || span.To.Before(span.From) {
+func (c *Client) list(ctx context.Context, op string, period payment.TimeRange, after payment.Cursor) (payment.Page, error) {
+	if period.From.IsZero() || period.To.Before(period.From) {
 		return payment.Page{}, invalidError(op, "the span needs a start, and an end that is not before it")
 	}
 	params := &api.PaymentIntentListParams{CreatedRange: &api.RangeQueryParams{
-		GreaterThanOrEqual: span.From.Unix(), LesserThanOrEqual: span.To.Unix(),
+		GreaterThanOrEqual: period.From.Unix(), LesserThanOrEqual: period.To.Unix(),
 	}}
 	params.Context, params.Limit, params.Single = ctx, api.Int64(pageSizeMax), true
 	params.AddExpand("data.latest_charge")
@@ -103,20 +103,20 @@ func (c *Client) list(ctx context.Context, op string, span payment.TimeRange, af
 	return page, nil
 }
 
-// Find returns the payments with this key. It scans every payment in the span, because Stripe's list API cannot filter
-// by metadata, and its search API lags behind recent changes.
-func (c *Client) Find(ctx context.Context, key payment.Key, span payment.TimeRange) ([]payment.Payment, error) {
-	return c.find(ctx, "find", key, span)
+// Find returns the payments with this key. It scans every payment in the period, because Stripe's list API cannot
+// filter by metadata, and its search API lags behind recent changes.
+func (c *Client) Find(ctx context.Context, key payment.Key, period payment.TimeRange) ([]payment.Payment, error) {
+	return c.find(ctx, "find", key, period)
 }
 
-func (c *Client) find(ctx context.Context, op string, key payment.Key, span payment.TimeRange) ([]payment.Payment, error) {
+func (c *Client) find(ctx context.Context, op string, key payment.Key, period payment.TimeRange) ([]payment.Payment, error) {
 	if err := key.Check(); err != nil {
 		return nil, err
 	}
 	var found []payment.Payment
 	var after payment.Cursor
 	for range pagesMax {
-		page, err := c.list(ctx, op, span, after)
+		page, err := c.list(ctx, op, period, after)
 		if err != nil {
 			return nil, err
 		}
@@ -172,8 +172,9 @@ func (c *Client) fetchRefund(ctx context.Context, op, ref string) (payment.Refun
 // clockSkewMax is the largest expected difference between Stripe's clock and ours.
 const clockSkewMax = 10 * time.Minute
 
-// searchRange returns the period in which to search for a payment that was first requested at time since. If since is in
-// the future, it came from a wrong clock, and the last payment.IdempotencyKeyValidFor is searched instead.
+// searchRange returns the period in which to search for a payment that was first requested at the given time. If that
+// time is in the future, it came from a wrong clock, and the range covers the last 20 hours
+// (payment.IdempotencyKeyValidFor) instead.
 func (c *Client) searchRange(since time.Time) payment.TimeRange {
 	now := c.cfg.Now()
 	if since.After(now.Add(clockSkewMax)) {

@@ -11,21 +11,21 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several, because once a request
-// has failed, Stripe replays that error for its key for a day. See runOnce.
+// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several, because
+// once a request has failed, Stripe replays that error for its key for a day. See runOnce.
 const idempotencyKeysMax = 8
 
 // operation holds the callbacks that runOnce needs to make one change at Stripe, such as a capture, and retry it
 // safely.
 type operation[T any] struct {
-	name           string
-	idempotencyKey string
-	// send sends the operation once. The second result says whether Stripe replayed a stored answer.
+	name           string // such as "capture", for error messages
+	idempotencyKey string // the first key; runOnce derives further keys from it
+	// send sends the request once. The second result says whether Stripe replayed a stored response.
 	send func(ctx context.Context, key string) (T, bool, error)
-	// checkDone asks Stripe for the operation's state. done is true if it must not be sent: it has already been executed,
-	// or it is no longer possible and err says why.
+	// checkDone asks Stripe whether the request still has to be sent. done is true if the operation has already been
+	// executed, or if it is no longer possible; in the second case err says why.
 	checkDone func(ctx context.Context) (result T, done bool, err error)
-	// reload fetches the current state of the payment or refund that call returned.
+	// reload fetches the current state of the payment or refund that send returned.
 	reload func(ctx context.Context, made T) (T, error)
 }
 
@@ -37,98 +37,98 @@ type operation[T any] struct {
 // took effect anyway, and tries the next key only if it did not. When no response arrives, runOnce returns an error,
 // and the caller's retry ends up at the same key.
 //
-// Set lookFirst if an earlier try may be so old that Stripe has forgotten its key. runOnce then checks whether the
+// Set checkFirst if an earlier try may be so old that Stripe has forgotten its key. runOnce then checks whether the
 // operation has already taken effect before sending it.
-func runOnce[T any](ctx context.Context, c *Client, lookFirst bool, l operation[T]) (T, error) {
+func runOnce[T any](ctx context.Context, c *Client, checkFirst bool, op operation[T]) (T, error) {
 	var none T
-	if lookFirst {
-		if v, done, err := l.checkDone(ctx); err != nil || done {
-			return v, err
+	if checkFirst {
+		if result, done, err := op.checkDone(ctx); err != nil || done {
+			return result, err
 		}
 	}
-	for round := range idempotencyKeysMax {
-		key := l.idempotencyKey
-		if round > 0 {
-			key = fmt.Sprintf("%s#%d", l.idempotencyKey, round)
+	for keyIndex := range idempotencyKeysMax {
+		key := op.idempotencyKey
+		if keyIndex > 0 {
+			key = fmt.Sprintf("%s#%d", op.idempotencyKey, keyIndex)
 		}
-		v, remembered, err := l.send(ctx, key)
+		result, replayed, err := op.send(ctx, key)
 		if err == nil {
-			if remembered {
-				return l.reload(ctx, v)
+			if replayed {
+				return op.reload(ctx, result)
 			}
-			return v, nil
+			return result, nil
 		}
-		f := c.classify(ctx, l.name, err)
-		if !f.replayed && f.Kind != payment.WrongState && f.Kind != payment.IdempotencyConflict {
-			return none, f.Error
+		failure := c.classify(ctx, op.name, err)
+		if !failure.replayed && failure.Kind != payment.WrongState && failure.Kind != payment.IdempotencyConflict {
+			return none, failure.Error
 		}
-		if v, done, err := l.checkDone(ctx); err != nil || done {
-			return v, err
+		if result, done, err := op.checkDone(ctx); err != nil || done {
+			return result, err
 		}
-		if !f.replayed {
-			return none, f.Error
+		if !failure.replayed {
+			return none, failure.Error
 		}
 	}
-	return none, &payment.Error{Kind: payment.ResultUnknown, Op: l.name, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
+	return none, &payment.Error{Kind: payment.ResultUnknown, Op: op.name, Message: "Stripe has stored an error for every key of this operation; repeat it after a day, when Stripe has deleted them"}
 }
 
-// Create creates the payment for in.Key, or returns it if it already exists.
-func (c *Client) Create(ctx context.Context, in payment.CreateRequest) (payment.Payment, error) {
+// Create creates the payment for request.Key, or returns it if it already exists.
+func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (payment.Payment, error) {
 	const op = "create"
-	if err := in.Key.Check(); err != nil {
+	if err := request.Key.Check(); err != nil {
 		return payment.Payment{}, err
 	}
-	if err := payment.CheckAmount(in.Amount); err != nil {
+	if err := payment.CheckAmount(request.Amount); err != nil {
 		return payment.Payment{}, err
 	}
-	if in.FirstSentAt.IsZero() {
+	if request.FirstSentAt.IsZero() {
 		return payment.Payment{}, invalidError(op, "the time of BeginPayment is required, to find an earlier payment")
 	}
-	in.CaptureMethod = max(in.CaptureMethod, holdfast.CaptureManual)
-	method, methods := api.PaymentIntentCaptureMethodManual, c.cfg.Methods
-	if len(in.Methods) > 0 {
-		if _, err := payment.ParseMethods(in.Methods); err != nil {
+	request.CaptureMethod = max(request.CaptureMethod, holdfast.CaptureManual)
+	captureMethod, methods := api.PaymentIntentCaptureMethodManual, c.cfg.Methods
+	if len(request.Methods) > 0 {
+		if _, err := payment.ParseMethods(request.Methods); err != nil {
 			return payment.Payment{}, err
 		}
-		methods = in.Methods
+		methods = request.Methods
 	}
-	switch in.CaptureMethod {
+	switch request.CaptureMethod {
 	case holdfast.CaptureManual:
 	case holdfast.CaptureAutomatic:
-		method = api.PaymentIntentCaptureMethodAutomatic
+		captureMethod = api.PaymentIntentCaptureMethodAutomatic
 	default:
 		return payment.Payment{}, invalidError(op, "the capture method is neither manual nor at once")
 	}
-	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(in.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
-		name: op, idempotencyKey: in.Key.String(),
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
+		name: op, idempotencyKey: request.Key.String(),
 		send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
 			params := &api.PaymentIntentParams{
-				Amount: toStripe(in.Amount), Currency: api.String(string(in.Amount.Currency)), CaptureMethod: api.String(string(method)),
-				PaymentMethodTypes: api.StringSlice(methods.Usable(in.Amount.Currency, in.CaptureMethod)),
+				Amount: toStripe(request.Amount), Currency: api.String(string(request.Amount.Currency)), CaptureMethod: api.String(string(captureMethod)),
+				PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
 			}
-			params.AddMetadata(MetadataKey, in.Key.String())
+			params.AddMetadata(MetadataKey, request.Key.String())
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
 			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return c.intents.New(params) })
 		},
 		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
-			found, err := c.find(ctx, op, in.Key, c.searchRange(in.FirstSentAt))
+			found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
 			if err != nil || len(found) == 0 {
 				return payment.Payment{}, false, err
 			}
 			return found[0], true, nil
 		},
-		reload: func(ctx context.Context, made payment.Payment) (payment.Payment, error) {
-			return c.fetch(ctx, op, made.Ref)
+		reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
+			return c.fetch(ctx, op, result.Ref)
 		},
 	})
-	if err == nil && (made.Amount != in.Amount || made.CaptureMethod != in.CaptureMethod || made.Key != in.Key) {
-		return payment.Payment{}, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the payment with this key was created for " + made.Amount.String() + ", or with another capture method"}
+	if err == nil && (result.Amount != request.Amount || result.CaptureMethod != request.CaptureMethod || result.Key != request.Key) {
+		return payment.Payment{}, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the payment with this key was created for " + result.Amount.String() + ", or with another capture method"}
 	}
-	return made, err
+	return result, err
 }
 
-// callAndConvert runs call and converts the resulting intent to a Payment. It also reports whether Stripe replayed a stored
-// answer.
+// callAndConvert runs call and converts the resulting payment intent to a Payment. It also reports whether Stripe
+// replayed a stored response.
 func (c *Client) callAndConvert(op string, call func() (*api.PaymentIntent, error)) (payment.Payment, bool, error) {
 	intent, err := call()
 	if err != nil {
@@ -139,50 +139,50 @@ func (c *Client) callAndConvert(op string, call func() (*api.PaymentIntent, erro
 }
 
 // Capture takes the full amount of an authorised payment.
-func (c *Client) Capture(ctx context.Context, act payment.Operation) (payment.Payment, error) {
+func (c *Client) Capture(ctx context.Context, request payment.Operation) (payment.Payment, error) {
 	const op = "capture"
-	if act.Amount.AmountMinor <= 0 {
+	if request.Amount.AmountMinor <= 0 {
 		return payment.Payment{}, invalidError(op, "the amount is required")
 	}
-	taken, err := c.captureOrVoid(ctx, op, act, payment.StatusCaptured, payment.StatusAuthorised, func(key string) (*api.PaymentIntent, error) {
-		params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(act.Amount)}
+	captured, err := c.captureOrVoid(ctx, op, request, payment.StatusCaptured, payment.StatusAuthorised, func(key string) (*api.PaymentIntent, error) {
+		params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(request.Amount)}
 		params.AddExpand("latest_charge")
 		params.Context, params.IdempotencyKey = ctx, api.String(key)
-		return c.intents.Capture(string(act.Payment), params)
+		return c.intents.Capture(string(request.Payment), params)
 	})
-	if err == nil && (taken.CapturedMinor != act.Amount.AmountMinor || taken.Amount.Currency != act.Amount.Currency) {
-		return taken, &payment.Error{Kind: payment.WrongState, Op: op, Payment: &taken, Message: fmt.Sprintf("%d %s were captured instead of %d %s",
-			taken.CapturedMinor, taken.Amount.Currency, act.Amount.AmountMinor, act.Amount.Currency)}
+	if err == nil && (captured.CapturedMinor != request.Amount.AmountMinor || captured.Amount.Currency != request.Amount.Currency) {
+		return captured, &payment.Error{Kind: payment.WrongState, Op: op, Payment: &captured, Message: fmt.Sprintf("%d %s were captured instead of %d %s",
+			captured.CapturedMinor, captured.Amount.Currency, request.Amount.AmountMinor, request.Amount.Currency)}
 	}
-	return taken, err
+	return captured, err
 }
 
 // Void cancels a payment that was not captured.
-func (c *Client) Void(ctx context.Context, act payment.Operation) (payment.Payment, error) {
-	return c.captureOrVoid(ctx, "void", act, payment.StatusCancelled, 0, func(key string) (*api.PaymentIntent, error) {
+func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.Payment, error) {
+	return c.captureOrVoid(ctx, "void", request, payment.StatusCancelled, 0, func(key string) (*api.PaymentIntent, error) {
 		params := &api.PaymentIntentCancelParams{CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned))}
 		params.AddExpand("latest_charge")
 		params.Context, params.IdempotencyKey = ctx, api.String(key)
-		return c.intents.Cancel(string(act.Payment), params)
+		return c.intents.Cancel(string(request.Payment), params)
 	})
 }
 
-// captureOrVoid implements Capture and Void: it uses call to take a payment from status "from" to the final status "to". If
-// from is 0, the payment may start in any status except captured, cancelled or processing.
-func (c *Client) captureOrVoid(ctx context.Context, op string, act payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
-	if err := checkRef(op, act.Payment); err != nil {
+// captureOrVoid implements Capture and Void: it uses call to take a payment from status "from" to the final status
+// "to". If from is 0, the payment may start in any status except captured, cancelled or processing.
+func (c *Client) captureOrVoid(ctx context.Context, op string, request payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
+	if err := checkRef(op, request.Payment); err != nil {
 		return payment.Payment{}, err
 	}
-	if err := act.Key.Check(); err != nil {
+	if err := request.Key.Check(); err != nil {
 		return payment.Payment{}, err
 	}
-	moved, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
-		name: op, idempotencyKey: act.Key.String() + ":" + op,
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Payment]{
+		name: op, idempotencyKey: request.Key.String() + ":" + op,
 		send: func(_ context.Context, key string) (payment.Payment, bool, error) {
 			return c.callAndConvert(op, func() (*api.PaymentIntent, error) { return call(key) })
 		},
 		checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
-			p, err := c.fetch(ctx, op, act.Payment)
+			p, err := c.fetch(ctx, op, request.Payment)
 			final := p.Status == payment.StatusCaptured || p.Status == payment.StatusCancelled
 			switch {
 			case err != nil, p.Status == to:
@@ -192,8 +192,8 @@ func (c *Client) captureOrVoid(ctx context.Context, op string, act payment.Opera
 			}
 			return p, false, nil
 		},
-		reload: func(ctx context.Context, made payment.Payment) (payment.Payment, error) {
-			return c.fetch(ctx, op, made.Ref)
+		reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
+			return c.fetch(ctx, op, result.Ref)
 		},
 	})
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
@@ -201,29 +201,29 @@ func (c *Client) captureOrVoid(ctx context.Context, op string, act payment.Opera
 		// state must have changed in between, so return an error that the caller will retry.
 		e.Kind = payment.Busy
 	}
-	return moved, err
+	return result, err
 }
 
-// Refund refunds a payment. Repeated calls with the same act.Effect make only one refund.
-func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Refund, error) {
+// Refund refunds a payment. Repeated calls with the same request.Effect make only one refund.
+func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment.Refund, error) {
 	const op = "refund"
-	if err := checkRef(op, act.Payment); err != nil {
+	if err := checkRef(op, request.Payment); err != nil {
 		return payment.Refund{}, err
 	}
-	if err := act.Key.Check(); err != nil {
+	if err := request.Key.Check(); err != nil {
 		return payment.Refund{}, err
 	}
-	if act.Amount.AmountMinor <= 0 || act.Effect == 0 {
+	if request.Amount.AmountMinor <= 0 || request.Effect == 0 {
 		return payment.Refund{}, invalidError(op, "the amount and the effect are required")
 	}
-	effect := act.Effect.String()
-	made, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(act.FirstSentAt, c.cfg.Now()), operation[payment.Refund]{
-		name: op, idempotencyKey: act.Key.String() + ":" + op + ":" + effect,
+	effect := request.Effect.String()
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()), operation[payment.Refund]{
+		name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect,
 		send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
 			params := &api.RefundParams{
-				PaymentIntent: api.String(string(act.Payment)), Amount: toStripe(act.Amount), Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
+				PaymentIntent: api.String(string(request.Payment)), Amount: toStripe(request.Amount), Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
 			}
-			params.AddMetadata(MetadataKey, act.Key.String())
+			params.AddMetadata(MetadataKey, request.Key.String())
 			params.AddMetadata(MetadataEffect, effect)
 			params.Context, params.IdempotencyKey = ctx, api.String(key)
 			got, err := c.refunds.New(params)
@@ -233,27 +233,27 @@ func (c *Client) Refund(ctx context.Context, act payment.Operation) (payment.Ref
 			return refundOf(got), isReplay(got.LastResponse), nil
 		},
 		checkDone: func(ctx context.Context) (payment.Refund, bool, error) {
-			all, err := c.listRefunds(ctx, op, act.Payment)
+			all, err := c.listRefunds(ctx, op, request.Payment)
 			for _, r := range all {
-				if r.Key == act.Key && r.Effect == act.Effect {
+				if r.Key == request.Key && r.Effect == request.Effect {
 					return r, true, nil
 				}
 			}
 			return payment.Refund{}, false, err
 		},
-		reload: func(ctx context.Context, made payment.Refund) (payment.Refund, error) {
-			return c.fetchRefund(ctx, op, made.Ref)
+		reload: func(ctx context.Context, result payment.Refund) (payment.Refund, error) {
+			return c.fetchRefund(ctx, op, result.Ref)
 		},
 	})
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
-		now, failed := c.fetch(ctx, op, act.Payment)
-		if failed != nil {
-			return made, failed
+		current, fetchErr := c.fetch(ctx, op, request.Payment)
+		if fetchErr != nil {
+			return result, fetchErr
 		}
-		e.Payment = &now
+		e.Payment = &current
 	}
-	if err == nil && made.Amount != act.Amount {
-		return made, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the refund for this effect was created for " + made.Amount.String()}
+	if err == nil && result.Amount != request.Amount {
+		return result, &payment.Error{Kind: payment.IdempotencyConflict, Op: op, Message: "the refund for this effect was created for " + result.Amount.String()}
 	}
-	return made, err
+	return result, err
 }

@@ -62,16 +62,16 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 	if event.Livemode != nil && *event.Livemode != (c.mode == holdfast.ModeLive) {
 		return payment.WebhookEvent{}, &payment.Error{Kind: payment.WrongAccount, Op: op, Message: "the event's mode (live or test) is not the key's"}
 	}
-	h := payment.WebhookEvent{ID: event.ID, Type: event.Type, Created: event.created()}
-	h.Kind, h.Payment, h.Key = event.subject()
+	parsed := payment.WebhookEvent{ID: event.ID, Type: event.Type, Created: event.created()}
+	parsed.Kind, parsed.Payment, parsed.Key = event.subject()
 	switch strings.TrimPrefix(event.Type, "v1.") {
 	case "payment_intent.created", "payment_intent.requires_action", "payment_intent.processing", "payment_intent.payment_failed",
 		"charge.pending", "charge.failed":
-		h.StillPayable = true
+		parsed.StillPayable = true
 	case "payment_intent.amount_capturable_updated", "payment_intent.succeeded", "charge.succeeded", "charge.captured":
-		h.Paid = true
+		parsed.Paid = true
 	}
-	return h, nil
+	return parsed, nil
 }
 
 // verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
@@ -122,14 +122,14 @@ func (r *expandableID) UnmarshalJSON(raw []byte) error {
 	return err
 }
 
-// subject returns the payment that the event is about.
-func (e *webhookEvent) subject() (about payment.WebhookEventKind, ref payment.Ref, key payment.Key) {
+// subject returns the payment that the event is about, and what has changed.
+func (e *webhookEvent) subject() (kind payment.WebhookEventKind, ref payment.Ref, key payment.Key) {
 	var object struct {
 		ID       expandableID      `json:"id"`
 		Intent   expandableID      `json:"payment_intent"`
 		Metadata map[string]string `json:"metadata"`
 	}
-	kind := strings.TrimPrefix(e.Type, "v1.")
+	eventType := strings.TrimPrefix(e.Type, "v1.")
 	if e.Related.Type == "payment_intent" {
 		object.ID = expandableID(e.Related.ID)
 	} else if json.Unmarshal(e.Data.Object, &object) != nil {
@@ -137,18 +137,18 @@ func (e *webhookEvent) subject() (about payment.WebhookEventKind, ref payment.Re
 	}
 	ref = payment.Ref(object.Intent)
 	switch {
-	case strings.HasPrefix(kind, "payment_intent."):
-		about, ref = payment.WebhookPayment, payment.Ref(object.ID)
-	case strings.HasPrefix(kind, "charge.dispute."):
-		about = payment.WebhookDispute
-	case kind == "charge.refunded", strings.HasPrefix(kind, "charge.refund."), strings.HasPrefix(kind, "refund."):
-		about = payment.WebhookRefund
-	case strings.HasPrefix(kind, "charge."):
-		about = payment.WebhookPayment
+	case strings.HasPrefix(eventType, "payment_intent."):
+		kind, ref = payment.WebhookPayment, payment.Ref(object.ID)
+	case strings.HasPrefix(eventType, "charge.dispute."):
+		kind = payment.WebhookDispute
+	case eventType == "charge.refunded", strings.HasPrefix(eventType, "charge.refund."), strings.HasPrefix(eventType, "refund."):
+		kind = payment.WebhookRefund
+	case strings.HasPrefix(eventType, "charge."):
+		kind = payment.WebhookPayment
 	}
-	if about == payment.WebhookOther || checkRef("", ref) != nil {
+	if kind == payment.WebhookOther || checkRef("", ref) != nil {
 		return payment.WebhookOther, "", payment.Key{} // the event is not about a payment intent
 	}
 	key, _ = payment.ParseKey(object.Metadata[MetadataKey])
-	return about, ref, key
+	return kind, ref, key
 }

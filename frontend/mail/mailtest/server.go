@@ -94,11 +94,11 @@ func (s *Server) SetReply(verb, line string) {
 
 // Stall makes the server accept connections without responding, until resume is called.
 func (s *Server) Stall() (resume func()) {
-	stuck := make(chan struct{})
+	stall := make(chan struct{})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stall = stuck
-	return sync.OnceFunc(func() { close(stuck) })
+	s.stall = stall
+	return sync.OnceFunc(func() { close(stall) })
 }
 
 func (s *Server) createCertificate(tb testing.TB) {
@@ -106,9 +106,9 @@ func (s *Server) createCertificate(tb testing.TB) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	form := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 		IPAddresses: []net.IP{net.ParseIP(s.Host)}, IsCA: true, BasicConstraintsValid: true}
-	der, err := x509.CreateCertificate(rand.Reader, form, form, &key.PublicKey, key)
+	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -129,12 +129,12 @@ func (s *Server) accept(ctx context.Context, listener net.Listener) {
 		}
 		context.AfterFunc(ctx, func() { conn.Close() })
 		s.mu.Lock()
-		stuck := s.stall
+		stall := s.stall
 		s.mu.Unlock()
 		s.running.Go(func() {
 			defer conn.Close()
-			if stuck != nil {
-				<-stuck
+			if stall != nil {
+				<-stall
 				return
 			}
 			(&session{server: s, conn: conn, text: textproto.NewConn(conn)}).serve()
@@ -163,10 +163,10 @@ func (s *session) serve() {
 		verb, rest, _ := strings.Cut(line, " ")
 		verb = strings.ToUpper(verb)
 		s.server.mu.Lock()
-		instead := s.server.replies[verb]
+		override := s.server.replies[verb]
 		s.server.mu.Unlock()
-		if instead != "" {
-			s.reply(instead)
+		if override != "" {
+			s.reply(override)
 			continue
 		}
 		if !s.execute(verb, rest) {
@@ -229,15 +229,15 @@ func (s *session) receiveData() bool {
 		return false
 	}
 	s.server.mu.Lock()
-	instead := s.server.replies["."]
-	if instead == "" {
+	override := s.server.replies["."]
+	if override == "" {
 		m := s.mail
 		m.Raw = raw
 		s.server.mails = append(s.server.mails, m)
-		instead = "250 2.0.0 taken"
+		override = "250 2.0.0 taken"
 	}
 	s.server.mu.Unlock()
-	s.reply(instead)
+	s.reply(override)
 	return true
 }
 
