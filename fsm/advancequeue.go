@@ -16,116 +16,116 @@ import (
 // machine may call fewer, because of the session limit, the organizer's rate limit, or too few free seats. It calls
 // nobody while the queue or the sale is paused. If seats are free and no visitor is active, it calls at least one.
 
-// calledGroupsMax limits the length of admissionState.calls, which records when visitors were called from the queue. The list
-// covers one turn, the time that a called visitor has to show up. To keep it short, recordCall rounds times up to 1/128
-// of a turn and merges records with the same time. Rounding up ensures that no turn is shortened.
+// calledGroupsMax limits the length of admissionState.calledGroups. That list covers the length of one turn: the time
+// within which a called visitor must show up. To keep it short, recordCall rounds times up to a multiple of 1/128 of a
+// turn, and merges groups with the same time. Rounding up ensures that no turn is shortened.
 const calledGroupsMax = 130
 
 const (
-	averageUnit   = 1 << 16
-	averageWeight = 16 // each new sample has a weight of 1/16 in the moving average
+	averageUnit   = 1 << 16 // the movingAverage that means 1
+	averageWeight = 16      // each new sample has a weight of 1/16 in the moving average
 )
 
-// add updates the moving average with one sample: the first argument divided by the second.
-func (a *movingAverage) add(of, in uint32) {
-	next := int64(of) * averageUnit / int64(in)
-	*a = movingAverage(int64(*a) + (next-int64(*a))/averageWeight)
+// add updates the moving average with the sample numerator/denominator.
+func (a *movingAverage) add(numerator, denominator uint32) {
+	sample := int64(numerator) * averageUnit / int64(denominator)
+	*a = movingAverage(int64(*a) + (sample-int64(*a))/averageWeight)
 }
 
 // scale returns the average times n.
 func (a movingAverage) scale(n uint32) uint32 { return uint32(uint64(a) * uint64(n) / averageUnit) }
 
-// newAdmissionState returns an empty history. Its averages start from these guesses: every visitor shows up when their
-// turn comes, an order has two tickets, and 70% of buyers pay.
+// newAdmissionState returns the state of a new queue. Its averages start from these guesses: every visitor shows up
+// when their turn comes, an order has two tickets, and 70% of buyers pay.
 func newAdmissionState(clock holdfast.Clock) admissionState {
 	return admissionState{rateCreditAt: clock, showUpRate: averageUnit, ticketsPerOrder: 2 * averageUnit, conversionRate: averageUnit * 7 / 10}
 }
 
 // activeLimits returns the maximum number of concurrent sessions, and the maximum number of visitors called per second
 // (0 for no limit). Values set by an operator override the event's rules.
-func (l *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
-	return cmp.Or(l.ceilingOverride, rules.Ceiling), cmp.Or(l.rateOverride, rules.RatePerSecond)
+func (q *queueRecord) activeLimits(rules *command.QueueRules) (ceiling, rate uint32) {
+	return cmp.Or(q.ceilingOverride, rules.Ceiling), cmp.Or(q.rateOverride, rules.RatePerSecond)
 }
 
 // turnClock returns the time to use when checking whether a visitor's turn has expired. While the queue or the sale is
 // paused, that is the time at which the pause began.
-func (l *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
-	if l.timersPausedAt != 0 {
-		return l.timersPausedAt
+func (q *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
+	if q.timersPausedAt != 0 {
+		return q.timersPausedAt
 	}
 	return clock
 }
 
-// turnState returns whether the visitor at queue position p is still waiting, may enter now, or has missed their turn.
+// turnState returns whether the visitor at a queue position is still waiting, may enter now, or has missed their turn.
 // It also returns when the turn ends.
-func (l *queueRecord) turnState(p holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) (holdfast.QueueEntryState, holdfast.Clock) {
-	if p >= l.calledUpTo {
+func (q *queueRecord) turnState(position holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32) (holdfast.QueueEntryState, holdfast.Clock) {
+	if position >= q.calledUpTo {
 		return holdfast.EntryWaiting, 0
 	}
-	if at := l.admission.findCalledGroup(p); at >= 0 {
-		if until := l.admission.calledGroups[at].calledAt + clockFromMs(callMs); until > l.turnClock(clock) {
+	if at := q.admission.findCalledGroup(position); at >= 0 {
+		if until := q.admission.calledGroups[at].calledAt + clockFromMs(turnMs); until > q.turnClock(clock) {
 			return holdfast.EntryCalled, until
 		}
 	}
 	return holdfast.EntryNoShow, 0
 }
 
-// findCalledGroup returns the index of the record in p.calls that says when the visitor at this position was called from the
-// queue, or -1 if there is none.
-func (p *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
-	if position < p.expiredBefore {
+// findCalledGroup returns the index in calledGroups of the group that contains a queue position, or -1 if there is
+// none.
+func (a *admissionState) findCalledGroup(position holdfast.QueuePosition) int {
+	if position < a.expiredBefore {
 		return -1
 	}
-	return slices.IndexFunc(p.calledGroups, func(c calledGroup) bool { return c.endPosition > position })
+	return slices.IndexFunc(a.calledGroups, func(c calledGroup) bool { return c.endPosition > position })
 }
 
 // recordArrival counts a visitor who showed up after being called from the queue.
-func (p *admissionState) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
-	p.totals.Arrived++
-	if at := p.findCalledGroup(position); at >= 0 {
-		p.calledGroups = slices.Clone(p.calledGroups)
-		p.calledGroups[at].arrived++
-		p.totals.ArrivalMs += uint64(clock-min(p.calledGroups[at].calledAt, clock)) / 1000
+func (a *admissionState) recordArrival(position holdfast.QueuePosition, clock holdfast.Clock) {
+	a.totals.Arrived++
+	if at := a.findCalledGroup(position); at >= 0 {
+		a.calledGroups = slices.Clone(a.calledGroups)
+		a.calledGroups[at].arrived++
+		a.totals.ArrivalMs += uint64(clock-min(a.calledGroups[at].calledAt, clock)) / 1000
 	}
 }
 
-// recordCall records that the turn has come for all queue positions below the given one. It first drops the records of
-// expired turns, which updates the average show-up rate.
-func (p *admissionState) recordCall(before holdfast.QueuePosition, clock holdfast.Clock, callMs uint32) {
-	p.expireTurns(clock, callMs)
-	slot := clockFromMs(callMs)/128 + 1
-	at := (clock/slot + 1) * slot
-	p.calledGroups = slices.Clone(p.calledGroups)
-	if n := len(p.calledGroups); n > 0 && p.calledGroups[n-1].calledAt >= at {
-		p.calledGroups[n-1].endPosition = before
+// recordCall records that the turn has come for all queue positions below endPosition. It first drops the groups whose
+// turn has expired, which updates the average show-up rate.
+func (a *admissionState) recordCall(endPosition holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32) {
+	a.expireTurns(clock, turnMs)
+	step := clockFromMs(turnMs)/128 + 1
+	at := (clock/step + 1) * step
+	a.calledGroups = slices.Clone(a.calledGroups)
+	if n := len(a.calledGroups); n > 0 && a.calledGroups[n-1].calledAt >= at {
+		a.calledGroups[n-1].endPosition = endPosition
 		return
 	}
-	p.calledGroups = append(p.calledGroups, calledGroup{endPosition: before, calledAt: at})
-	// The history can overflow only after the turn length was changed. Make room by merging the two oldest records.
-	if len(p.calledGroups) > calledGroupsMax {
-		p.calledGroups[1].arrived += p.calledGroups[0].arrived
-		p.calledGroups = p.calledGroups[1:]
+	a.calledGroups = append(a.calledGroups, calledGroup{endPosition: endPosition, calledAt: at})
+	// The list can overflow only after the turn length was changed. Make room by merging the two oldest groups.
+	if len(a.calledGroups) > calledGroupsMax {
+		a.calledGroups[1].arrived += a.calledGroups[0].arrived
+		a.calledGroups = a.calledGroups[1:]
 	}
 }
 
-// expireTurns drops the records of visitors whose time to show up has run out, and updates the average show-up rate.
-func (p *admissionState) expireTurns(clock holdfast.Clock, callMs uint32) {
-	over := 0
-	for over < len(p.calledGroups) && p.calledGroups[over].calledAt+clockFromMs(callMs) <= clock {
-		c := &p.calledGroups[over]
-		if n := uint32(c.endPosition - p.expiredBefore); n > 0 {
-			p.showUpRate.add(min(c.arrived, n), n)
+// expireTurns drops the groups whose time to show up has run out, and updates the average show-up rate.
+func (a *admissionState) expireTurns(clock holdfast.Clock, turnMs uint32) {
+	expired := 0
+	for expired < len(a.calledGroups) && a.calledGroups[expired].calledAt+clockFromMs(turnMs) <= clock {
+		group := &a.calledGroups[expired]
+		if n := uint32(group.endPosition - a.expiredBefore); n > 0 {
+			a.showUpRate.add(min(group.arrived, n), n)
 		}
-		p.expiredBefore = c.endPosition
-		over++
+		a.expiredBefore = group.endPosition
+		expired++
 	}
-	p.calledGroups = p.calledGroups[over:]
+	a.calledGroups = a.calledGroups[expired:]
 }
 
-// expectedArrivals counts the visitors who were called from the queue and have not shown up yet, but still have time
-// to.
-func (l *queueRecord) expectedArrivals(clock holdfast.Clock, callMs uint32) uint32 {
-	return l.calledWithin(clock, clockFromMs(callMs))
+// expectedArrivals counts the visitors who were called from the queue and have not shown up, but whose turn has not
+// expired.
+func (q *queueRecord) expectedArrivals(clock holdfast.Clock, turnMs uint32) uint32 {
+	return q.calledWithin(clock, clockFromMs(turnMs))
 }
 
 // RecentCallDivisor says for how long a called visitor is still expected: during the first 1/RecentCallDivisor of their
@@ -134,29 +134,30 @@ const RecentCallDivisor = 8
 
 // recentlyCalled counts the visitors who have not shown up yet, but whose turn began so recently that they probably
 // will. RecentCallDivisor defines "recently".
-func (l *queueRecord) recentlyCalled(clock holdfast.Clock, callMs uint32) uint32 {
-	return l.calledWithin(clock, clockFromMs(callMs)/RecentCallDivisor)
+func (q *queueRecord) recentlyCalled(clock holdfast.Clock, turnMs uint32) uint32 {
+	return q.calledWithin(clock, clockFromMs(turnMs)/RecentCallDivisor)
 }
 
 // calledWithin counts the visitors who were called less than span ago and have not shown up.
-func (l *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
-	last := l.admission.expiredBefore
-	for i := range l.admission.calledGroups {
-		c := &l.admission.calledGroups[i]
-		if c.calledAt+span > l.turnClock(clock) {
-			n += uint32(c.endPosition-last) - min(c.arrived, uint32(c.endPosition-last))
+func (q *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
+	groupStart := q.admission.expiredBefore
+	for i := range q.admission.calledGroups {
+		group := &q.admission.calledGroups[i]
+		if group.calledAt+span > q.turnClock(clock) {
+			n += uint32(group.endPosition-groupStart) - min(group.arrived, uint32(group.endPosition-groupStart))
 		}
-		last = c.endPosition
+		groupStart = group.endPosition
 	}
 	return n
 }
 
-func (p *admissionState) recordSession(ms uint32) {
-	if p.sessionMeanMs == 0 {
-		p.sessionMeanMs = ms
+// recordSession adds the length of a session that has ended to the moving average.
+func (a *admissionState) recordSession(ms uint32) {
+	if a.sessionMeanMs == 0 {
+		a.sessionMeanMs = ms
 		return
 	}
-	p.sessionMeanMs = uint32(int64(p.sessionMeanMs) + (int64(ms)-int64(p.sessionMeanMs))/averageWeight)
+	a.sessionMeanMs = uint32(int64(a.sessionMeanMs) + (int64(ms)-int64(a.sessionMeanMs))/averageWeight)
 }
 
 // advanceQueue calls the next visitors in the queue, which allows them to start shopping.
@@ -177,17 +178,17 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		return holdfast.QueuePaused
 	}
 
-	l, rules := e.queue, e.queueRules()
-	l.admission.expireTurns(m.state.clock, rules.CallMs)
-	m.refillRateCredit(l, &rules)
-	l.admission.target, l.admission.busyPermille, l.admission.providerPerMinute = c.Target, c.BusyPermille, c.ProviderPerMinute
-	l.admission.limitedBy = c.LimitedBy
+	q, rules := e.queue, e.queueRules()
+	q.admission.expireTurns(m.state.clock, rules.CallMs)
+	m.refillRateCredit(q, &rules)
+	q.admission.target, q.admission.busyPermille, q.admission.providerPerMinute = c.Target, c.BusyPermille, c.ProviderPerMinute
+	q.admission.limitedBy = c.LimitedBy
 	if n := m.countCallable(e, &rules, c.Count); n > 0 {
-		if _, rate := l.activeLimits(&rules); rate > 0 {
-			l.admission.rateCredit -= uint64(n) * 1_000_000
+		if _, rate := q.activeLimits(&rules); rate > 0 {
+			q.admission.rateCredit -= uint64(n) * 1_000_000
 		}
-		l.calledUpTo += holdfast.QueuePosition(n)
-		l.admission.recordCall(l.calledUpTo, m.state.clock, rules.CallMs)
+		q.calledUpTo += holdfast.QueuePosition(n)
+		q.admission.recordCall(q.calledUpTo, m.state.clock, rules.CallMs)
 		m.markQueueChanged(e)
 	}
 	return holdfast.OK
@@ -200,65 +201,66 @@ func (m *Machine) fillAdvanceQueueResult(c *command.AdvanceQueue, o holdfast.Out
 }
 
 // refillRateCredit refills the rate limit's token bucket for the time since the last command, capped at one second.
-func (m *Machine) refillRateCredit(l *queueRecord, rules *command.QueueRules) {
-	_, rate := l.activeLimits(rules)
-	passed := min(uint64(m.state.clock-min(l.admission.rateCreditAt, m.state.clock)), 1_000_000)
-	l.admission.rateCredit = min(l.admission.rateCredit+passed*uint64(rate), 1_000_000*uint64(max(rate, 1)))
-	l.admission.rateCreditAt = m.state.clock
+func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
+	_, rate := q.activeLimits(rules)
+	elapsedMicros := min(uint64(m.state.clock-min(q.admission.rateCreditAt, m.state.clock)), 1_000_000)
+	q.admission.rateCredit = min(q.admission.rateCredit+elapsedMicros*uint64(rate), 1_000_000*uint64(max(rate, 1)))
+	q.admission.rateCreditAt = m.state.clock
 }
 
 // countCallable returns how many visitors may be called from the queue now, at most the number that the leader asked
 // for. It assumes that they will show up at the recent average rate.
-func (m *Machine) countCallable(e *event, rules *command.QueueRules, asked uint32) uint32 {
-	l := e.queue
-	ceiling, rate := l.activeLimits(rules)
+func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested uint32) uint32 {
+	q := e.queue
+	ceiling, rate := q.activeLimits(rules)
 	public := e.units.ByAllocation()[holdfast.Public]
-	free, sessions := public[holdfast.Free], l.entriesByState[holdfast.EntryAdmitted]
-	show := max(l.admission.showUpRate, averageUnit/16)
-	expected := show.scale(l.recentlyCalled(m.state.clock, rules.CallMs))
+	free, sessions := public[holdfast.Free], q.entriesByState[holdfast.EntryAdmitted]
+	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
+	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))
 
-	headroom := min(ceiling-min(ceiling, sessions+expected), buyersForFreeSeats(public, l.admission.ticketsPerOrder)-min(buyersForFreeSeats(public, l.admission.ticketsPerOrder), l.idleSessions+expected))
-	n := min(asked, uint32(min(uint64(headroom)*averageUnit/uint64(show), 1<<31)))
-	if n == 0 && free > 0 && l.idleSessions+expected == 0 && sessions < ceiling {
+	// headroom is how many more sessions both the session limit and the free seats allow.
+	buyers := buyersForFreeSeats(public, q.admission.ticketsPerOrder)
+	headroom := min(ceiling-min(ceiling, sessions+expected), buyers-min(buyers, q.idleSessions+expected))
+	n := min(requested, uint32(min(uint64(headroom)*averageUnit/uint64(showUpRate), 1<<31)))
+	if n == 0 && free > 0 && q.idleSessions+expected == 0 && sessions < ceiling {
 		n = 1
 	}
 	if rate > 0 {
-		n = min(n, uint32(l.admission.rateCredit/1_000_000))
+		n = min(n, uint32(q.admission.rateCredit/1_000_000))
 	}
-	return min(n, uint32(l.tail-min(l.tail, l.calledUpTo)))
+	return min(n, uint32(q.tail-min(q.tail, q.calledUpTo)))
 }
 
-// buyersForFreeSeats estimates how many more buyers the free seats can serve; units is the average number of seats per
-// order. It adds 20%, because not all visitors buy. When at most 1% of the seats are free it adds nothing, so that few
-// visitors are admitted to a sold-out event.
-func buyersForFreeSeats(c seating.Counts, units movingAverage) uint32 {
+// buyersForFreeSeats estimates how many more buyers the free seats can serve. It adds 20%, because not all visitors
+// buy. When at most 1% of the seats are free it adds nothing, so that few visitors are admitted to a sold-out event.
+func buyersForFreeSeats(counts seating.Counts, ticketsPerOrder movingAverage) uint32 {
 	all := uint64(0)
-	for _, n := range c {
+	for _, n := range counts {
 		all += uint64(n)
 	}
-	free := uint64(c[holdfast.Free])
-	people := free * averageUnit / uint64(max(units, averageUnit))
+	free := uint64(counts[holdfast.Free])
+	buyers := free * averageUnit / uint64(max(ticketsPerOrder, averageUnit))
 	if free*100 > all {
-		people = free * averageUnit * 12 / 10 / uint64(max(units, averageUnit))
+		buyers = free * averageUnit * 12 / 10 / uint64(max(ticketsPerOrder, averageUnit))
 	}
-	return uint32(min(people, 1<<31))
+	return uint32(min(buyers, 1<<31))
 }
 
-// updateTurnClock freezes the deadlines of turns and sessions while the queue is paused or the sale is not open. On
+// updateTurnClock stops the timers of turns and sessions while the queue is paused or the sale is not open. On
 // resuming, each continues with the time that it had left.
 func (m *Machine) updateTurnClock(e *event) {
-	l := e.queue
-	if l == nil {
+	q := e.queue
+	if q == nil {
 		return
 	}
-	switch stop := l.paused || e.saleState != holdfast.SaleOpen; {
-	case stop && l.timersPausedAt == 0:
-		l.timersPausedAt = max(m.state.clock, 1)
-	case !stop && l.timersPausedAt != 0:
-		calls := slices.Clone(l.admission.calledGroups)
+	switch stop := q.paused || e.saleState != holdfast.SaleOpen; {
+	case stop && q.timersPausedAt == 0:
+		q.timersPausedAt = max(m.state.clock, 1)
+	case !stop && q.timersPausedAt != 0:
+		calls := slices.Clone(q.admission.calledGroups)
 		for i := range calls {
-			calls[i].calledAt += m.state.clock - min(l.timersPausedAt, m.state.clock)
+			calls[i].calledAt += m.state.clock - min(q.timersPausedAt, m.state.clock)
 		}
-		l.admission.calledGroups, l.timersPausedAt = calls, 0
+		q.admission.calledGroups, q.timersPausedAt = calls, 0
 	}
 }

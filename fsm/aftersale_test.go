@@ -217,8 +217,8 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
-	// Pass the 10 s deadline for returns, which is on the wall clock. Waiting 5 s on the hold clock is enough: it takes
-	// many log entries, and the test shard advances its wall clock by a second for each.
+	// Let the deadline for returning tickets pass. It is 10 s away on the wall clock, which the test shard advances by
+	// a second with each log entry. This wait writes enough entries for that.
 	s.wait(5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
 	refunds, mails := s.finishEffects()
@@ -362,7 +362,8 @@ func TestWaitlistIsNotForExtras(t *testing.T) {
 	s.must(holdfast.SelectionInvalid, join)
 }
 
-// If the order got its old address back, the owner of that address could ask the shop for a new link to the tickets.
+// A second payment must not undo a correction of the order's email address. Otherwise the owner of the wrong address
+// could ask the shop for a new link to the tickets.
 func TestSecondPaymentKeepsACorrectedAddress(t *testing.T) {
 	s := newCheckout(t)
 	order := s.capturingOrder("pi_1", 0)

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// To save memory, an order has a separate totals record only if its amounts differ from the sum of its seat prices.
-// This optimization must not affect views, snapshots or restores.
+// To save memory, an order has a separate orderDetails record only if its amounts differ from the sum of its seat
+// prices. This optimization must not affect views, snapshots or restores.
 func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 88)
 	s := newSale(t)
@@ -32,7 +32,7 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 		equal(t, "order amount after a restore", its.Amount.AmountMinor, mine.Amount.AmountMinor)
 	}
 
-	// A redundant totals record, one that equals the sum of the seat prices, must not change the snapshot.
+	// A redundant orderDetails record, one that equals defaultDetails, must not change the snapshot.
 	other := newSale(t)
 	slot := other.m.state.holds.At(other.m.findHold(other.order(0, "pi_plain").Hold)).Order
 	before := snapshot(t, other.m)

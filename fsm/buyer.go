@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// This file manages buyer records. A buyer has one record per event, created with their first hold or queue entry.
+// This file manages buyer records. A buyer has one record per event, created with their first hold or queue entry. The
+// file also has the code for buyers' personal data, messages to them, and their waitlist entries.
 
 // findBuyer returns the slot of a buyer's record, or 0 if there is none.
 func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
@@ -23,8 +24,8 @@ func (m *Machine) findBuyer(e *event, id holdfast.BuyerID) uint32 {
 
 // hashBuyer returns the hash for the buyerByID index. It includes the event's index, because a buyer has one
 // record per event.
-func (m *Machine) hashBuyer(index uint16, id holdfast.BuyerID) uint64 {
-	return container.HashID(m.hashSeed+uint64(index), id)
+func (m *Machine) hashBuyer(eventIndex uint16, id holdfast.BuyerID) uint64 {
+	return container.HashID(m.hashSeed+uint64(eventIndex), id)
 }
 
 // addBuyer creates a buyer's record for the event and returns its slot.
@@ -34,8 +35,9 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 	return slot
 }
 
-// checkMayHold returns OK if the buyer may have a new hold of count tickets. buyerSlot is 0 if the buyer has no record.
-func (m *Machine) checkMayHold(e *event, buyerSlot uint32, count uint32) holdfast.Outcome {
+// checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot is 0 if the buyer has no
+// record.
+func (m *Machine) checkMayHold(e *event, buyerSlot uint32, tickets uint32) holdfast.Outcome {
 	var b buyerRecord
 	if buyerSlot != 0 {
 		b = *m.state.buyers.At(buyerSlot)
@@ -48,13 +50,13 @@ func (m *Machine) checkMayHold(e *event, buyerSlot uint32, count uint32) holdfas
 		return holdfast.BuyerHasHold
 	case b.CoolDownUntil > m.state.clock:
 		return holdfast.BuyerCoolingDown
-	case count > e.remainingLimit(b.Tickets):
+	case tickets > e.remainingLimit(b.Tickets):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK
 }
 
-// checkMayChange returns OK if the buyer may change the hold.
+// checkMayChange returns OK if the hold belongs to the buyer, and is neither in payment nor sold.
 func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {
 	case m.state.buyers.At(h.Buyer).ID != buyer && !faultinject.Active(faultinject.OwnerUnchecked):
@@ -69,29 +71,29 @@ func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast
 
 // remainingLimit returns how many more tickets a buyer may take, given the number they already have. It returns 0 if
 // the buyer is over the limit, which can happen after the limit is lowered.
-func (e *event) remainingLimit(units uint32) uint32 {
+func (e *event) remainingLimit(tickets uint32) uint32 {
 	if e.rules.SeatsPerBuyer == 0 {
 		return math.MaxUint32
 	}
-	return uint32(e.rules.SeatsPerBuyer) - min(units, uint32(e.rules.SeatsPerBuyer))
+	return uint32(e.rules.SeatsPerBuyer) - min(tickets, uint32(e.rules.SeatsPerBuyer))
 }
 
-// coolDownAfterExpiry blocks new holds of a buyer for a while after a hold expired.
+// coolDownAfterExpiry makes a buyer whose hold has expired wait before the next hold.
 func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt holdfast.Clock) {
 	m.extendCoolDown(buyerSlot, expiredAt+clockFromMs(e.rules.CoolDownMs))
 }
 
-// coolDownAfterRelease blocks a buyer's new holds after they release one, so that they cannot keep seats by releasing
-// and holding them again. The block is proportional to the hold time used: releasing halfway costs half the cool-down,
-// rounded down to whole seconds.
+// coolDownAfterRelease makes a buyer who released a hold wait before the next one, so that they cannot keep seats by
+// releasing and holding them again. The wait is proportional to the hold time used: releasing halfway costs half the
+// cool-down, rounded down to whole seconds.
 func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
-	all := uint64(e.rules.HoldTTLMs)
+	holdTimeMs := uint64(e.rules.HoldTTLMs)
 	if h.Extended {
-		all += uint64(e.rules.ExtensionMs)
+		holdTimeMs += uint64(e.rules.ExtensionMs)
 	}
-	left := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
-	passed := all - min(left, all) // the min prevents an underflow if the hold time was shortened meanwhile
-	seconds := uint64(e.rules.CoolDownMs) * passed / max(all, 1) / 1000
+	leftMs := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
+	usedMs := holdTimeMs - min(leftMs, holdTimeMs) // the min prevents an underflow if the hold time was shortened meanwhile
+	seconds := uint64(e.rules.CoolDownMs) * usedMs / max(holdTimeMs, 1) / 1000
 	m.extendCoolDown(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }
 
@@ -107,7 +109,7 @@ func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
 	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold })
 }
 
-// putPerson stores or replaces personal data.
+// putPerson stores or replaces the buyer's encrypted personal data for a hold or order.
 func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	if _, _, o := m.findCommandHold(c.Event, c.Hold); o != holdfast.OK {
 		return o
@@ -137,8 +139,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
 	}
-	late := m.findLateCapture(c.Hold)
-	if slot != 0 || late != 0 && m.state.payments.At(late).Event == e.index {
+	latePayment := m.findLateCapture(c.Hold)
+	if slot != 0 || latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
 		m.deletePerson(c.Hold)
 	}
 	return holdfast.OK
@@ -186,22 +188,22 @@ func (m *Machine) Person(hold holdfast.HoldID) ([]byte, bool) {
 
 // notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
 // call to the organizer, if the event has PaymentRules.Notify set.
-func (m *Machine) notify(order uint32, topic holdfast.NotificationReason) {
+func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	x := effectRecord{Order: order, Event: e.index, Reason: topic, State: holdfast.EffectPending}
+	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending}
 	if m.hasAddress(e, o) {
-		x.Kind = holdfast.EffectReceipt
-		m.addEffect(x)
+		effect.Kind = holdfast.EffectReceipt
+		m.addEffect(effect)
 	}
 	if e.paymentRules.Enabled() && e.paymentRules.Notify {
-		x.Kind = holdfast.EffectNotify
-		m.addEffect(x)
+		effect.Kind = holdfast.EffectNotify
+		m.addEffect(effect)
 	}
 }
 
 // hasAddress reports whether an order's buyer has a mail address. Events without payment rules store no contact id, so
-// for those it looks for stored personal data.
+// for them it checks whether the order has personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.paymentRules.Enabled() {
 		return m.state.detailsOf(o).Contact != holdfast.ContactID{}
@@ -223,12 +225,13 @@ func (m *Machine) removeFromWaitlist(e *event, buyerSlot uint32) {
 	m.markQueueChanged(e)
 }
 
-// dropWaitlistEntries removes the entries that have an email address if mailed is true, and all others if it is false.
-func (m *Machine) dropWaitlistEntries(e *event, mailed bool) {
+// dropWaitlistEntries removes either all waitlist entries that have an email address (withEmail is true) or all that
+// have none.
+func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
 	var buyers []uint32
 	e.waitlist = slices.DeleteFunc(e.waitlist, func(slot uint32) bool {
 		r := m.state.waitlist.At(slot)
-		if r.Offer.IsZero() == mailed {
+		if r.Offer.IsZero() == withEmail {
 			return false
 		}
 		buyers = append(buyers, r.Buyer)
@@ -254,7 +257,7 @@ func (m *Machine) usesWaitlist(b *buyerRecord) bool {
 	return b.WaitlistSlot != 0 || b.NewestHold != 0 && m.state.holds.At(b.NewestHold).ID.IsMailedOffer()
 }
 
-// findWaitlistEntry returns the index of an entry in the waitlist.
+// findWaitlistEntry returns the index in e.waitlist at which the entry in slot is, or would be inserted.
 func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
 	return slices.BinarySearchFunc(e.waitlist, slot, m.compareWaitlist)
 }
@@ -283,4 +286,17 @@ func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 // isOffer reports whether a hold was created to offer seats to someone on the waitlist.
 func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
 
+// offerPrefix begins the ID of each offer that is not emailed: see offerID.
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
+
+// faultTicketsBeforeEntry implements the deliberate bug faultinject.LimitLate. It returns the buyer's number of
+// tickets, but ignores holds that the current log entry created.
+func faultTicketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
+	tickets := b.Tickets
+	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
+		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+clockFromMs(e.rules.HoldTTLMs) {
+			tickets -= min(tickets, uint32(h.Count))
+		}
+	}
+	return tickets
+}

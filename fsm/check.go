@@ -100,7 +100,7 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 
 // checkEffects checks each task in the outbox, and that the due tasks are sorted correctly.
 func (c *checker) checkEffects() {
-	deadLettered, earlier, failed, manual := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
+	deadLettered, earlierRefunds, failedRefunds, manualByPayment := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
@@ -109,7 +109,7 @@ func (c *checker) checkEffects() {
 		if x.Payment != 0 {
 			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
 			if !owns && x.Kind == holdfast.EffectRefund {
-				earlier[x.Payment] += x.Amount
+				earlierRefunds[x.Payment] += x.Amount
 				owns = c.state.payments.Has(x.Payment)
 			}
 			c.require(owns, RuleOutbox, "%s belongs to a payment that has another effect", x.ID)
@@ -125,30 +125,30 @@ func (c *checker) checkEffects() {
 		if x.State == holdfast.EffectDeadLettered {
 			deadLettered++
 			if x.Kind == holdfast.EffectRefund {
-				failed[x.Payment] += x.Amount
+				failedRefunds[x.Payment] += x.Amount
 			}
 		}
 		c.require(x.State == holdfast.EffectDeadLettered || x.NotBefore <= c.state.clock || c.delayedEffects.Has(slot) && c.delayedEffects.Deadline(slot) == x.NotBefore,
 			RuleOutbox, "%s is delayed until %d, but the wheel has another time or none", x.ID, x.NotBefore)
 	}
-	byHand := map[uint32]int64{}
+	manualByOrder := map[uint32]int64{}
 	for _, r := range c.state.manualRefunds {
-		manual[r.Payment] += r.AmountMinor
-		byHand[r.Order] += r.AmountMinor
+		manualByPayment[r.Payment] += r.AmountMinor
+		manualByOrder[r.Order] += r.AmountMinor
 	}
 	for slot, o := range c.state.orders.All() {
 		if c.state.orderDetails.Has(o.Details) {
-			b := c.state.detailsOf(o)
-			c.require(b.ManuallyRefunded == byHand[slot] && b.ManualRefundDue >= 0, RuleMoney,
+			details := c.state.detailsOf(o)
+			c.require(details.ManuallyRefunded == manualByOrder[slot] && details.ManualRefundDue >= 0, RuleMoney,
 				"order %d has manual refunds of %d and owes %d, but the records have %d",
-				slot, b.ManuallyRefunded, b.ManualRefundDue, byHand[slot])
+				slot, details.ManuallyRefunded, details.ManualRefundDue, manualByOrder[slot])
 		}
 	}
 	for slot, p := range c.state.payments.All() {
-		c.require(p.FailedRefunds == failed[slot] && p.ManuallyRefunded == manual[slot] && manual[slot] <= p.Refunded, RuleMoney,
-			"payment %q has failed refunds of %d and manual ones of %d, but the records have %d and %d", p.ref(), p.FailedRefunds, p.ManuallyRefunded, failed[slot], manual[slot])
-		c.require(p.EarlierRefunds == earlier[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox, "payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
-			p.ref(), p.EarlierRefunds, earlier[slot], p.Owed)
+		c.require(p.FailedRefunds == failedRefunds[slot] && p.ManuallyRefunded == manualByPayment[slot] && manualByPayment[slot] <= p.Refunded, RuleMoney,
+			"payment %q has failed refunds of %d and manual ones of %d, but the records have %d and %d", p.ref(), p.FailedRefunds, p.ManuallyRefunded, failedRefunds[slot], manualByPayment[slot])
+		c.require(p.EarlierRefunds == earlierRefunds[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox, "payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
+			p.ref(), p.EarlierRefunds, earlierRefunds[slot], p.Owed)
 	}
 	ready, last := 0, container.Priority{}
 	c.dueEffects.All(func(slot uint32) bool {
@@ -175,33 +175,33 @@ func (c *checker) checkOrderMoney() {
 			continue // skip orders with a broken reference; checkOrders reports them
 		}
 		h := c.state.holds.At(o.Hold)
-		rules := c.state.events[h.Event].paymentRules.Enabled()
+		hasPaymentRules := c.state.events[h.Event].paymentRules.Enabled()
 		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney, "%s is in the unknown state %d", h.ID.Order(), o.State)
 		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
-			continue // checkOrders reports the missing totals record
+			continue // checkOrders reports the missing details record
 		}
-		b := c.state.detailsOf(o)
-		live := int(h.Count) - bits.OnesCount64(b.RefundedUnits)
-		c.require(b.RemainingFeeMinor >= 0 && b.RemainingFeeMinor <= b.RemainingMinor && bits.Len64(b.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), b.RemainingMinor, b.RemainingFeeMinor, b.RefundedUnits, h.Count)
-		c.require(live > 0 || b.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), b.RemainingMinor)
+		details := c.state.detailsOf(o)
+		unrefunded := int(h.Count) - bits.OnesCount64(details.RefundedUnits)
+		c.require(details.RemainingFeeMinor >= 0 && details.RemainingFeeMinor <= details.RemainingMinor && bits.Len64(details.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits, h.Count)
+		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
 		}
-		paid, ok := rules && o.Kind == command.SoldByPayment, false
+		paid, ok := hasPaymentRules && o.Kind == command.SoldByPayment, false
 		switch o.State {
 		case holdfast.OrderCapturing:
 			ok = paid && state == holdfast.PaymentCapturing
 		case holdfast.OrderPaid:
-			ok = live > 0 && (paid && state == holdfast.PaymentCaptured || !paid && o.Payment == 0)
+			ok = unrefunded > 0 && (paid && state == holdfast.PaymentCaptured || !paid && o.Payment == 0)
 		case holdfast.OrderUnpaid:
-			ok = paid && o.Payment == 0 && live > 0 && h.Deadline > 0
+			ok = paid && o.Payment == 0 && unrefunded > 0 && h.Deadline > 0
 		case holdfast.OrderRefunded:
-			ok = live == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
+			ok = unrefunded == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
 		case holdfast.OrderCancelled:
-			ok = o.Payment == 0 && h.Count == 0 && b.RemainingMinor == 0
+			ok = o.Payment == 0 && h.Count == 0 && details.RemainingMinor == 0
 		}
-		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, live, o.Kind, o.Payment, state)
+		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
 		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d", h.ID.Order(), o.State, h.Deadline)
 	}
 }
@@ -273,19 +273,19 @@ func (c *checker) checkQueues() {
 			continue
 		}
 		c.checkDraw(e)
-		l, t := e.queue, &tallies[i]
-		c.require(l.entriesByState == t.counts && l.idleSessions == t.idleSessions, RuleQueue, "%s counts the entries %v and %d idle sessions, recount %v and %d", e.id, l.entriesByState, l.idleSessions, t.counts, t.idleSessions)
-		known := l.purgedCount
-		for _, n := range l.entriesByState {
-			known += n
+		q, t := e.queue, &tallies[i]
+		c.require(q.entriesByState == t.counts && q.idleSessions == t.idleSessions, RuleQueue, "%s counts the entries %v and %d idle sessions, recount %v and %d", e.id, q.entriesByState, q.idleSessions, t.counts, t.idleSessions)
+		tracked := q.purgedCount
+		for _, n := range q.entriesByState {
+			tracked += n
 		}
-		c.require(known <= l.entryCount, RuleQueue, "%s has %d entries, but knows the state of %d", e.id, l.entryCount, known)
+		c.require(tracked <= q.entryCount, RuleQueue, "%s has %d entries, but knows the state of %d", e.id, q.entryCount, tracked)
 		sum := uint32(0)
-		for _, n := range l.countEntries(l.expectedArrivals(c.state.clock, e.queueRules().CallMs)) {
+		for _, n := range q.countEntries(q.expectedArrivals(c.state.clock, e.queueRules().CallMs)) {
 			sum += n
 		}
-		c.require(sum == l.entryCount, RuleQueue, "%s has %d entries, but the counts by state add up to %d", e.id, l.entryCount, sum)
-		c.require(!l.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
+		c.require(sum == q.entryCount, RuleQueue, "%s has %d entries, but the counts by state add up to %d", e.id, q.entryCount, sum)
+		c.require(!q.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
 	}
 	c.require(waiting == c.state.waitlist.Len(), RuleWaitlist, "%d waitlist entries, but %d in the lists", c.state.waitlist.Len(), waiting)
 	browsing := uint32(0)
@@ -303,7 +303,7 @@ type queueRecount struct {
 }
 
 // checkQueueEntry checks the queue entry of one buyer.
-func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) {
+func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecount) {
 	e := c.state.events[b.Event]
 	c.require(b.WaitlistSlot == 0 || c.state.waitlist.Has(b.WaitlistSlot) && c.state.waitlist.At(b.WaitlistSlot).Buyer == slot, RuleWaitlist, "%s has the invalid waitlist entry %d", b.ID, b.WaitlistSlot)
 	state, ok := b.queueState()
@@ -315,51 +315,51 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, t *queueRecount) 
 		c.require(false, RuleQueue, "%s is %s, but the event has no queue", b.ID, state)
 		return
 	}
-	t.counts[state]++
-	c.require(uint32(b.QueueNumber) < e.queue.entryCount && !t.numbers[b.QueueNumber], RuleQueue, "%s has the entry %d of %d, which is invalid or used twice", b.ID, b.QueueNumber, e.queue.entryCount)
-	t.numbers[b.QueueNumber] = true
+	tally.counts[state]++
+	c.require(uint32(b.QueueNumber) < e.queue.entryCount && !tally.numbers[b.QueueNumber], RuleQueue, "%s has the entry %d of %d, which is invalid or used twice", b.ID, b.QueueNumber, e.queue.entryCount)
+	tally.numbers[b.QueueNumber] = true
 	c.require(b.QueuePosition < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d", b.ID, b.QueuePosition, e.queue.tail)
-	looks := state == holdfast.EntryAdmitted && b.NewestHold == 0
-	if looks {
-		t.idleSessions++
+	idle := state == holdfast.EntryAdmitted && b.NewestHold == 0
+	if idle {
+		tally.idleSessions++
 		c.require(b.sessionDeadline() > c.state.clock, RuleOverdue, "the session of %s should have ended at %d, and the clock is at %d", b.ID, b.sessionDeadline(), c.state.clock)
 	}
-	c.require(c.sessionTimers.Has(slot) == looks && (!looks || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()), RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none", b.ID, state, b.sessionDeadline())
+	c.require(c.sessionTimers.Has(slot) == idle && (!idle || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()), RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none", b.ID, state, b.sessionDeadline())
 	c.require(state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession, "%s is %s, but has a session", b.ID, state)
 	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
 }
 
 // checkDraw recomputes the draw of a queue and compares the results.
 func (c *checker) checkDraw(e *event) {
-	l := e.queue
+	q := e.queue
 	issued, chain := uint32(0), draw.EmptyChain(e.id)
-	for i := range uint32(l.batches.Len()) {
-		h := l.batches.At(i)
-		c.require(uint32(h.Base) == issued && h.Count > 0, RuleQueue, "%s: batch %d has %d entries from %d, expected from %d", e.id, i, h.Count, h.Base, issued)
-		if leaves := l.listedJoins.Batch(h.Base); leaves != nil {
-			c.require(len(leaves) == int(h.Count) && draw.Root(leaves) == h.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
+	for i := range uint32(q.batches.Len()) {
+		batch := q.batches.At(i)
+		c.require(uint32(batch.Base) == issued && batch.Count > 0, RuleQueue, "%s: batch %d has %d entries from %d, expected from %d", e.id, i, batch.Count, batch.Base, issued)
+		if leaves := q.listedJoins.Batch(batch.Base); leaves != nil {
+			c.require(len(leaves) == int(batch.Count) && draw.Root(leaves) == batch.Root, RuleQueue, "%s: batch %d does not match its list", e.id, i)
 		}
-		if !l.pastCutOff || issued < l.drawSize {
-			chain = draw.ExtendChain(chain, h)
+		if !q.pastCutOff || issued < q.drawSize {
+			chain = draw.ExtendChain(chain, batch)
 		}
-		issued += h.Count
+		issued += batch.Count
 	}
-	c.require(issued == l.entryCount && l.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d batches have %d", e.id, l.entryCount, l.batches.Len(), issued)
-	c.require(chain == l.batchChain && l.drawSize <= issued, RuleQueue, "%s: the hash chain of the %d participants differs", e.id, l.drawSize)
-	c.require(l.commitment == draw.Commitment(e.id, l.secret), RuleQueue, "%s: the commitment does not fit the secret", e.id)
-	if l.drawn {
-		c.require(l.seed == draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound()), RuleQueue, "%s was drawn from another seed", e.id)
+	c.require(issued == q.entryCount && q.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue, "%s has %d entries, but its %d batches have %d", e.id, q.entryCount, q.batches.Len(), issued)
+	c.require(chain == q.batchChain && q.drawSize <= issued, RuleQueue, "%s: the hash chain of the %d participants differs", e.id, q.drawSize)
+	c.require(q.commitment == draw.Commitment(e.id, q.secret), RuleQueue, "%s: the commitment does not fit the secret", e.id)
+	if q.drawn {
+		c.require(q.seed == draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound()), RuleQueue, "%s was drawn from another seed", e.id)
 	}
-	drawn := l.drawn
-	c.require((l.state != holdfast.QueueDrawn || drawn) && (l.state >= holdfast.QueueDrawn || !drawn) && (l.state <= holdfast.QueueOpen) == !l.pastCutOff || l.state == holdfast.QueueOver,
-		RuleQueue, "%s has a queue in state %s, frozen at %d, drawn at %d", e.id, l.state, l.cutOffMs, l.drawnMs)
-	c.require(l.calledUpTo <= l.tail && uint32(l.tail) >= l.entryCount && (drawn || l.calledUpTo == 0), RuleQueue, "%s has called %d of %d positions for %d entries", e.id, l.calledUpTo, l.tail, l.entryCount)
-	before := l.admission.expiredBefore
-	for i, call := range l.admission.calledGroups {
-		c.require(call.endPosition > before, RuleQueue, "%s: call %d ends at position %d, after %d", e.id, i, call.endPosition, before)
-		before = call.endPosition
+	drawn := q.drawn
+	c.require((q.state != holdfast.QueueDrawn || drawn) && (q.state >= holdfast.QueueDrawn || !drawn) && (q.state <= holdfast.QueueOpen) == !q.pastCutOff || q.state == holdfast.QueueOver,
+		RuleQueue, "%s has a queue in state %s, frozen at %d, drawn at %d", e.id, q.state, q.cutOffMs, q.drawnMs)
+	c.require(q.calledUpTo <= q.tail && uint32(q.tail) >= q.entryCount && (drawn || q.calledUpTo == 0), RuleQueue, "%s has called %d of %d positions for %d entries", e.id, q.calledUpTo, q.tail, q.entryCount)
+	groupStart := q.admission.expiredBefore
+	for i, group := range q.admission.calledGroups {
+		c.require(group.endPosition > groupStart, RuleQueue, "%s: call %d ends at position %d, after %d", e.id, i, group.endPosition, groupStart)
+		groupStart = group.endPosition
 	}
-	c.require(before == l.calledUpTo && len(l.admission.calledGroups) <= calledGroupsMax, RuleQueue, "%s has called %d positions, but its last call ends at %d", e.id, l.calledUpTo, before)
+	c.require(groupStart == q.calledUpTo && len(q.admission.calledGroups) <= calledGroupsMax, RuleQueue, "%s has called %d positions, but its last call ends at %d", e.id, q.calledUpTo, groupStart)
 }
 
 // checkWaitlist checks that e.waitlist lists exactly the event's waitlist records, in the right order.

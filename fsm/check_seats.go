@@ -37,7 +37,7 @@ const (
 	RuleBuyer        = "buyer record"               // each buyer's ticket count and hold list match the hold records
 	RuleEvent        = "event record"               // each event's rules, prices and counters match its spec and holds
 	RuleIndex        = "index equals records"       // every record is found by its key; the indexes have nothing else
-	RuleWheel        = "wheel equals records"       // the timing wheel has exactly the holds and orders with a deadline
+	RuleWheel        = "wheel equals records"       // exactly the holds and orders with a deadline have a timer
 	RuleInventory    = "inventory equals its units" // the index of free seats matches the seats' states
 )
 
@@ -58,7 +58,7 @@ func (c *checker) require(ok bool, rule, format string, args ...any) {
 
 // checkHolds checks the id, seats and deadline of each hold and order.
 func (c *checker) checkHolds() {
-	timed := 0
+	withDeadline := 0
 	for slot, h := range c.state.holds.All() {
 		if int(h.Event) >= len(c.state.events) || !c.state.buyers.Has(h.Buyer) {
 			c.require(false, RuleHold, "%s has the invalid event %d or buyer %d", h.ID, h.Event, h.Buyer)
@@ -70,7 +70,7 @@ func (c *checker) checkHolds() {
 		buyer := c.state.buyers.At(h.Buyer)
 		c.require(buyer.Event == h.Event, RuleHold, "%s is of event %d, but its buyer of event %d", h.ID, h.Event, buyer.Event)
 		if h.Deadline != 0 {
-			timed++
+			withDeadline++
 			c.require(h.Deadline > c.state.clock, RuleOverdue, "%s should have ended at %d, and the clock is at %d", h.ID, h.Deadline, c.state.clock)
 			c.require(c.holdTimers.Has(slot) && c.holdTimers.Deadline(slot) == h.Deadline, RuleWheel, "%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
 		}
@@ -84,11 +84,11 @@ func (c *checker) checkHolds() {
 		c.require(h.State == holdfast.HoldHeld || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d", h.ID, h.State, h.Attempt)
 	}
 	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index", c.state.holds.Len(), c.holdByID.Len())
-	c.require(c.holdTimers.Len() == timed, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", timed, c.holdTimers.Len())
+	c.require(c.holdTimers.Len() == withDeadline, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel", withDeadline, c.holdTimers.Len())
 }
 
-// checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which proves
-// that no seat is in two holds.
+// checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which
+// proves that no seat is in two holds.
 func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
 	c.require(ok && (h.Count > 0 || h.State == holdfast.HoldSold) && h.Count <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.Count)
@@ -103,8 +103,8 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 			return
 		}
 		seen = append(seen, unit)
-		is, holder := e.units.State(unit), e.units.Owner(unit)
-		c.require(is == state && holder == slot, RuleOwner, "%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, is, holder)
+		unitState, holder := e.units.State(unit), e.units.Owner(unit)
+		c.require(unitState == state && holder == slot, RuleOwner, "%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
 		amount += e.unitPrice(h.Prices, unit)
 		unit = e.units.Next(unit)
 	}
@@ -114,10 +114,10 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 
 // checkUnits recounts all seats and standing places, and compares the results with the stored counters and the holds.
 func (c *checker) checkUnits() {
-	inChains := make([]uint32, len(c.state.events)) // for each event, the total number of seats in its holds
+	unitsInHolds := make([]uint32, len(c.state.events)) // for each event, the total number of seats in its holds
 	for _, h := range c.state.holds.All() {
-		if int(h.Event) < len(inChains) {
-			inChains[h.Event] += uint32(h.Count)
+		if int(h.Event) < len(unitsInHolds) {
+			unitsInHolds[h.Event] += uint32(h.Count)
 		}
 	}
 	for _, e := range c.state.events {
@@ -133,14 +133,14 @@ func (c *checker) checkUnits() {
 				owned++
 			}
 		}
-		c.require(owned == inChains[e.index], RuleOwner, "%s: %d units have an owner, but its holds have %d units", e.id, owned, inChains[e.index])
+		c.require(owned == unitsInHolds[e.index], RuleOwner, "%s: %d units have an owner, but its holds have %d units", e.id, owned, unitsInHolds[e.index])
 		view := e.view()
 		c.require(view.Total == count.total, RuleConservation, "%s: counters %v, recount %v", e.id, view.Total, count.total)
-		for _, kept := range []struct {
+		for _, counter := range []struct {
 			what          string
 			have, recount []seating.Counts
 		}{{"sections", view.Sections, count.sections}, {"tiers", view.Tiers, count.tiers}, {"allocations", e.units.ByAllocation(), count.allocations}} {
-			c.require(slices.Equal(kept.have, kept.recount), RuleConservation, "%s: %s counters %v, recount %v", e.id, kept.what, kept.have, kept.recount)
+			c.require(slices.Equal(counter.have, counter.recount), RuleConservation, "%s: %s counters %v, recount %v", e.id, counter.what, counter.have, counter.recount)
 		}
 		for _, wrong := range e.units.Check() {
 			c.require(false, RuleInventory, "%s: %s", e.id, wrong)
@@ -172,13 +172,13 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 
 // checkBuyers checks each buyer's ticket count and linked list of holds against the hold records.
 func (c *checker) checkBuyers() {
-	units, live, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
+	tickets, unsold, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
-			units[h.Buyer] += c.state.events[h.Event].ticketCount(h)
+			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
 		}
 		if h.State != holdfast.HoldSold {
-			live[h.Buyer]++
+			unsold[h.Buyer]++
 		} else {
 			orders[h.Buyer]++
 		}
@@ -190,27 +190,27 @@ func (c *checker) checkBuyers() {
 		}
 		found := c.findBuyer(c.state.events[b.Event], b.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", b.ID, slot, found)
-		c.require(b.Tickets == units[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d", b.ID, b.Tickets, units[slot])
+		c.require(b.Tickets == tickets[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d", b.ID, b.Tickets, tickets[slot])
 		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d", b.ID, orders[slot], c.orderCounts.get(slot))
-		chained, newer := 0, uint32(0)
-		for at := b.NewestHold; at != 0 && chained <= live[slot]; chained++ {
+		listed, newer := 0, uint32(0)
+		for at := b.NewestHold; at != 0 && listed <= unsold[slot]; listed++ {
 			if !c.state.holds.Has(at) || c.state.holds.At(at).Buyer != slot || c.state.holds.At(at).Newer != newer {
 				break
 			}
 			newer, at = at, c.state.holds.At(at).Older
 		}
-		c.require(chained == live[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, live[slot], chained)
+		c.require(listed == unsold[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, unsold[slot], listed)
 	}
 	c.require(c.buyerByID.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index", c.state.buyers.Len(), c.buyerByID.Len())
 }
 
 // checkOrders checks that each order has its hold, and each payment at most one order.
 func (c *checker) checkOrders() {
-	paid, billed := 0, map[uint32]bool{}
+	paid, detailsInUse := 0, map[uint32]bool{}
 	for slot, o := range c.state.orders.All() {
 		if o.Details != 0 {
-			c.require(c.state.orderDetails.Has(o.Details) && !billed[o.Details], RuleHold, "order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Details)
-			billed[o.Details] = true
+			c.require(c.state.orderDetails.Has(o.Details) && !detailsInUse[o.Details], RuleHold, "order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Details)
+			detailsInUse[o.Details] = true
 		}
 		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold, "order %d has the hold in slot %d, which has another order", slot, o.Hold)
 		c.require(o.Kind >= command.SoldByPayment && o.Kind <= command.SoldByInvoice, RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
@@ -220,7 +220,7 @@ func (c *checker) checkOrders() {
 			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d", o.ref(), slot, found)
 		}
 	}
-	c.require(len(billed) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d", len(billed), c.state.orderDetails.Len())
+	c.require(len(detailsInUse) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d", len(detailsInUse), c.state.orderDetails.Len())
 	c.require(c.orderByPaymentRef.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index", paid, c.orderByPaymentRef.Len())
 }
 

@@ -36,8 +36,8 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
 		}},
 		"the counters miss a change": {RuleConservation, func(m *Machine, e *event, slots []uint32) {
-			// This shallow copy sees the seat change below but keeps the old counters, so restoring it makes them
-			// wrong.
+			// This shallow copy shares the seat states but has its own counters. Putting it back after a seat has
+			// changed leaves the counters out of date.
 			stale := e.units
 			e.units.Recompute()
 			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)

@@ -9,7 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// Checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an order.
+// This file implements the checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an
+// order. If the event has payment rules, each attempt has a paymentRecord. Without them, the shard only records that
+// the hold was sold.
 
 // beginPayment starts a payment attempt: it locks the amount and the hold's seats before the provider is contacted. The
 // first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. The same
@@ -20,7 +22,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return o
 	}
 	h := m.state.holds.At(slot)
-	again := c.Attempt == h.Attempt
+	repeated := c.Attempt == h.Attempt
 	switch {
 	case m.state.buyers.At(h.Buyer).ID != c.Buyer && !faultinject.Active(faultinject.OwnerUnchecked):
 		return holdfast.HoldNotYours
@@ -28,36 +30,36 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	case h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State != holdfast.OrderUnpaid:
 		return holdfast.HoldAlreadySold
-	case !again && c.Attempt != h.Attempt+1:
+	case !repeated && c.Attempt != h.Attempt+1:
 		return holdfast.AttemptStale
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
 		return holdfast.AmountMismatch
 	// The command repeats an attempt, but the hold is open again, so that attempt must have been cancelled.
-	case !e.paymentRules.Enabled() && again && h.State == holdfast.HoldHeld:
+	case !e.paymentRules.Enabled() && repeated && h.State == holdfast.HoldHeld:
 		return holdfast.AttemptOver
 	}
 	var quote command.Quote
 	if e.paymentRules.Enabled() {
-		if quote, o = m.checkAttempt(e, h, c, again); o != holdfast.OK {
+		if quote, o = m.checkAttempt(e, h, c, repeated); o != holdfast.OK {
 			return o
 		}
 	}
 
-	open, first := h.State == holdfast.HoldHeld, h.Attempt == 0
-	if e.paymentRules.Enabled() && !again {
+	wasOpen, firstAttempt := h.State == holdfast.HoldHeld, h.Attempt == 0
+	if e.paymentRules.Enabled() && !repeated {
 		m.beginAttempt(e, slot, c, quote)
 	}
 	m.state.holds.Edit(slot).Attempt = c.Attempt
-	if open {
+	if wasOpen {
 		m.state.holds.Edit(slot).State = holdfast.HoldPaying
 		m.transitionUnits(e, slot, holdfast.Held, holdfast.Paying)
 	}
-	if first {
-		window := e.rules.PayWindowMs
+	if firstAttempt {
+		windowMs := e.rules.PayWindowMs
 		if c.Capture == holdfast.CaptureAutomatic {
-			window = e.paymentRules.AutoCaptureWindowMs
+			windowMs = e.paymentRules.AutoCaptureWindowMs
 		}
-		deadline := m.state.clock + clockFromMs(window)
+		deadline := m.state.clock + clockFromMs(windowMs)
 		if m.rulesVersion >= 1 {
 			deadline = max(deadline, m.state.holds.At(slot).Deadline)
 		}
@@ -94,58 +96,59 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin.
-func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, again bool) (q command.Quote, o holdfast.Outcome) {
+// checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
+// the command has the number of the hold's latest attempt.
+func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, repeated bool) (quote command.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
 	promo := (*command.Promo)(nil)
 	if c.Promo != (holdfast.PromoCode{}) {
 		promo = e.paymentRules.Promo(c.Promo)
 	}
-	q = m.quote(e, h, promo, m.rulesVersion)
-	if again && current != 0 {
-		q = m.state.payments.At(current).Quote
+	quote = m.quote(e, h, promo, m.rulesVersion)
+	if repeated && current != 0 {
+		quote = m.state.payments.At(current).Quote
 	}
-	known := promo != nil || c.Promo == (holdfast.PromoCode{}) || again
+	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{}) || repeated
 	switch {
-	case known && c.Amount != e.money(q.TotalMinor):
-		return q, holdfast.AmountMismatch
+	case promoValid && c.Amount != e.money(quote.TotalMinor):
+		return quote, holdfast.AmountMismatch
 	case m.state.pausedAfterRestore:
-		return q, holdfast.PaymentsPaused
-	case again:
-		return q, m.checkRepeatedAttempt(current, c)
+		return quote, holdfast.PaymentsPaused
+	case repeated:
+		return quote, m.checkRepeatedAttempt(current, c)
 	case c.Attempt > holdfast.AttemptsMax:
-		return q, holdfast.AttemptsExhausted
-	case known && q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(m.rulesVersion):
-		return q, holdfast.AmountTooSmall
-	case !known:
-		return q, holdfast.PromoUnknown
+		return quote, holdfast.AttemptsExhausted
+	case promoValid && quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge(m.rulesVersion):
+		return quote, holdfast.AmountTooSmall
+	case !promoValid:
+		return quote, holdfast.PromoUnknown
 	case promo != nil && h.State != holdfast.HoldSold && !m.canUsePromo(e, promo, m.countsPromo(current, c.Promo)):
-		return q, holdfast.PromoUsedUp
+		return quote, holdfast.PromoUsedUp
 	}
-	return q, holdfast.OK
+	return quote, holdfast.OK
 }
 
 // smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
-func (e *event) smallestCharge(rules uint8) int64 {
-	if rules == 0 {
+func (e *event) smallestCharge(rulesVersion uint8) int64 {
+	if rulesVersion == 0 {
 		return e.paymentRules.MinimumTotalMinor
 	}
-	rule, _ := e.spec.Currency.Rule()
-	return max(e.paymentRules.MinimumTotalMinor, rule.ChargeMin)
+	currency, _ := e.spec.Currency.Rule()
+	return max(e.paymentRules.MinimumTotalMinor, currency.ChargeMin)
 }
 
 // quote returns the price of a hold. For an order that is being paid again after a failed capture, it returns the
 // order's remaining value.
-func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rules uint8) command.Quote {
+func (m *Machine) quote(e *event, h *holdRecord, promo *command.Promo, rulesVersion uint8) command.Quote {
 	if h.State == holdfast.HoldSold {
-		live := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
-		return command.Quote{SeatsMinor: live, TotalMinor: live}
+		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
+		return command.Quote{SeatsMinor: remaining, TotalMinor: remaining}
 	}
-	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rules), promo)
+	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h, rulesVersion), promo)
 }
 
-// checkRepeatedAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if the
-// payment details are the same and the attempt has not ended.
+// checkRepeatedAttempt handles a BeginPayment that has the same attempt number as the previous one. It returns OK if
+// the payment details are the same and the attempt has not ended.
 func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) holdfast.Outcome {
 	if payment == 0 {
 		return holdfast.AttemptOver
@@ -165,11 +168,11 @@ func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
 }
 
 // beginAttempt voids the previous attempt and records the new one.
-func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q command.Quote) {
+func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, quote command.Quote) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
-		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: q, Attempt: c.Attempt, Event: e.index, Prices: h.Prices, SeatCount: h.Count,
+		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: quote, Attempt: c.Attempt, Event: e.index, Prices: h.Prices, SeatCount: h.Count,
 		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
 	}
 	if h.State != holdfast.HoldSold {
@@ -239,40 +242,39 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
-	paid, rules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
-	// free is true for an attempt with nothing to pay. A paid sale of such an attempt is refused below, so that any
-	// money reported for it gets refunded.
-	free := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
+	paidSale, hasPaymentRules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
+	// If the attempt costs nothing, a paid sale is refused below, so that any money reported for it gets refunded.
+	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
 	promo := e.paymentRules.Promo(c.Promo)
-	known := promo != nil || c.Promo == (holdfast.PromoCode{})
+	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
 	due := total
 	if c.SaleKind == command.SoldFree {
 		due = 0
 	}
 	switch inPayment := h.State != holdfast.HoldHeld; {
-	case !paid && inPayment && !(free && c.SaleKind == command.SoldFree):
+	case !paidSale && inPayment && !(costsNothing && c.SaleKind == command.SoldFree):
 		return holdfast.HoldInPayment
-	case paid && (!inPayment || c.Attempt != h.Attempt):
+	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
-	case known && c.Amount != e.money(due) && !faultinject.Active(faultinject.AmountUnchecked):
+	case promoValid && c.Amount != e.money(due) && !faultinject.Active(faultinject.AmountUnchecked):
 		return holdfast.AmountMismatch
-	case paid && !rules && m.findOrderByPayment([]byte(c.Payment)) != 0, paid && rules && !m.canAttachRef(payment, c.Payment):
+	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
 	// Refuse a free sale if something is due, and a paid sale if nothing is.
-	case known && c.SaleKind == command.SoldFree && total != 0, paid && free:
+	case promoValid && c.SaleKind == command.SoldFree && total != 0, paidSale && costsNothing:
 		return holdfast.PaymentRequired
-	case !known:
+	case !promoValid:
 		return holdfast.PromoUnknown
 	case promo != nil && !m.canUsePromo(e, promo, m.countsPromo(payment, c.Promo)):
 		return holdfast.PromoUsedUp
-	case !rules:
+	case !hasPaymentRules:
 		return holdfast.OK
-	case paid && m.state.pausedAfterRestore:
+	case paidSale && m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
-	case paid && !m.state.payments.At(payment).isOpen():
+	case paidSale && !m.state.payments.At(payment).isOpen():
 		return holdfast.AttemptOver
-	case paid && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
+	case paidSale && (c.Mode != e.paymentRules.Mode || c.Account != e.paymentRules.Account):
 		return holdfast.PaymentAccountMismatch
 	case c.SaleKind == command.SoldByInvoice && !e.paymentRules.AllowInvoices:
 		return holdfast.InvoiceRefused
@@ -309,7 +311,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
 	m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), order)
-	// A corrected address stays, because the payment may have begun before the correction.
+	// Take the email address from the new payment, unless the order's address was corrected. The payment may have begun
+	// before the correction, and would bring the wrong address back.
 	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.detailsOf(o).TicketVersion == 0 {
 		m.editDetails(order).Contact = c
 	}
@@ -351,11 +354,11 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	totals := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
+	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
-		totals, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
+		details, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
 		// The order has taken over the use of the promotion code, so dropping the payment must not release it.
 		m.state.payments.Edit(payment).CountsPromo = false
 		m.dropEffect(p.Effect)
@@ -364,27 +367,27 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 		m.incrementPromo(e.index, c.Promo)
 		o.CountsPromo = true
 	}
-	order := m.makeOrder(e, slot, o, totals, c.Payment)
+	order := m.makeOrder(e, slot, o, details, c.Payment)
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// detailsFromPayment returns the totals of an order that this payment buys.
+// detailsFromPayment returns the details of the order that this payment buys.
 func detailsFromPayment(p *paymentRecord) orderDetails {
 	return orderDetails{Quote: p.Quote, Promo: p.Promo, Contact: p.Contact}
 }
 
 // makeOrder turns a hold into an order and marks its seats as sold.
-func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderDetails, ref string) (order uint32) {
+func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderDetails, ref string) (order uint32) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
 	o.SoldAtMs, o.Hold, o.RefBytes = m.state.wallMs, slot, uint8(len(ref))
 	copy(o.Ref[:], ref)
-	totals.RemainingMinor, totals.RemainingFeeMinor = totals.Quote.TotalMinor, totals.Quote.FeeMinor
-	if taxed := totals.Quote.SeatsMinor - totals.Quote.DiscountMinor + totals.Quote.FeeMinor; taxed > 0 {
+	details.RemainingMinor, details.RemainingFeeMinor = details.Quote.TotalMinor, details.Quote.FeeMinor
+	if taxed := details.Quote.SeatsMinor - details.Quote.DiscountMinor + details.Quote.FeeMinor; taxed > 0 {
 		// Add the share of the tax that falls on the fees.
-		totals.RemainingFeeMinor += proportionalShare(totals.Quote.TaxMinor, totals.Quote.FeeMinor, taxed)
+		details.RemainingFeeMinor += proportionalShare(details.Quote.TaxMinor, details.Quote.FeeMinor, taxed)
 	}
-	m.state.setDetails(&o, &totals, h.Amount)
+	m.state.setDetails(&o, &details, h.Amount)
 
 	m.unlinkHold(slot)
 	sold := m.state.holds.Edit(slot)
@@ -395,7 +398,8 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, totals orderDe
 	return order
 }
 
-// checkRepeatedSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original sale.
+// checkRepeatedSale handles a Sell for a hold that is already sold. It returns OK if the command matches the original
+// sale.
 func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) holdfast.Outcome {
 	order := m.state.orders.At(h.Order)
 	attempt := h.Attempt
@@ -422,7 +426,7 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 	return m.orderByPaymentRef.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
-// addOrder adds an order to the table.
+// addOrder stores and indexes a new order, ends the buyer's queue and waitlist entries, and returns the order's slot.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {

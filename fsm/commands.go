@@ -12,9 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// handlers maps each kind of command to its handler, which is built from three functions: one decodes the command, one
-// executes it, and an optional one adds details to the result. To add a command, write its method, and add a row here
-// and in the kinds table in command/kind.go.
+// This file has Machine.Apply, which applies a log entry: it recognises retried commands, and passes each command to
+// its handler.
+
+// handlers maps each kind of command to its handler. newHandler builds one from three functions: the first decodes the
+// command, the second executes it, and the optional third adds details to the result. To add a command, write its
+// method, and add a row here and in the kinds table in command/kind.go.
 var handlers = [256]handler{
 	command.KindHold:          newHandler((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
 	command.KindSwap:          newHandler((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
@@ -66,16 +69,17 @@ var handlers = [256]handler{
 	},
 }
 
-// handler executes an encoded command and returns its outcome. For a retry, the caller passes the original outcome as
-// the last argument. The handler then changes nothing, and only fills in the result from the current state.
-type handler func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome
+// handler executes an encoded command and returns its outcome. firstOutcome is undecided for a new command. For a
+// retry, it is the outcome of the first execution; the handler then changes nothing, and only fills in the result from
+// the current state.
+type handler func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome
 
 // undecided is passed to a handler for a command that has no outcome yet.
 const undecided holdfast.Outcome = 0
 
-// newHandler builds the handler for one kind of command. The execute function applies or refuses the command. The optional
-// fill function adds details to the result. It must not change the state, because it runs only on a replica where a
-// client is waiting for the result.
+// newHandler builds the handler for one kind of command. The execute function applies or refuses the command. The
+// optional fill function adds details to the result. It must not change the state, because it runs only on a replica
+// where a client is waiting for the result.
 func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execute func(*Machine, *C) holdfast.Outcome,
 	fill func(*Machine, *C, holdfast.Outcome)) handler {
 	return func(m *Machine, cmd []byte, outcome holdfast.Outcome) holdfast.Outcome {
@@ -95,8 +99,8 @@ func newHandler[C any](decode func(*command.Decoder, []byte) (*C, error), execut
 
 // withHoldInResult wraps a handler so that the result also describes the hold that the command refers to.
 func withHoldInResult(next handler) handler {
-	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
-		outcome := next(m, cmd, decided)
+	return func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
+		outcome := next(m, cmd, firstOutcome)
 		if m.output.wantResults {
 			m.addHoldToResultIfOwned(command.HoldOf(cmd), outcome)
 		}
@@ -106,8 +110,8 @@ func withHoldInResult(next handler) handler {
 
 // withEventInResult wraps a handler so that the result also describes the event that the command refers to.
 func withEventInResult(next handler) handler {
-	return func(m *Machine, cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
-		outcome := next(m, cmd, decided)
+	return func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
+		outcome := next(m, cmd, firstOutcome)
 		if m.output.wantResults {
 			m.addEventToResult(command.EventOf(cmd))
 		}
@@ -115,18 +119,20 @@ func withEventInResult(next handler) handler {
 	}
 }
 
-func (m *Machine) execute(cmd []byte, decided holdfast.Outcome) holdfast.Outcome {
+// execute runs the handler of an encoded command. See handler for firstOutcome.
+func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
 	run := handlers[command.KindOf(cmd)]
 	if run == nil {
 		invariant.Fail("the log has a command of kind %s, which a shard does not execute", command.KindOf(cmd))
 	}
-	return run(m, cmd, decided)
+	return run(m, cmd, firstOutcome)
 }
 
-// Apply applies the log entry at index. It writes the results to out if out.WantResults is set. It panics with an
-// *invariant.Error if the entry is damaged or was meant for another machine; the machine must not be used afterwards.
-func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
-	e, err := command.OpenEntry(entry)
+// Apply applies the encoded log entry that has the given log index. It writes the results to out if out.WantResults is
+// set. It panics with an *invariant.Error if the entry is damaged or was meant for another machine; the machine must
+// not be used afterwards.
+func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
+	entry, err := command.OpenEntry(data)
 	if err != nil {
 		invariant.Fail("entry %d: %v", index, err)
 	}
@@ -134,8 +140,8 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		invariant.Fail("entry %d came after entry %d", index, m.state.index)
 	}
 
-	if m.state.index == 0 {
-		m.hashSeed = container.SeedFrom(entry)
+	if m.state.index == 0 { // the shard's first entry seeds the hash indexes
+		m.hashSeed = container.SeedFrom(data)
 		m.state.commandOutcomes.SetSeed(m.hashSeed)
 		m.state.requestOutcomes.SetSeed(m.hashSeed)
 		m.state.endedHolds.SetSeed(m.hashSeed)
@@ -143,14 +149,14 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
-	// Never go back to older rules: a new leader may write an old version before it learns of an upgrade.
-	m.state.index, m.rulesVersion = index, max(e.Rules, m.state.rulesVersion)
+	// The rules version never decreases, although a new leader may write an old version until it learns of an upgrade.
+	m.state.index, m.rulesVersion = index, max(entry.Rules, m.state.rulesVersion)
 	m.picker.IgnoreRemoved = m.rulesVersion >= 3
 	if m.rulesVersion >= firstStoredRulesVersion {
 		m.state.rulesVersion = m.rulesVersion
 	}
-	m.state.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
-	m.state.wallMs = max(m.state.wallMs, e.WallMs)
+	m.state.clock += holdfast.Clock(min(entry.ClockDeltaMicros, command.ClockDeltaMax))
+	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
 	m.expireHolds()
 	m.expireSessions()
 	m.applyDueSchedules()
@@ -159,21 +165,22 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	m.state.commandOutcomes.Expire(m.state.clock)
 	m.state.requestOutcomes.Expire(m.state.clock)
 
-	m.applyCommands(e, out)
+	m.applyCommands(entry, out)
 	m.continueAnnouncements()
-	m.sweepBuyers(e.Count)
+	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()
-	m.sweepPayments(e.Count)
-	m.sweepEffects(e.Count)
+	m.sweepPayments(entry.Count)
+	m.sweepEffects(entry.Count)
 }
 
 // expireHolds processes all deadlines up to now, ordered by time and then by id, so that all replicas publish the same
 // changes:
 //
 //   - An open hold expires.
-//   - A hold in payment gets a grace period, in which a payment that was authorised in time can still buy the seats.
+//   - A hold whose payment is still in progress gets a grace period, in which a payment that was authorised in time can
+//     still buy the seats.
 //   - At the end of the grace period the hold ends.
-//   - An order that was not paid again returns its seats.
+//   - An order whose capture failed, and whose buyer has not paid again, is cancelled.
 func (m *Machine) expireHolds() {
 	if faultinject.Active(faultinject.IgnoredExpiry) {
 		return
@@ -203,24 +210,25 @@ func (m *Machine) expireHolds() {
 	}
 }
 
-// applyCommands applies the commands of an entry in order. It prefetches for several commands at a time: see
-// the comment on prefetching below.
-func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
-	var cmds [prefetchBatchSize][]byte
+// applyCommands applies the commands of an entry in order. It works in batches, so that it can prefetch the data of
+// several commands at a time.
+func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
+	var batch [prefetchBatchSize][]byte
 	m.author = ""
-	rest := e.Commands
-	for slot := 0; slot < e.Count; {
-		n := min(len(cmds), e.Count-slot)
+	rest := entry.Commands
+	for done := 0; done < entry.Count; {
+		n := min(len(batch), entry.Count-done)
 		for i := range n {
 			var err error
-			if cmds[i], rest, err = command.Split(rest); err != nil {
-				invariant.Fail("entry %d, command %d: %v", m.state.index, slot+i, err)
+			if batch[i], rest, err = command.Split(rest); err != nil {
+				invariant.Fail("entry %d, command %d: %v", m.state.index, done+i, err)
 			}
 		}
-		m.prefetch(cmds[:n])
-		for i, cmd := range cmds[:n] {
-			for len(e.Authors) > 0 && int(e.Authors[0].FirstCommand) <= slot+i {
-				m.author, e.Authors = e.Authors[0].Author, e.Authors[1:]
+		m.prefetch(batch[:n])
+		for i, cmd := range batch[:n] {
+			// Each element of Authors names the sender of all commands from its FirstCommand on.
+			for len(entry.Authors) > 0 && int(entry.Authors[0].FirstCommand) <= done+i {
+				m.author, entry.Authors = entry.Authors[0].Author, entry.Authors[1:]
 			}
 			m.applyCommand(cmd)
 			if out.WantResults {
@@ -230,7 +238,7 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 				m.makeWaitlistOffers()
 			}
 		}
-		slot += n
+		done += n
 	}
 	invariant.Require(len(rest) == 0, "an entry has more commands than its header says")
 }
@@ -239,25 +247,27 @@ func (m *Machine) applyCommands(e command.Entry, out *command.Output) {
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
-	hasKey := command.HasKey(cmd)
-	if hasKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
+	usesKey := command.HasKey(cmd) // an idempotency key
+	if usesKey && m.answerRepeatedRequest(cmd) || len(m.state.moves) > 0 && m.refuseIfMoved(cmd) {
 		return
 	}
-	hasKey = hasKey && !command.KindOf(cmd).IsPreparatory() // a preparation leaves the key to the command that follows
+	// One request can send two commands with the same key, such as PutPerson and then BeginPayment. The first only
+	// prepares the second, so its outcome is not stored under the key.
+	usesKey = usesKey && !command.KindOf(cmd).IsPreparatory()
 
 	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
-	firstOutcome, found, same := m.state.commandOutcomes.Find(id, fingerprint)
+	firstOutcome, found, sameContents := m.state.commandOutcomes.Find(id, fingerprint)
 	switch validUntil := id.ValidUntil(); {
 	case validUntil < m.state.clock:
 		r.Outcome = holdfast.CommandExpired
 	case validUntil > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
-	case found && !same && !faultinject.Active(faultinject.ReusedID):
+	case found && !sameContents && !faultinject.Active(faultinject.ReusedID):
 		r.Outcome = holdfast.CommandReused
 	case found:
 		r.Repeated = true
 		r.Outcome = m.execute(cmd, firstOutcome)
-	case m.state.commandOutcomes.Full() || hasKey && m.state.requestOutcomes.Full(command.KeyOf(cmd).Buyer()):
+	case m.state.commandOutcomes.Full() || usesKey && m.state.requestOutcomes.Full(command.KeyOf(cmd).Buyer()):
 		r.Outcome = holdfast.DedupTableFull
 	default:
 		if m.author != "" && command.Audited(cmd) {
@@ -268,7 +278,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		if faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
 			return
 		}
-		if hasKey && !m.rememberRequest(cmd, r.Outcome) {
+		if usesKey && !m.rememberRequest(cmd, r.Outcome) {
 			r.Reset()
 			r.Outcome = holdfast.DedupTableFull
 			return
@@ -277,7 +287,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 	}
 }
 
-// The next functions deduplicate requests by idempotency key. A command id is valid for only a minute, but a buyer may
+// The next functions deduplicate requests by idempotency key. A command id expires within a minute, but a buyer may
 // repeat a request hours later, as a new command with a new id. So the shard also stores each request's first outcome
 // under its key.
 
@@ -302,14 +312,14 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 }
 
 // rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
-// refusal and the table has no room for more refusals. The caller can then safely report the request as undecided,
-// since a refusal changes nothing.
-func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
-	if o != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
+// refusal and the table has no room for more refusals. The caller then answers DedupTableFull instead. That is safe,
+// because the refused command has changed nothing.
+func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
+	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
 		return false
 	}
 	m.state.requestOutcomes.Add(dedup.Request{Key: command.KeyOf(cmd), Event: command.EventOf(cmd), CommandID: command.IDOf(cmd),
-		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: o}, m.state.clock)
+		Fingerprint: command.FingerprintWithoutID(cmd), Outcome: outcome}, m.state.clock)
 	return true
 }
 
@@ -320,6 +330,10 @@ func (m *Machine) rememberRequest(cmd []byte, o holdfast.Outcome) bool {
 // This makes holds and sales 25% faster on large tables, and costs almost nothing on small ones (BenchmarkApply). It
 // never affects results: prefetching the wrong data only wastes a read.
 
+// prefetchBatchSize is the number of commands whose data is prefetched at a time. That data, about 20 cache lines per
+// command, fits into the L2 cache.
+const prefetchBatchSize = 32
+
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
 	reads := &m.toPrefetch
@@ -328,10 +342,11 @@ func (m *Machine) prefetch(cmds [][]byte) {
 		m.planReads(cmd)
 	}
 
-	for _, c := range reads.indexReads {
-		reads.sink += c.index.Prefetch(c.hash)
+	for _, read := range reads.indexReads {
+		reads.sink += read.index.Prefetch(read.hash)
 	}
 	for _, hash := range reads.holdHashes {
+		// Accept the first candidate: comparing IDs would wait for the very memory that is to be prefetched.
 		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
 			reads.holdSlots = append(reads.holdSlots, slot)
 		}
@@ -368,15 +383,16 @@ func (m *Machine) planReads(cmd []byte) {
 		return
 	}
 	if e := m.event(command.EventOf(cmd)); e != nil {
-		buyer, unit, named := command.BuyerAndFirstSeatOf(cmd)
+		buyer, unit, namesSeat := command.BuyerAndFirstSeatOf(cmd)
 		reads.indexReads = append(reads.indexReads, indexRead{&m.buyerByID, m.hashBuyer(e.index, buyer)})
-		if named && int(unit) < e.units.Len() {
+		if namesSeat && int(unit) < e.units.Len() {
 			reads.units = append(reads.units, unitRead{e, unit})
 		}
 	}
 }
 
-// executeAudited executes a command and adds it to the audit log, with the settings from before the change.
+// executeAudited executes a command of an organizer or operator, and adds it to the audit log together with the
+// settings that it replaced.
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
 	outcome := m.execute(cmd, undecided)

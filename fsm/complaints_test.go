@@ -12,7 +12,7 @@ import (
 )
 
 // Tests for the most common complaints about other ticketing systems, as far as the rules of a shard can prevent them.
-// Tests with the same number in their names are about the same complaint.
+// The number after TestPain identifies the complaint.
 
 // queue is a test shard whose event has a waiting room. Each visitor joins with a separate JoinBatch command.
 type queue struct {

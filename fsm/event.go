@@ -12,6 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
+// This file has the organizer's commands for an event: creating it, changing its spec (seats, prices and rules),
+// opening and closing its sale, and blocking seats.
+
 // Listing returns the details shown in event lists: the event's current title and whether it is published.
 func (m *Machine) Listing(id holdfast.EventID) (title string, published bool) {
 	e := m.event(id)
@@ -41,9 +44,9 @@ func (m *Machine) putEvent(c *command.PutEvent) holdfast.Outcome {
 	return m.updateEvent(e, c.ExpectedVersion, &spec)
 }
 
-func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.EventSpec) holdfast.Outcome {
+func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec *command.EventSpec) holdfast.Outcome {
 	switch {
-	case id == 0 || expect != 0:
+	case id == 0 || expectedVersion != 0:
 		return holdfast.EventUnknown
 	case len(spec.RemovedUnits()) > 0:
 		return holdfast.EventConflict
@@ -67,11 +70,11 @@ func (m *Machine) createEvent(id holdfast.EventID, expect uint32, spec *command.
 	return holdfast.OK
 }
 
-func (m *Machine) updateEvent(e *event, expect uint32, spec *command.EventSpec) holdfast.Outcome {
+func (m *Machine) updateEvent(e *event, expectedVersion uint32, spec *command.EventSpec) holdfast.Outcome {
 	switch {
 	case e.spec.Stage == command.StageDeleted:
 		return holdfast.EventUnknown
-	case expect != e.version:
+	case expectedVersion != e.version:
 		return holdfast.EventChanged
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
@@ -96,9 +99,9 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	}
-	restart, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
+	resetSeats, layout := m.canResetSeats(e, &spec), e.units.Layout(e.spec)
 	switch {
-	case restart:
+	case resetSeats: // nothing depends on the old spec, so any change is allowed
 	case spec.Stage == command.StageDeleted:
 		return holdfast.EventConflict
 	case !samePaymentAccount(&spec, e.spec) && m.hasPayments(e), !m.isCompatibleSpec(e, &spec, m.rulesVersion >= 3):
@@ -107,16 +110,16 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 		return holdfast.SeatTaken
 	}
 
-	numbers, renumberCodes, ok := layout.Renumber(&spec, restart), func() {}, true
+	renumbering, renumberCodes, ok := layout.Renumber(&spec, resetSeats), func() {}, true
 	if m.rulesVersion >= 3 && m.state.accessCodes.Len(e.index) > 0 {
-		private := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
-		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, numbers, private); !ok {
+		unpublished := e.spec.Stage == command.StageDraft || spec.Stage == command.StageDeleted
+		if renumberCodes, ok = m.state.accessCodes.Renumber(e.index, renumbering, unpublished); !ok {
 			return holdfast.EventConflict
 		}
 	}
 	var blocked []holdfast.SeatIndex
-	if restart {
-		blocked = e.resetSeats(&spec, numbers)
+	if resetSeats {
+		blocked = e.resetSeats(&spec, renumbering)
 	}
 	outcome := m.setSpec(e, &spec, 1, blocked...)
 	if outcome == holdfast.OK {
@@ -125,8 +128,8 @@ func (m *Machine) correctEvent(c *command.CorrectEvent) holdfast.Outcome {
 	return outcome
 }
 
-// canResetSeats reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers the
-// seats, so the event must still be a draft without a queue, holds or orders.
+// canResetSeats reports whether the event's seats can be discarded and rebuilt from a new spec. Rebuilding renumbers
+// the seats, so the event must still be a draft without a queue, holds or orders.
 func (m *Machine) canResetSeats(e *event, next *command.EventSpec) bool {
 	deleted := next.Stage == command.StageDeleted
 	switch {
@@ -141,10 +144,10 @@ func (m *Machine) canResetSeats(e *event, next *command.EventSpec) bool {
 
 // resetSeats discards the event's seats and prices, so that they can be rebuilt from a new spec. It returns the new
 // indexes of the seats that were blocked, so that the caller can block them again.
-func (e *event) resetSeats(next *command.EventSpec, numbers *command.Renumbering) (blocked []holdfast.SeatIndex) {
+func (e *event) resetSeats(next *command.EventSpec, renumbering *command.Renumbering) (blocked []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Blocked {
-			if to, kept := numbers.Unit(unit); kept {
+			if to, kept := renumbering.Unit(unit); kept {
 				blocked = append(blocked, to)
 			}
 		}
@@ -175,29 +178,28 @@ func (m *Machine) hasPayments(e *event) bool {
 	return false
 }
 
-// isCompatibleSpec reports whether spec can replace the event's current spec without changing existing seats or the rules of
-// the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or tier; the
-// caller must then update the indexes stored in access codes.
+// isCompatibleSpec reports whether spec can replace the event's current spec without changing existing seats or the
+// rules of the waiting room's draw. If relabel is true, seats that are neither held nor sold may get a new label or
+// tier; the caller must then update the indexes stored in access codes.
 func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bool) bool {
-	field, _ := e.spec.ForbiddenChange(spec)
+	conflictingField, _ := e.spec.ForbiddenChange(spec)
 	if relabel {
-		field, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
-	} else if field == "" && m.state.accessCodes.Len(e.index) > 0 {
-		field, _ = e.spec.ChangeThatBreaksCodes(spec)
+		conflictingField, _, _ = e.units.Layout(e.spec).Conflict(spec, e.units.IsTaken)
+	} else if conflictingField == "" && m.state.accessCodes.Len(e.index) > 0 {
+		conflictingField, _ = e.spec.ChangeThatBreaksCodes(spec)
 	}
-	if field != "" {
+	if conflictingField != "" {
 		return false
 	}
 	_, queue := spec.RulesIn(e.phaseIndex)
 	return e.queue == nil || queue.SameDrawSettings(&e.queueSpec)
 }
 
-// setSpec replaces the event's spec. The argument gap is the number of event revisions to skip: a watcher that sees
-// skipped revisions reloads all seat states, which it must do if the number of seats changes. The argument blocked
-// lists new seats that start out blocked.
-func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revision,
+// setSpec replaces the event's spec. blocked lists new seats that start out blocked. Pass 1 as skipRevisions to make
+// watchers reload all seat states, which they do whenever they miss a revision.
+func (m *Machine) setSpec(e *event, spec *command.EventSpec, skipRevisions holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
-	prices, current, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
+	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
 	block, free, removable := e.units.PlanRemoval(e.spec, spec)
 	if !ok || !removable || e.spec.Stage == command.StageCancelled && spec.Stage != command.StageCancelled {
 		return holdfast.EventConflict
@@ -208,7 +210,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 	e.spec = spec
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
-	e.priceLists, e.regularPriceList = prices, current
+	e.priceLists, e.regularPriceList = prices, listIndex
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 	for _, unit := range append(block, blocked...) {
 		m.transitionUnit(e, unit, holdfast.Free, holdfast.Blocked, 0)
@@ -217,7 +219,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, gap holdfast.Revisi
 		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
 	}
 	m.startAnnouncement(e, old)
-	e.revision += gap
+	e.revision += skipRevisions
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 	m.applySchedule(e)
@@ -246,7 +248,7 @@ func (m *Machine) removeUnusedPicture(hash [32]byte) {
 	}
 }
 
-// samePaymentAccount reports whether the payment account is unchanged.
+// samePaymentAccount reports whether two specs have the same provider account and mode (test or live).
 func samePaymentAccount(next, before *command.EventSpec) bool {
 	return next.PaymentRules.Mode == before.PaymentRules.Mode && next.PaymentRules.Account == before.PaymentRules.Account
 }
@@ -269,7 +271,8 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 		if e.saleState == holdfast.SaleDraft {
 			return e.saleRefusal()
 		}
-		// No phase is open now, so put the sale back into draft. It opens automatically with the next phase.
+		// No phase is open now, so set the sale to SaleDraft (not open yet). It opens automatically with the next
+		// phase.
 		to = holdfast.SaleDraft
 	}
 
@@ -368,8 +371,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	return encodeWithoutLength(old)
 }
 
-// queueSetting returns a command that sets one queue setting to its current value, and can therefore undo a later
-// change. The argument selects the setting. The result is nil if that kind of change cannot be undone.
+// queueSetting returns a command that would undo the given kind of change, by setting the value that the queue has now.
+// It returns nil if the change cannot be undone.
 func (e *event) queueSetting(change command.QueueChange) command.Command {
 	switch q := e.queue; change {
 	case command.QueueMessage:
@@ -388,4 +391,4 @@ func (e *event) queueSetting(change command.QueueChange) command.Command {
 }
 
 // Audit returns the latest records of the audit log, oldest first. The caller must not modify them.
-func (c *StateView) Audit() []*auditlog.Record { return c.state.audit.Records() }
+func (sv *StateView) Audit() []*auditlog.Record { return sv.state.audit.Records() }

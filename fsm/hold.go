@@ -11,10 +11,13 @@ import (
 )
 
 // This file has the commands that create and change holds. A unit is one thing that can be sold: a numbered seat, a
-// general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the index of a
+// general-admission place, or an extra such as parking. Tickets are all units except extras. A slot is the number of a
 // record (hold, buyer, access code) in its table; slot 0 means none.
+//
+// Each command first checks every reason for a refusal, and only then changes the state. m.picker.Pick chooses seats
+// without changing anything, and leaves them in m.picker.Units.
 
-// hold reserves all selected units for the buyer, or none.
+// hold reserves all selected units for the buyer, or none. The new hold gets the id of the command.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
 	invariant.Require(m.findHold(id) == 0, "a hold with the id of this command exists already")
@@ -31,15 +34,15 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	}
 	buyerSlot := m.findBuyer(e, c.Buyer)
 	if e.needsSession {
-		if o := m.requireSession(e, buyerSlot); o != holdfast.OK {
-			return o
+		if outcome := m.requireSession(e, buyerSlot); outcome != holdfast.OK {
+			return outcome
 		}
 	}
-	codeSlot := uint32(0)
+	codeSlot := uint32(0) // the buyer's access code, if any
 	if e.audience != command.ForEveryone || c.Code != (holdfast.AccessCode{}) {
-		var o holdfast.Outcome
-		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, 0); o != holdfast.OK {
-			return o
+		var outcome holdfast.Outcome
+		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, 0); outcome != holdfast.OK {
+			return outcome
 		}
 	}
 	if !e.validSelections(c.Allocation, c.Selections) || seating.SelectedTickets(c.Selections) == 0 {
@@ -52,15 +55,15 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	if o := m.checkMayHold(e, buyerSlot, tickets); o != holdfast.OK {
-		return o
+	if outcome := m.checkMayHold(e, buyerSlot, tickets); outcome != holdfast.OK {
+		return outcome
 	}
 	request := seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans}
 	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
-	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
-		return o
+	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+		return outcome
 	}
 
 	m.applyCodePriceType(e, codeSlot, 0)
@@ -83,16 +86,16 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// fillHoldResult builds the whole result of a Hold command: the new hold, the buyer's limits, and alternatives to seats
-// that were not available. Each fill…Result function serves one command; the add…ToResult functions are shared parts.
-func (m *Machine) fillHoldResult(c *command.Hold, o holdfast.Outcome) {
-	if o == holdfast.OK {
+// fillHoldResult fills in the result of a Hold command: the new hold, the buyer's limits, and alternatives to seats
+// that were not available.
+func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
+	if outcome == holdfast.OK {
 		m.addHoldToResult(holdfast.HoldID(c.ID))
 	}
 	if e := m.event(c.Event); e != nil {
-		m.addBuyerToResult(e, c.Buyer, o)
+		m.addBuyerToResult(e, c.Buyer, outcome)
 		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
-		m.addSeatConflictsToResult(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, o)
+		m.addSeatConflictsToResult(e, &seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
 	}
 }
 
@@ -111,9 +114,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	}
 	codeSlot := uint32(0)
 	if c.Code != (holdfast.AccessCode{}) {
-		var o holdfast.Outcome
-		if codeSlot, o = m.checkAccess(e, c.Allocation, c.Code, m.accessCodeOf(m.findHold(c.Hold))); o != holdfast.OK {
-			return o
+		var outcome holdfast.Outcome
+		if codeSlot, outcome = m.checkAccess(e, c.Allocation, c.Code, m.accessCodeOf(m.findHold(c.Hold))); outcome != holdfast.OK {
+			return outcome
 		}
 	}
 	if !e.validSelections(c.Allocation, c.Selections) {
@@ -123,13 +126,13 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	slot, o := m.findEventHold(e, c.Hold)
-	if o != holdfast.OK {
-		return o
+	slot, outcome := m.findEventHold(e, c.Hold)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
-		return o
+	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
+		return outcome
 	}
 	if e.remainingLimit(m.state.buyers.At(h.Buyer).Tickets-e.ticketCount(h)) < tickets {
 		return holdfast.BuyerOverLimit
@@ -141,8 +144,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	if !m.limitToAccessCodeSeats(e, codeSlot, &request) {
 		return holdfast.SeatRestricted
 	}
-	if o := m.picker.Pick(&e.units, &request); o != holdfast.OK {
-		return o
+	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
+		return outcome
 	}
 
 	m.transferPriceTypes(e)
@@ -176,41 +179,41 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdUnits}
 }
 
-// fillSwapResult fills in the result of a Swap command. It reveals the hold's details only to the hold's owner. It
-// checks ownership again, because swap may have refused the command before reaching its own check.
-func (m *Machine) fillSwapResult(c *command.Swap, o holdfast.Outcome) {
+// fillSwapResult fills in the result of a Swap command. Only the hold's owner may see its details. Ownership is checked
+// here too, because swap may have refused the command for another reason before it checked the owner.
+func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	e := m.event(c.Event)
 	if e == nil {
 		return
 	}
-	slot, outcome := m.findEventHold(e, c.Hold)
+	slot, lookup := m.findEventHold(e, c.Hold)
 	// A hold that has ended needs no ownership check, because the result then contains only its ID.
-	ended := slot == 0 && outcome != holdfast.HoldUnknown
+	ended := slot == 0 && lookup != holdfast.HoldUnknown
 	var h *holdRecord
 	if slot != 0 && m.state.buyers.At(m.state.holds.At(slot).Buyer).ID == c.Buyer {
 		h = m.state.holds.At(slot)
 	}
 	if h != nil || ended {
-		m.addHoldToResultIfOwned(c.Hold, o)
+		m.addHoldToResultIfOwned(c.Hold, outcome)
 	}
-	m.addBuyerToResult(e, c.Buyer, o)
+	m.addBuyerToResult(e, c.Buyer, outcome)
 	codeSlot := m.state.accessCodes.Find(e.index, c.Code)
 	if codeSlot == 0 && h != nil {
 		codeSlot = m.accessCodeOf(slot)
 	}
 	request := m.swapRequest(e, h, c, codeSlot)
-	m.addSeatConflictsToResult(e, &request, o)
+	m.addSeatConflictsToResult(e, &request, outcome)
 }
 
 // extend postpones the deadline of an open hold. Each hold can be extended only once.
 func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
-	e, slot, o := m.findCommandHold(c.Event, c.Hold)
-	if o != holdfast.OK {
-		return o
+	e, slot, outcome := m.findCommandHold(c.Event, c.Hold)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
-		return o
+	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
+		return outcome
 	}
 	if h.Extended {
 		return holdfast.HoldNotExtendable
@@ -229,16 +232,16 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 	if e == nil {
 		return holdfast.EventUnknown
 	}
-	slot, o := m.findEventHold(e, c.Hold)
+	slot, outcome := m.findEventHold(e, c.Hold)
 	if faultinject.Active(faultinject.PoisonEntry) {
 		invariant.Require(slot != 0, "an unknown hold is released")
 	}
-	if o != holdfast.OK {
-		return o
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	h := *m.state.holds.At(slot)
-	if o := m.checkMayChange(&h, c.Buyer); o != holdfast.OK {
-		return o
+	if outcome := m.checkMayChange(&h, c.Buyer); outcome != holdfast.OK {
+		return outcome
 	}
 
 	m.endHold(slot, holdfast.HoldReleased)
@@ -250,7 +253,7 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 
 // validSelections reports whether the event has the selected units, sections and tiers, and no unit is selected twice.
 func (e *event) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
-	if int(allocation) > len(e.spec.Allocations) {
+	if int(allocation) > len(e.spec.Allocations) { // allocations count from 1; 0 is holdfast.Public
 		return false
 	}
 	for i := range selections {
@@ -289,42 +292,42 @@ func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bo
 }
 
 // addSeatConflictsToResult adds the unavailable seats and alternatives to the result.
-func (m *Machine) addSeatConflictsToResult(e *event, request *seating.Request, o holdfast.Outcome) {
-	m.picker.Explain(&e.units, request, o)
+func (m *Machine) addSeatConflictsToResult(e *event, request *seating.Request, outcome holdfast.Outcome) {
+	m.picker.Explain(&e.units, request, outcome)
 	r := &m.output.result
 	r.Unavailable = append(r.Unavailable, m.picker.Unavailable...)
 	r.Alternatives = append(r.Alternatives, m.picker.Alternatives...)
 }
 
-// setPriceTypes changes the price types of seats of an open hold.
+// setPriceTypes changes the price type, such as "adult" or "child", of some seats in an open hold.
 func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
 		return holdfast.EventUnknown
 	}
 	for i, s := range c.Seats {
-		named := func(other command.SeatPriceType) bool { return other.Seat == s.Seat }
-		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypeCount || slices.ContainsFunc(c.Seats[:i], named) {
+		sameSeat := func(other command.SeatPriceType) bool { return other.Seat == s.Seat }
+		if int(s.Seat) >= e.units.Len() || int(s.Type) >= e.priceTypeCount || slices.ContainsFunc(c.Seats[:i], sameSeat) {
 			return holdfast.SelectionInvalid
 		}
 	}
-	slot, o := m.findEventHold(e, c.Hold)
-	if o != holdfast.OK {
-		return o
+	slot, outcome := m.findEventHold(e, c.Hold)
+	if outcome != holdfast.OK {
+		return outcome
 	}
 	h := m.state.holds.At(slot)
-	if o := m.checkMayChange(h, c.Buyer); o != holdfast.OK {
-		return o
+	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
+		return outcome
 	}
 	for _, s := range c.Seats {
 		if e.units.Owner(s.Seat) != slot || e.units.IsExtra(s.Seat) {
 			return holdfast.SeatRestricted
 		}
 	}
-	locked := func(s command.SeatPriceType) bool {
+	lacksAccessCode := func(s command.SeatPriceType) bool {
 		return e.needsCode(s.Type) && s.Type != m.codePriceType(m.accessCodeOf(slot))
 	}
-	if !e.withinTypeLimits(h, c.Seats) || slices.ContainsFunc(c.Seats, locked) {
+	if !e.withinTypeLimits(h, c.Seats) || slices.ContainsFunc(c.Seats, lacksAccessCode) {
 		return holdfast.PriceTypeLimit
 	}
 
@@ -337,19 +340,19 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 }
 
 // withinTypeLimits reports whether the hold would stay within each price type's per-order limit after the change.
-func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) bool {
+func (e *event) withinTypeLimits(h *holdRecord, changes []command.SeatPriceType) bool {
 	var counts [command.PriceTypesMax]uint8
 	unit := h.First
 	for range h.Count {
-		t := e.units.PriceType(unit)
-		if at := slices.IndexFunc(change, func(s command.SeatPriceType) bool { return s.Seat == unit }); at >= 0 {
-			t = change[at].Type
+		priceType := e.units.PriceType(unit)
+		if at := slices.IndexFunc(changes, func(s command.SeatPriceType) bool { return s.Seat == unit }); at >= 0 {
+			priceType = changes[at].Type
 		}
-		counts[t]++
+		counts[priceType]++
 		unit = e.units.Next(unit)
 	}
-	for t, count := range counts[:e.priceTypeCount] {
-		if e.priceTypeCount > 1 && e.spec.Prices.Types[t].PerOrderMax > 0 && count > e.spec.Prices.Types[t].PerOrderMax {
+	for priceType, count := range counts[:e.priceTypeCount] {
+		if e.priceTypeCount > 1 && e.spec.Prices.Types[priceType].PerOrderMax > 0 && count > e.spec.Prices.Types[priceType].PerOrderMax {
 			return false
 		}
 	}
@@ -357,28 +360,30 @@ func (e *event) withinTypeLimits(h *holdRecord, change []command.SeatPriceType) 
 }
 
 // transferPriceTypes copies price types (such as "child"), in order, from the seats that a swap releases to the seats
-// that it adds. If the swap adds more seats than it releases, the rest get the default type.
+// that it adds. If the swap adds more seats than it releases, the rest get the default type. The hold's old seats are
+// in m.holdUnits, and its new ones in m.picker.Units.
 func (m *Machine) transferPriceTypes(e *event) {
 	if e.priceTypeCount == 1 {
 		return
 	}
-	next := 0
+	oldIndex := 0
 	for _, unit := range m.picker.Units {
 		if slices.Contains(m.holdUnits, unit) || e.units.IsExtra(unit) {
 			continue
 		}
-		for next < len(m.holdUnits) && slices.Contains(m.picker.Units, m.holdUnits[next]) {
-			next++
+		for oldIndex < len(m.holdUnits) && slices.Contains(m.picker.Units, m.holdUnits[oldIndex]) {
+			oldIndex++
 		}
-		if next == len(m.holdUnits) {
+		if oldIndex == len(m.holdUnits) {
 			return
 		}
-		e.units.SetPriceType(unit, e.units.PriceType(m.holdUnits[next]))
-		next++
+		e.units.SetPriceType(unit, e.units.PriceType(m.holdUnits[oldIndex]))
+		oldIndex++
 	}
 }
 
-// reseatOrder moves tickets of an order to different seats, in any allocation. Nothing is charged or refunded.
+// reseatOrder moves tickets of an order to different seats, even to seats that are not on public sale. Nothing is
+// charged or refunded.
 func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	switch {
@@ -392,16 +397,17 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		return outcome
 	}
 	h := *m.state.holds.At(slot)
+	// The seats to move must be in the order and not refunded. A refund has the same condition, so reuse its check.
 	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
 		return holdfast.SeatNotInOrder
 	}
-	units, paid := e.unitsOf(&h, nil), e.seatPrices(&h)
+	units, paidPrices := e.unitsOf(&h, nil), e.seatPrices(&h)
 	for index, unit := range units {
 		if i := slices.Index(c.From, unit); i >= 0 {
 			units[index] = c.To[i]
 		}
 	}
-	lists, prices, ok := e.priceListForReseat(h.Prices, units, paid)
+	lists, listIndex, ok := e.priceListForReseat(h.Prices, units, paidPrices)
 	if !ok {
 		return holdfast.MoveMixesPrices
 	}
@@ -417,20 +423,21 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 	m.assignUnits(e, slot, units)
 	for _, unit := range c.To {
-		e.units.SetPriceType(unit, paid[slices.Index(units, unit)].Type)
+		e.units.SetPriceType(unit, paidPrices[slices.Index(units, unit)].Type)
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
-	e.priceLists, m.state.holds.Edit(slot).Prices = lists, prices
+	e.priceLists, m.state.holds.Edit(slot).Prices = lists, listIndex
 	m.notify(h.Order, holdfast.NotificationMoved)
 	return holdfast.OK
 }
 
-func (m *Machine) fillReseatResult(c *command.ReseatOrder, o holdfast.Outcome) {
-	if r := &m.output.result; o == holdfast.SeatTaken {
+func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outcome) {
+	if r := &m.output.result; outcome == holdfast.SeatTaken {
 		r.Unavailable = append(r.Unavailable, m.event(c.Event).takenDestinations(c)...)
 	}
 }
 
+// validSeats reports whether the seats exist, are all different, and include no extras.
 func (e *event) validSeats(seats []holdfast.SeatIndex) bool {
 	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}) &&
 		!slices.ContainsFunc(seats, e.units.IsExtra)
@@ -444,11 +451,14 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	})
 }
 
-// priceListForReseat finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for the
-// old ones. This keeps refunds and reports correct if the tier changes. An event can have only priceListsMax lists;
-// this function stops adding at half that number, to leave room for price changes.
-func (e *event) priceListForReseat(old uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
-	list := slices.Clone(e.priceLists[old])
+// priceListForReseat finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for
+// the old ones. This keeps refunds and reports correct if the tier changes. It returns all price lists and the index of
+// that one.
+//
+// It returns false if two seats of the same tier and price type would need different prices. It also returns false
+// instead of growing the lists beyond half of priceListsMax, to leave room for the organizer's price changes.
+func (e *event) priceListForReseat(oldListIndex uint16, units []holdfast.SeatIndex, paid []command.SeatPrice) ([][]int64, uint16, bool) {
+	list := slices.Clone(e.priceLists[oldListIndex])
 	price := func(i int) *int64 { return &list[int(e.units.Tier(units[i]))*e.priceTypeCount+int(paid[i].Type)] }
 	for i := range units {
 		*price(i) = paid[i].AmountMinor
@@ -458,6 +468,6 @@ func (e *event) priceListForReseat(old uint16, units []holdfast.SeatIndex, paid 
 			return nil, 0, false
 		}
 	}
-	lists, at, _ := addPriceList(e.priceLists, list)
-	return lists, at, len(lists) <= max(len(e.priceLists), priceListsMax/2)
+	lists, listIndex, _ := addPriceList(e.priceLists, list)
+	return lists, listIndex, len(lists) <= max(len(e.priceLists), priceListsMax/2)
 }

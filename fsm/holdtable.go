@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// This file maintains the table of holds and orders. Every hold is indexed by its ID. An unsold hold is also in the
-// timing wheel of deadlines, and in its buyer's linked list, which only linkHold and unlinkHold change.
+// This file maintains the table of holds and orders. Every hold is indexed by its ID. An unsold hold also has a timer
+// in Machine.holdTimers, and is in its buyer's linked list of holds. Only linkHold and unlinkHold change that list.
 
 // addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
 func (m *Machine) addHold(h holdRecord) uint32 {
@@ -71,7 +71,7 @@ func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	m.deleteUnneededPerson(h.ID)
 	m.state.holds.Remove(slot)
 	m.state.endedHolds.Add(h.ID, endReason)
-	if m.rulesVersion >= 3 {
+	if m.rulesVersion >= 3 { // count abandoned holds for the dashboard
 		m.state.events[h.Event].activity.DropOuts.Add(endReason == holdfast.HoldExpired, h.Attempt > 0)
 	}
 	if m.state.buyers.At(h.Buyer).QueueEntryState != notInQueue {
@@ -110,7 +110,8 @@ func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatS
 	invariant.Require(unit == NoSeat, "a hold has more units than its count")
 }
 
-// transitionUnit changes the state of one unit and publishes the change.
+// transitionUnit changes the state of one unit and tells watchers. slot is the hold that takes, keeps or gives up the
+// unit, or 0 for blocking and unblocking.
 func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to holdfast.SeatState, slot uint32) {
 	e.units.Transition(unit, from, to, slot)
 	e.revision++
@@ -130,8 +131,8 @@ func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatI
 	return to
 }
 
-// addHoldToResult copies the current data of a hold or order into the command's result. If the hold no longer exists, only its
-// ID is set.
+// addHoldToResult copies the current data of a hold or order into the command's result. If the hold no longer exists,
+// only its ID is set.
 func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	r := &m.output.result
 	r.Hold = id
@@ -149,17 +150,18 @@ func (m *Machine) addHoldToResult(id holdfast.HoldID) {
 	r.Seats = e.unitsOf(h, r.Seats)
 }
 
-// addHoldToResultIfOwned calls addHoldToResult unless the outcome says that the hold is unknown or belongs to another buyer.
-func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, o holdfast.Outcome) {
-	switch o {
+// addHoldToResultIfOwned calls addHoldToResult unless the outcome says that the hold is unknown or belongs to another
+// buyer.
+func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, outcome holdfast.Outcome) {
+	switch outcome {
 	case holdfast.EventUnknown, holdfast.HoldUnknown, holdfast.HoldNotYours:
 	default:
 		m.addHoldToResult(id)
 	}
 }
 
-// Compile-time check: the grace period is longer than the largest clock step. One log entry therefore cannot pass both
-// a hold's payment deadline and the end of its grace period.
+// This line fails to compile unless the grace period is longer than the time by which one log entry can advance the
+// clock. Otherwise a single entry could skip a hold's whole grace period.
 const _ = uint(holdfast.PaymentGracePeriod - holdfast.ClockDeltaMax - 1)
 
 // beginGrace runs when a hold reaches its payment deadline. The buyer may have paid at the last moment, so the hold
@@ -181,7 +183,7 @@ func (m *Machine) beginGrace(slot uint32) {
 
 // endGrace runs when a hold's grace period is over. Normally it voids the payment attempt and frees the seats. If the
 // payment method captures immediately, the buyer may already have paid, so the seats stay reserved until the provider
-// has answered the void.
+// has answered the request to void the payment.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
 	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
@@ -208,9 +210,9 @@ func (m *Machine) expireHold(slot uint32) {
 	m.coolDownAfterExpiry(m.state.events[h.Event], h.Buyer, h.Deadline)
 }
 
-// addBuyerToResult adds to the result how many more tickets the buyer may hold. If the command was refused because of an
-// existing hold or a cool-down, it also adds that hold or the time left to wait.
-func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.Outcome) {
+// addBuyerToResult adds to the result how many more tickets the buyer may hold. If the command was refused because of
+// an existing hold or a cool-down, it also adds that hold or the time left to wait.
+func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome holdfast.Outcome) {
 	var b buyerRecord
 	if slot := m.findBuyer(e, buyer); slot != 0 {
 		b = *m.state.buyers.At(slot)
@@ -219,7 +221,7 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.
 	if e.rules.SeatsPerBuyer > 0 {
 		r.RemainingLimit = uint16(e.remainingLimit(b.Tickets))
 	}
-	switch o {
+	switch outcome {
 	case holdfast.BuyerHasHold:
 		if b.NewestHold != 0 {
 			m.addHoldToResult(m.state.holds.At(b.NewestHold).ID)
@@ -230,7 +232,7 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, o holdfast.
 	}
 }
 
-// unitStateFor returns the state that the units of a hold must have.
+// unitStateFor returns the state that the units of a hold in state h must have. ok is false if h is invalid.
 func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 	switch h {
 	case holdfast.HoldHeld:
@@ -256,28 +258,29 @@ func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
 	return all
 }
 
-// unitPrice returns the price of one seat or extra, which depends on its tier and price type. prices is the index of
-// the price list to use.
-func (e *event) unitPrice(prices uint16, unit holdfast.SeatIndex) int64 {
+// unitPrice returns the price of one seat or extra, which depends on its tier and price type. listIndex is an index in
+// e.priceLists.
+func (e *event) unitPrice(listIndex uint16, unit holdfast.SeatIndex) int64 {
 	at := int(e.units.Tier(unit))
 	if e.priceTypeCount > 1 {
 		at = at*e.priceTypeCount + int(e.units.PriceType(unit))
 	}
-	return e.priceLists[prices][at]
+	return e.priceLists[listIndex][at]
 }
 
-// totalPrice returns the total price of the given seats and extras, in minor currency units such as cents. prices is the
-// index of the price list to use.
-func (e *event) totalPrice(prices uint16, units []holdfast.SeatIndex) (amount int64) {
+// totalPrice returns the total price of the given seats and extras, in minor currency units such as cents. listIndex is
+// an index in e.priceLists.
+func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount int64) {
 	for _, unit := range units {
-		amount += e.unitPrice(prices, unit)
+		amount += e.unitPrice(listIndex, unit)
 	}
 	return amount
 }
 
-// pricedTicketCount returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these.
-func (e *event) pricedTicketCount(h *holdRecord, rules uint8) (count int) {
-	if rules < 2 {
+// pricedTicketCount returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these. Before
+// rules version 2, they applied to every unit.
+func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int) {
+	if rulesVersion < 2 {
 		return int(h.Count)
 	}
 	unit := h.First
@@ -290,8 +293,8 @@ func (e *event) pricedTicketCount(h *holdRecord, rules uint8) (count int) {
 	return count
 }
 
-// priceListForNewHold returns the index of the price list for a new hold, taking price steps (such as early-bird prices) into
-// account. A step is ignored if it needs a new list and the event already has priceListsMax lists.
+// priceListForNewHold returns the index of the price list for a new hold, taking price steps (such as early-bird
+// prices) into account. A step is ignored if it needs a new list and the event already has priceListsMax lists.
 func (m *Machine) priceListForNewHold(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.regularPriceList
@@ -307,11 +310,11 @@ func (m *Machine) priceListForNewHold(e *event) uint16 {
 // extendPriceLists returns copies of the event's price lists, extended with the tiers and price types that spec adds.
 // Old prices are unchanged. This lets existing holds switch to a new tier or price type.
 func extendPriceLists(e *event, spec *command.EventSpec) (lists [][]int64) {
-	types, next := spec.PriceTypes(), spec.NormalPrices()
+	newTypeCount, newPrices := spec.PriceTypes(), spec.NormalPrices()
 	for _, list := range e.priceLists {
-		extended := slices.Clone(next)
+		extended := slices.Clone(newPrices)
 		for at, price := range list {
-			extended[at/e.priceTypeCount*types+at%e.priceTypeCount] = price
+			extended[at/e.priceTypeCount*newTypeCount+at%e.priceTypeCount] = price
 		}
 		lists = append(lists, extended)
 	}

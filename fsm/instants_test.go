@@ -77,8 +77,8 @@ func (h *history) at(what string, instant holdfast.Clock, state func() any) {
 	}
 }
 
-// atWall is like at, but for the wall clock. It applies several entries before and at the given time, because the machine
-// deletes old records in small steps, one with each entry.
+// atWall is like at, but for the wall clock. It applies several entries before and at the given time, because the
+// machine deletes old records in small steps, one with each entry.
 func (h *history) atWall(what string, wallMs int64, entries int, state func() any) {
 	h.Helper()
 	for range entries {

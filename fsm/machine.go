@@ -6,48 +6,57 @@
 // # Terms
 //
 //   - A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking.
-//     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three.
+//     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three. Units that are not extras
+//     count as tickets.
+//   - An event is a concert or match. Its spec (command.EventSpec) is what the organizer configures: seats, prices,
+//     rules.
 //   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
 //     id and units.
 //   - A queue is an event's waiting room. A visitor whose turn comes gets a session: a limited time to shop.
-//   - The waitlist is for sold-out events. Each visitor on it asks for a number of seats, and optionally a section or
-//     tier. Seats that become free are held for the first visitor whom they suit. Such a hold is an offer.
-//   - An effect is a task in the outbox: work outside the cluster, such as a refund or a mail. The log entry that causes
-//     it also stores it. A worker in a frontend executes it later, and reports the result by a command.
+//   - The waitlist is for sold-out events. When seats become free, the shard holds them for the first visitor on the
+//     list who asked for such seats. That hold is called an offer.
+//   - An effect, or outbox task, is work outside the cluster, such as a refund or an email. The shard only stores it,
+//     in a table called the outbox. A worker in a frontend executes it later, and reports the result with a command.
 //
 // # Two clocks
 //
-// The hold clock is the sum of the clock deltas that leaders put into entries. It stops while there is no leader, so no
-// hold expires because of an outage. It measures deadlines, the validity of command ids, and cool-downs: the time that
-// a buyer who let a hold expire must wait before the next one.
+// Each log entry says how much time has elapsed since the previous one. The hold clock is the sum of these times. It
+// stops while there is no leader, so no hold expires because of an outage. It measures deadlines, the expiry of command
+// ids, and cool-downs. (A buyer who lets a hold expire must wait for a cool-down before holding seats again.)
 //
 // The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
-// a sale or queue opens, the last moment to enter the draw (its cut-off), the deadline for a capture, and when old
-// records may be dropped.
+// a sale or queue opens, the last moment to enter the draw (see "The queue"), the deadline for capturing a payment, and
+// when old records may be deleted.
 //
 // # One log entry
 //
 // Apply processes an entry in these steps:
 //
-//  1. The hold clock advances by the entry's clock delta. The wall clock advances to the entry's timestamp.
-//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. Unpaid orders (see
-//     below) whose time is over are cancelled.
-//  3. Sales and queues open, and draws reach their cut-off, if their time has come (queue.go).
-//  4. Free units are offered to the waitlist (waitlist.go). Effects that wait for a retry become due (outbox.go).
-//  5. Outcomes of commands whose ids are no longer valid are dropped (package dedup).
-//  6. Each command is decided and applied (commands.go). Units that it frees are offered to the waitlist before the
+//  1. The hold clock advances by the entry's elapsed time. The wall clock advances to the entry's timestamp.
+//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. Orders that are still
+//     unpaid at their deadline are cancelled.
+//  3. Scheduled changes that are due take place: a sale or queue opens, or entry to a draw closes (queue.go).
+//  4. Free units are offered to the waitlist (waitlist.go). Effects whose retry delay is over become due (outbox.go).
+//  5. The deduplication table, which recognises retried commands, drops expired command ids (package dedup).
+//  6. Each command is executed or refused (commands.go). Units that it frees are offered to the waitlist before the
 //     next command runs.
 //  7. Incremental garbage collection drops a few buyer, payment and effect records that are no longer needed.
-//  8. Each queue that has changed is noted for the change feed, which package node sends to frontends.
+//  8. Queues that have changed are added to Machine.Changes, which package node streams to watchers such as frontends.
 //
 // A command's result has an Outcome, which is OK or the reason for a refusal. The deduplication table keeps the outcome
 // while the command's id is valid: a retry gets the same one and changes nothing. The result also has details, such as
-// the hold's deadline. They describe the current state, so a retry may get newer ones.
+// the hold's deadline. The details are read from the current state, so they can differ in a retry.
 //
 // Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
 // holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
 //
+// A condition such as m.rulesVersion >= 3 guards behaviour that was added in that version of the state machine's logic.
+// Each entry names its version, so replaying an old log gives the same results as before: see command.RulesVersion.
+//
 // # States of a unit
+//
+// A card payment is authorised first, and captured (charged) after the sale. Some payment methods charge the buyer at
+// once instead; this is called automatic capture.
 //
 //	free    → held      Hold, Swap (a hold changes its seats), or an offer to the waitlist
 //	held    → free      Release, Swap, or the hold expires
@@ -63,12 +72,12 @@
 //
 // # States of a hold
 //
-// The command line and the APIs show the same names.
+// The columns are the state of the hold, as the command line and the APIs name it, and the state of its units.
 //
 //	hold        units   meaning
 //	held        held    the hold is open: the buyer can change the seats, or begin to pay
-//	paying      paying  a payment is in progress; it has its own deadline, the time to pay
-//	closing     paying  the time to pay is over; a grace period waits for a late result
+//	paying      paying  a payment is in progress, and must finish by the payment deadline
+//	closing     paying  the payment deadline has passed, but a late result is still accepted for 15 s (the grace period)
 //	cancelling  paying  the grace period is over, and a worker cancels the payment; with automatic capture the buyer
 //	                    may already have been charged, so the hold waits for the provider's answer
 //	sold        sold    the hold is an order
@@ -79,19 +88,18 @@
 //
 //	capturing  the card is authorised, and the capture of the money is pending
 //	paid       the tickets are valid; an order starts here if it costs nothing or was captured automatically
-//	unpaid     the capture has failed for good; the seats stay sold for a time in which the buyer can pay again
+//	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
 //
-// The shard knows only money that goes through the payment provider. So an order by invoice counts as paid from the
-// start, and the organizer collects its money.
+// An order by invoice counts as paid from the start, because the organizer collects that money outside holdfast.
 //
 // # Phases
 //
-// A sale can have phases, such as a presale, which follow the wall clock: phases.go. A phase decides who may buy, how
-// many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors for
-// example. During a phase that includes an allocation, the buyers of that phase can hold its seats like any
-// free seat. Package accesscode counts the uses of access codes.
+// A sale can have phases, such as a presale, which begin and end by the wall clock (phases.go). A phase decides who may
+// buy, how many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors
+// for example. A phase or an allocation can require an access code; package accesscode counts how often each code is
+// used.
 //
 // # The queue
 //
@@ -99,9 +107,9 @@
 // them. A waiting visitor needs no record of their own: a frontend reports many new visitors with one command, and the
 // shard stores only a count and the root of a Merkle tree of their keys (draw.JoinBatch).
 //
-// Those who join before the draw, a lottery, get a random position: a hash of their key and the draw's public seed,
-// scaled to the number of participants. So each browser can compute its own. Visitors who get the same position have
-// their turn together. Later visitors follow in order of arrival.
+// The draw is a lottery among all visitors who join before a cut-off time. Each gets a random position: a hash of their
+// key and the draw's public seed, scaled to the number of participants. Every browser can compute its own position.
+// Visitors who get the same position have their turn together. Later visitors follow in order of arrival.
 //
 // To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to
 // check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
@@ -109,32 +117,32 @@
 //
 // # Money
 //
-// An event takes payments if its description (command.EventSpec) has payment rules. Each attempt to pay then has a
-// paymentRecord, with the amounts captured, refunded and charged back. The shard never calls the payment provider
-// itself. It stores each call as an effect: a status check, capture, void or refund. Receipts and notifications are
-// effects too.
-// See docs/payments.md, then payment.go, checkout.go, outbox.go, settlement.go and order.go in this order.
+// An event takes payments if its spec has payment rules (provider account, fees and tax). Each attempt to pay then has
+// a paymentRecord, with the amounts captured, refunded and charged back. The shard never calls the payment provider
+// itself. It stores each call as an effect: a status check, capture, void or refund. Emails to buyers (receipts) and
+// webhooks to organizers (notifications) are effects too. See docs/payments.md, then payment.go, checkout.go,
+// outbox.go, settlement.go and order.go in this order.
 //
 // # State and indexes
 //
-// The struct state (state.go) has everything that a snapshot stores. Its records are in containers that can be frozen
-// within microseconds (package container), so snapshots and long reads do not block Apply. Records refer to each other
-// by slot: the number of a record in its container. Slot 0 means none. Machine's indexes, timers and most counters are
-// derived from the state. Machine.Check computes them again and compares.
+// The struct state (state.go) has everything that a snapshot stores. Its records are in copy-on-write tables (package
+// container), so snapshots and long reads do not block Apply. Records refer to each other by slot: the number of a
+// record in its table. Slot 0 means none. Machine's indexes, timers and most counters are derived from the state.
+// Machine.Check recomputes them and reports differences.
 //
 // # Impossible states
 //
-// A client's mistake gets a refusal, and the leader refuses malformed commands before they enter the log. Anything else
-// that is impossible is a bug or broken hardware: Apply panics with an *invariant.Error before replicas can diverge.
+// A client's mistake gets a refusal, and the leader refuses malformed commands before they enter the log. Any other
+// inconsistency means a bug or broken hardware, so Apply panics with an *invariant.Error before replicas can diverge.
 // The caller of Apply must then stop this shard on this node; the other shards continue.
 //
 // # Where to start
 //
-// state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
+// Read state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
 // rule as commands with their expected results.
 //
-// Code behind faultinject.Active is a deliberate bug. A special build enables it, to see whether the tests find it.
-// Normal builds do not contain it.
+// Code behind faultinject.Active is a deliberate bug. A build with the tag faultinject enables it, to see whether the
+// tests find it. Normal builds do not contain it.
 package fsm
 
 import (
@@ -152,9 +160,9 @@ type Config struct {
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 }
 
-// OutcomesMaxDefault is the default size of the deduplication table. A command stays in it for 30 s with our
-// client, so it allows a sustained 260,000 commands a second, and shorter peaks above that. A full table refuses new
-// commands until older ones have left.
+// OutcomesMaxDefault is the default size of the deduplication table. The Go client's command ids expire after 30 s, so
+// this size allows a sustained 260,000 commands a second, and short peaks above that. While the table is full, the
+// shard refuses new commands.
 const OutcomesMaxDefault = 8_000_000
 
 // Machine is the state machine of one shard. It is not safe for concurrent use; a StateView of it can be read by
@@ -169,7 +177,7 @@ type Machine struct {
 	eventIndex        map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
 	holdByID          container.Index
 	buyerByID         container.Index // by event and buyer ID
-	orderByPaymentRef container.Index // only orders with a payment reference
+	orderByPaymentRef container.Index // only orders that were paid through the provider
 	paymentByRef      container.Index
 	paymentByAttempt  container.Index // by hold and attempt number
 	effectByID        container.Index
@@ -180,7 +188,7 @@ type Machine struct {
 	holdTimers      container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
 	sessionTimers   container.Wheel         // expiry timers of sessions that have no hold, by buyer slot
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	lastCoolDownEnd holdfast.Clock          // time by which the cool-downs of all buyers have ended
+	lastCoolDownEnd holdfast.Clock          // when the last cool-down of any buyer ends
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLetterCount int                     // number of effects that have failed permanently
@@ -188,28 +196,28 @@ type Machine struct {
 	// announcementsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
 	announcementsPending bool
 
-	// rulesVersion selects the behaviour for the current entry. Each entry names its version, so that an old log gives
-	// the same result after a rule has changed: see command.RulesVersion.
+	// rulesVersion is the version of the state machine's logic that applies to the current entry: see
+	// command.RulesVersion.
 	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
-	hashSeed uint64 // hash seed: see container.SeedFrom
+	hashSeed uint64 // seed of the hash indexes: see container.SeedFrom
 
 	output applyOutput // results of the current entry
-	author string      // who sent the current command; empty for buyers
+	author string      // the organizer or operator who sent the current command; empty for buyers
 
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder
-	picker              seating.Picker
+	picker              seating.Picker       // chooses seats; Pick leaves its result in picker.Units
 	holdUnits           []holdfast.SeatIndex // units of the hold that is being changed
 	expiredSlots        []uint32             // slots of the holds or buyers that expire
-	changedQueues       []*event             // queues to publish at the end of the entry
+	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
-	unmetSelections     []unmetSelection     // waitlist requests that failed in this round of offers: equal ones are skipped
+	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
 	repeatedCommand     []byte               // a retried request, rewritten with the command id of its first try
 	activatedEffects    []uint32             // slots of the effects that became due
 }
@@ -222,7 +230,7 @@ type applyOutput struct {
 	result        command.Result // the current command's result; filled in only if wantResults
 }
 
-// Change is a change of a unit's state or of an event's sale, for watchers.
+// Change tells watchers, such as frontends, that a unit or an event has changed.
 type Change struct {
 	Event    holdfast.EventID
 	Revision holdfast.Revision // the event's revision; grows by one with each change
@@ -231,7 +239,8 @@ type Change struct {
 	Sale     holdfast.SaleState // current state of the event's sale
 }
 
-// NoSeat is the value of Change.Seat when the change concerns the whole event: its sale state, spec or queue.
+// NoSeat means no unit. It ends a hold's linked list of units. In Change.Seat, it means that the change concerns the
+// whole event: its sale state, spec or queue.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // RulesVersion returns the version of the state machine's logic by which the last log entry was applied. It returns 0
@@ -242,7 +251,7 @@ func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 // between replicas.
 func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }
 
-// clockFromMs converts milliseconds to the unit of the hold clock.
+// clockFromMs converts milliseconds to the hold clock's microseconds.
 func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
 // orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. A
@@ -264,24 +273,20 @@ func (c *orderCounts) increment(buyerSlot uint32) {
 	(*c)[buyerSlot]++
 }
 
-// unmetSelection records a waitlist request that failed for lack of free units. Larger requests for the same section
-// and tier would fail too, so they can be skipped.
+// unmetSelection is a waitlist request that the free units could not satisfy. Requests for as many or more seats in the
+// same section and tier would fail too, so offerUnits skips them.
 type unmetSelection struct {
 	section holdfast.SectionIndex
 	tier    holdfast.TierIndex
 	count   uint8
 }
 
-// prefetchBatchSize is the number of commands for which data is prefetched at a time. Their data, some 20 cache lines
-// each, fits into the L2 cache.
-const prefetchBatchSize = 32
-
 // prefetchList lists the records that the next commands will need, so that they can be loaded into the CPU cache in
 // advance.
 type prefetchList struct {
 	indexReads []indexRead
 	holdHashes []uint64 // hashed IDs of the holds that the commands refer to
-	holdSlots  []uint32 // positions of those holds in state.holds
+	holdSlots  []uint32 // slots of those holds in state.holds
 	units      []unitRead
 	sink       uint64 // sum of the prefetched values; stops the compiler from optimizing the reads away
 }
@@ -296,16 +301,9 @@ type unitRead struct {
 	unit  holdfast.SeatIndex
 }
 
-// Each log entry sweeps a few buyer records and deletes those that are no longer needed. It checks one record per
-// command, to keep up with new buyers, plus a fixed number, to make progress when traffic is low.
-const (
-	sweepPerEntry   = 16
-	sweepPerCommand = 1
-)
-
-// StateView is a frozen view of a machine's state. It is created in microseconds, because it shares the machine's
-// memory: the machine copies a page of memory before it first writes to it. One goroutine at a time may read the view,
-// without a lock, until Release.
+// StateView is a read-only view of a machine's state at one log index. It is created in microseconds, because it shares
+// the machine's memory: the machine copies a page of memory before it first writes to it. One goroutine at a time may
+// read the view, without a lock, until Release.
 //
 // An unreleased view costs memory for every page that the machine changes.
 type StateView struct {
@@ -314,20 +312,20 @@ type StateView struct {
 	pin   *container.Pin
 }
 
-// StateView freezes the current state.
+// StateView returns a view of the current state. The caller must release it.
 func (m *Machine) StateView() *StateView {
-	l := &container.Pin{}
-	return &StateView{shard: m.shard, state: m.state.freeze(l), pin: l}
+	pin := &container.Pin{}
+	return &StateView{shard: m.shard, state: m.state.freeze(pin), pin: pin}
 }
 
 // Release ends the use of the view. It may be called more than once and from any goroutine.
-func (c *StateView) Release() { c.pin.Release() }
+func (sv *StateView) Release() { sv.pin.Release() }
 
 // Index returns the log index of the view.
-func (c *StateView) Index() uint64 { return c.state.index }
+func (sv *StateView) Index() uint64 { return sv.state.index }
 
 // Clock returns the hold clock of the view.
-func (c *StateView) Clock() holdfast.Clock { return c.state.clock }
+func (sv *StateView) Clock() holdfast.Clock { return sv.state.clock }
 
 // The helpers below look up records and notify watchers. Most command handlers use them.
 
@@ -347,17 +345,18 @@ func (m *Machine) findHold(id holdfast.HoldID) uint32 {
 }
 
 // findCommandHold finds the event and the hold that a command names. Both are valid only if the outcome is OK.
-func (m *Machine) findCommandHold(id holdfast.EventID, hold holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
-	e := m.event(id)
+func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
+	e := m.event(eventID)
 	if e == nil {
 		return nil, 0, holdfast.EventUnknown
 	}
-	slot, o := m.findEventHold(e, hold)
-	return e, slot, o
+	slot, outcome := m.findEventHold(e, holdID)
+	return e, slot, outcome
 }
 
-// findEventHold finds a hold of the event. slot is 0 unless the outcome is OK.
-func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, o holdfast.Outcome) {
+// findEventHold returns the slot of one of the event's holds. If there is no such hold, the slot is 0 and the outcome
+// says why: the hold has expired, was released, or is unknown.
+func (m *Machine) findEventHold(e *event, id holdfast.HoldID) (slot uint32, outcome holdfast.Outcome) {
 	slot = m.findHold(id)
 	if slot != 0 && m.state.holds.At(slot).Event == e.index {
 		return slot, holdfast.OK
@@ -390,12 +389,13 @@ func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 	return allocation != holdfast.Public && allocation == e.spec.Accessible.Allocation
 }
 
-// phaseOpen reports whether a phase is open at wallMs. It is always true for an event without phases.
+// phaseOpen reports whether the event's current phase has begun by wallMs. It is always true for an event without
+// phases.
 func (e *event) phaseOpen(wallMs int64) bool {
 	return len(e.spec.Phases) == 0 || e.phaseIndex < len(e.spec.Phases) && e.spec.Phases[e.phaseIndex].Opens.UnixMs <= wallMs
 }
 
-// currentPhase returns the event's phase; nil if it has none, or the last one has ended.
+// currentPhase returns the phase that is open or opens next; nil if the event has no phases, or the last one has ended.
 func (e *event) currentPhase() *command.Phase {
 	if e.phaseIndex >= len(e.spec.Phases) {
 		return nil
@@ -403,7 +403,7 @@ func (e *event) currentPhase() *command.Phase {
 	return &e.spec.Phases[e.phaseIndex]
 }
 
-// saleRefusal returns the reason why nothing can be held while the sale is not open.
+// saleRefusal returns the outcome for a command that needs an open sale. Call it only if the sale is not open.
 func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.saleState == holdfast.SalePaused:
@@ -438,38 +438,27 @@ func (m *Machine) markOffersDue(e *event) {
 	m.eventsWithOffersDue = append(m.eventsWithOffersDue, e)
 }
 
-// The code below implements deliberate bugs that the tests must detect. It is used only in builds with the tag
-// faultinject: see package fsm/faultinject.
+// The functions and constants named fault… implement deliberate bugs that the tests must detect. They are used only in
+// builds with the tag faultinject: see package fsm/faultinject.
 
-// faultEarlyExpiry is how much too early one of these bugs lets holds expire.
+// faultEarlyExpiry is how many microseconds too early holds expire with the bug faultinject.EarlyExpiry.
 const faultEarlyExpiry holdfast.Clock = 250_000
 
 // faultKeepFreeSeats drops unavailable seats from the selections, unless that would drop all of them.
 func faultKeepFreeSeats(e *event, selections []command.SeatSelection) []command.SeatSelection {
 	selections = slices.Clone(selections)
 	for i := range selections {
-		var some []holdfast.SeatIndex
+		var free []holdfast.SeatIndex
 		for _, u := range selections[i].Seats {
 			if int(u) < e.units.Len() && e.units.State(u) == holdfast.Free {
-				some = append(some, u)
+				free = append(free, u)
 			}
 		}
-		if len(some) > 0 {
-			selections[i].Seats, selections[i].Count = some, uint8(len(some))
+		if len(free) > 0 {
+			selections[i].Seats, selections[i].Count = free, uint8(len(free))
 		}
 	}
 	return selections
-}
-
-// faultTicketsBeforeEntry returns the buyer's number of tickets, ignoring holds that the current log entry created.
-func faultTicketsBeforeEntry(m *Machine, e *event, b *buyerRecord) uint32 {
-	units := b.Tickets
-	for slot := b.NewestHold; slot != 0; slot = m.state.holds.At(slot).Older {
-		if h := m.state.holds.At(slot); h.State == holdfast.HoldHeld && h.Deadline == m.state.clock+clockFromMs(e.rules.HoldTTLMs) {
-			units -= min(units, uint32(h.Count))
-		}
-	}
-	return units
 }
 
 // faultShuffle returns the slots in an order that differs between replicas.
@@ -486,6 +475,6 @@ func faultShuffle(slots []uint32) (mixed []uint32) {
 
 // faultSameInterval reports whether the ids of two commands expire in the same 20 s interval of the hold clock.
 func faultSameInterval(one, other holdfast.CommandID) bool {
-	const epoch = 20_000_000
-	return one.ValidUntil()/epoch == other.ValidUntil()/epoch
+	const intervalMicros = 20_000_000
+	return one.ValidUntil()/intervalMicros == other.ValidUntil()/intervalMicros
 }

@@ -23,25 +23,25 @@ const moveRecordsMax = 250_000
 
 // moveEvent executes one step of moving an event between shards. Repeating a step changes nothing.
 func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
-	e, last := m.event(c.Event), m.state.moves.Of(c.Event)
-	same := c.MoveNumber == last.Number && c.To == last.To
+	e, lastMove := m.event(c.Event), m.state.moves.Of(c.Event)
+	sameMove := c.MoveNumber == lastMove.Number && c.To == lastMove.To
 	atTarget := c.Step == command.MoveReceive || c.Step == command.MoveImport
 	switch {
-	case c.MoveNumber < last.Number, same && (c.Step == command.MoveExport || e != nil):
-		return holdfast.OK
+	case c.MoveNumber < lastMove.Number, sameMove && (c.Step == command.MoveExport || e != nil):
+		return holdfast.OK // a retry of a step that is already done
 	case atTarget != (c.To == m.shard), atTarget && e != nil:
 		return holdfast.EventConflict
-	case c.Step == command.MoveExport && c.MoveNumber == last.Number+1:
+	case c.Step == command.MoveExport && c.MoveNumber == lastMove.Number+1:
 		return m.exportEvent(e, moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To})
-	case c.Step == command.MoveReceive && same:
-		return m.receivePart(last, c)
-	case c.Step == command.MoveReceive && c.MoveNumber > last.Number && len(m.state.moves) < moves.Max:
+	case c.Step == command.MoveReceive && sameMove:
+		return m.receivePart(lastMove, c)
+	case c.Step == command.MoveReceive && c.MoveNumber > lastMove.Number && len(m.state.moves) < moves.Max:
 		return m.receivePart(moves.Move{Event: c.Event, Number: c.MoveNumber, To: c.To}, c)
-	case c.Step == command.MoveImport && same:
-		return m.importEvent(last)
-	case c.Step == command.MoveFinish && same:
-		last.Data = nil
-		m.state.moves = m.state.moves.With(last)
+	case c.Step == command.MoveImport && sameMove:
+		return m.importEvent(lastMove)
+	case c.Step == command.MoveFinish && sameMove:
+		lastMove.Data = nil
+		m.state.moves = m.state.moves.With(lastMove)
 		return holdfast.OK
 	}
 	return holdfast.EventChanged
@@ -141,8 +141,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
-	// Catch up with the source's wall clock, so that the event neither returns to an earlier phase nor misses a change
-	// that was scheduled during the move.
+	// Set both wall clocks to the later one, so that the event neither returns to an earlier phase nor misses a change
+	// that became due during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
 	from.state.wallMs = m.state.wallMs
 	for _, machine := range []*Machine{from, m} {
@@ -202,7 +202,7 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 
 // refuseIfMoved prevents a command from running twice, once on each shard, when its event moves. This check is needed
 // because the deduplication table stays on the old shard. For an event that has ever moved, it refuses the command in
-// three cases: the event is not on this shard, the command's ID names another shard, or an earlier attempt was already
+// three cases: the event is not on this shard, the command's ID names another shard, or an earlier try was already
 // redirected with EventMoved.
 func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
@@ -223,7 +223,7 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	case !found && m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		// Redirect the client. If the event has arrived here since the first attempt, redirect it to this shard.
+		// Redirect the client. If the event has arrived here since the first try, redirect it to this shard.
 		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved {
 			r.Shard = m.shard
 		}
@@ -378,8 +378,8 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	}
 }
 
-// convertTime converts t from the source shard's hold clock to the target's, keeping the time that remains until t. Zero (no
-// deadline) stays zero. A time that would fall before the start of the target's clock becomes 1.
+// convertTime converts t from the source shard's hold clock to the target's, keeping the time that remains until t.
+// Zero (no deadline) stays zero. A time that would fall before the start of the target's clock becomes 1.
 func (c *eventCopy) convertTime(t holdfast.Clock) holdfast.Clock {
 	if t == 0 {
 		return 0

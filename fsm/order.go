@@ -59,44 +59,45 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
 	m.releaseOrderUnits(slot, func(int) bool { return true })
-	o, totals := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
-	totals.RemainingMinor, totals.RemainingFeeMinor = 0, 0
+	o, details := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
+	details.RemainingMinor, details.RemainingFeeMinor = 0, 0
 	o.State = holdfast.OrderCancelled
 	if o.CountsPromo {
 		o.CountsPromo = false
-		m.decrementPromo(h.Event, totals.Promo)
+		m.decrementPromo(h.Event, details.Promo)
 	}
 	m.notify(h.Order, holdfast.NotificationCancelled)
 }
 
 // releaseOrderUnits puts some of an order's seats back on sale. It calls selected with each seat's index within the
 // order, and releases the seat if the result is true.
-func (m *Machine) releaseOrderUnits(slot uint32, selected func(place int) bool) {
+func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) {
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
-	totals := m.editDetails(h.Order)
+	details := m.editDetails(h.Order)
 	m.holdUnits = e.unitsOf(&h, m.holdUnits[:0])
-	stay, dead, amount, gone := m.holdUnits[:0:len(m.holdUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
+	kept, refundedMask, amount, released := m.holdUnits[:0:len(m.holdUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
 	for index, unit := range m.holdUnits {
 		if selected(index) {
-			gone = append(gone, unit)
+			released = append(released, unit)
 			continue
 		}
-		dead |= totals.RefundedUnits >> index & 1 << len(stay)
+		// Move the unit's bit in RefundedUnits to the unit's new index.
+		refundedMask |= details.RefundedUnits >> index & 1 << len(kept)
 		amount += e.unitPrice(h.Prices, unit)
-		stay = append(stay, unit)
+		kept = append(kept, unit)
 	}
-	for _, unit := range gone {
+	for _, unit := range released {
 		m.transitionUnit(e, unit, holdfast.Sold, holdfast.Free, slot)
 	}
-	totals.RefundedUnits = dead
+	details.RefundedUnits = refundedMask
 	changed := m.state.holds.Edit(slot)
-	changed.Count, changed.Amount, changed.First = uint8(len(stay)), amount, NoSeat
-	if len(stay) > 0 {
-		e.units.Link(stay)
-		changed.First = stay[0]
+	changed.Count, changed.Amount, changed.First = uint8(len(kept)), amount, NoSeat
+	if len(kept) > 0 {
+		e.units.Link(kept)
+		changed.First = kept[0]
 	}
-	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.TicketsAmong(gone)
+	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.TicketsAmong(released)
 }
 
 // refund records a refund for some or all seats of an order. If c.ReturnSeats is set, the seats go back on sale
@@ -116,7 +117,8 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
-	// What a cancellation leaves to return is one sum, so it cannot be recorded seat by seat.
+	// After an event is cancelled, the manual refund that is due is stored as one sum for the whole order. So it cannot
+	// be paid back seat by seat.
 	if !ok || c.ManualReference != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
@@ -164,42 +166,43 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 // refundUnits marks the chosen seats as refunded, and returns the amount that the buyer gets back. Each seat's refund
 // is a share of the order's remaining value, proportional to the seat's price. The shares are rounded half up and
 // subtracted one at a time, so the last seat gets exactly what is left. Some currencies need coarser rounding: for
-// example, card networks accept 11.840 KWD but not 11.837 KWD.
+// example, card networks accept 11.840 KWD but not 11.837 KWD. The caller must have called selectRefundUnits, which
+// sets m.holdUnits.
 func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
-	totals := m.editDetails(h.Order)
+	details := m.editDetails(h.Order)
 	o := m.state.orders.At(h.Order)
-	weight := int64(0) // total price of the units that are not refunded
+	unrefundedPrice := int64(0) // total price of the units that are not refunded
 	for index, unit := range m.holdUnits {
-		if totals.RefundedUnits>>index&1 == 0 {
-			weight += e.unitPrice(h.Prices, unit)
+		if details.RefundedUnits>>index&1 == 0 {
+			unrefundedPrice += e.unitPrice(h.Prices, unit)
 		}
 	}
-	live, owed, kept := m.unrefundedUnits(o), int64(0), int64(0)
-	rule, _ := e.spec.Currency.Rule()
+	unitsLeft, owed, keptFees := m.unrefundedUnits(o), int64(0), int64(0)
+	currency, _ := e.spec.Currency.Rule()
 	for index, unit := range m.holdUnits {
-		if chosen>>index&1 == 0 || totals.RefundedUnits>>index&1 != 0 {
+		if chosen>>index&1 == 0 || details.RefundedUnits>>index&1 != 0 {
 			continue
 		}
 		price := e.unitPrice(h.Prices, unit)
-		amount, fee := totals.RemainingMinor, totals.RemainingFeeMinor
-		if live > 1 {
-			amount = roundedShare(totals.RemainingMinor-totals.RemainingFeeMinor, price, weight, rule.ChargeStep)
-			fee = roundedShare(totals.RemainingFeeMinor, price, weight, rule.ChargeStep)
+		amount, fee := details.RemainingMinor, details.RemainingFeeMinor
+		if unitsLeft > 1 {
+			amount = roundedShare(details.RemainingMinor-details.RemainingFeeMinor, price, unrefundedPrice, currency.ChargeStep)
+			fee = roundedShare(details.RemainingFeeMinor, price, unrefundedPrice, currency.ChargeStep)
 			amount += fee
 		}
-		totals.RemainingMinor, totals.RemainingFeeMinor = totals.RemainingMinor-amount, totals.RemainingFeeMinor-fee
+		details.RemainingMinor, details.RemainingFeeMinor = details.RemainingMinor-amount, details.RemainingFeeMinor-fee
 		if reason == holdfast.RefundBuyer && e.paymentRules.KeepFees {
-			kept, amount = kept+fee, amount-fee
+			keptFees, amount = keptFees+fee, amount-fee
 		}
 		owed += amount
-		totals.RefundedUnits |= 1 << index
-		weight -= price
-		live--
+		details.RefundedUnits |= 1 << index
+		unrefundedPrice -= price
+		unitsLeft--
 	}
 	if o.Payment != 0 {
 		p := m.state.payments.Edit(o.Payment)
-		p.Owed, p.Kept = p.Owed+owed, p.Kept+kept
+		p.Owed, p.Kept = p.Owed+owed, p.Kept+keptFees
 	}
 	return owed
 }
@@ -265,6 +268,7 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	}
 	if p.Effect != 0 && m.rulesVersion >= 1 {
 		x := m.state.effects.At(p.Effect)
+		// The provider has answered a refund if it reported it as pending at the bank (LatestMs is set) or as failed.
 		answered := x.Kind == holdfast.EffectRefund && (x.LatestMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
 			p = m.state.payments.Edit(payment)
@@ -288,30 +292,30 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot := m.findPaymentByRef([]byte(c.Payment))
-	known := slot != 0 && m.state.payments.At(slot).Event == e.index
+	found := slot != 0 && m.state.payments.At(slot).Event == e.index
 	switch {
-	case known && (c.Refunded.Currency != e.spec.Currency || c.RecordedMinor != m.state.payments.At(slot).refundedByProvider() ||
+	case found && (c.Refunded.Currency != e.spec.Currency || c.RecordedMinor != m.state.payments.At(slot).refundedByProvider() ||
 		c.Refunded.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
 		return holdfast.AmountMismatch
-	case !known:
+	case !found:
 		return holdfast.PaymentUnknown
 	}
 	p := m.state.payments.At(slot)
-	direct := c.Refunded.AmountMinor - c.RecordedMinor
+	difference := c.Refunded.AmountMinor - c.RecordedMinor
 	switch {
 	case p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
-	case direct > 0 && p.Owed > 0:
+	case difference > 0 && p.Owed > 0:
 		// The provider reports more than the ledger has. The excess may be one of our own pending refunds, so wait for
 		// its result.
 		return holdfast.RefundPending
 	}
 
-	if direct < 0 {
-		m.reopenRefund(slot, -direct, c.ErrorCode)
-	} else if direct > 0 {
-		m.state.payments.Edit(slot).Refunded += direct
-		m.deductFromPayment(slot, direct)
+	if difference < 0 {
+		m.reopenRefund(slot, -difference, c.ErrorCode)
+	} else if difference > 0 {
+		m.state.payments.Edit(slot).Refunded += difference
+		m.deductFromPayment(slot, difference)
 	}
 	m.requireBalance(slot)
 	return holdfast.OK
@@ -322,37 +326,37 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 // not yet sent to the provider. Any remainder is recorded as Overdrawn.
 func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 	p := m.state.payments.Edit(payment)
-	take := func(from *int64, most int64) {
-		n := min(amount, most)
+	take := func(from *int64, limit int64) {
+		n := min(amount, limit)
 		*from, amount = *from-n, amount-n
 	}
 	if p.Order != 0 {
-		totals := m.editDetails(p.Order)
-		take(&totals.RemainingMinor, totals.RemainingMinor)
-		totals.RemainingFeeMinor = min(totals.RemainingFeeMinor, totals.RemainingMinor)
+		details := m.editDetails(p.Order)
+		take(&details.RemainingMinor, details.RemainingMinor)
+		details.RemainingFeeMinor = min(details.RemainingFeeMinor, details.RemainingMinor)
 	}
 	take(&p.Kept, p.Kept)
-	onItsWay := p.EarlierRefunds
+	sentToProvider := p.EarlierRefunds
 	if p.Effect != 0 {
-		onItsWay += m.state.effects.At(p.Effect).Amount
+		sentToProvider += m.state.effects.At(p.Effect).Amount
 	}
-	take(&p.Owed, p.Owed-onItsWay)
+	take(&p.Owed, p.Owed-sentToProvider)
 	p.Overdrawn += amount
 }
 
 // reopenRefund handles a refund that was reported as completed and later failed.
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
-	reversed := min(amount, p.Overdrawn) // a chargeback has already returned this part to the buyer
-	missing := amount - reversed
-	p.Refunded, p.Overdrawn, p.Owed = p.Refunded-amount, p.Overdrawn-reversed, p.Owed+missing
-	if missing == 0 {
+	chargedBack := min(amount, p.Overdrawn) // a chargeback has already returned this part to the buyer
+	stillOwed := amount - chargedBack
+	p.Refunded, p.Overdrawn, p.Owed = p.Refunded-amount, p.Overdrawn-chargedBack, p.Owed+stillOwed
+	if stillOwed == 0 {
 		return
 	}
 	// The refund may have put the payment into the final state PaymentReturned. Reset the state, because the buyer is
 	// owed money again.
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
-	m.addFailedRefund(payment, missing, code)
+	m.addFailedRefund(payment, stillOwed, code)
 }
 
 // addFailedRefund adds a dead-lettered refund to the outbox. It does not delay other refunds of the payment.
@@ -374,8 +378,8 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// recordManualRefund records a refund that the organizer paid outside the provider, together with what the order still owes
-// from the event's cancellation.
+// recordManualRefund records a refund that the organizer paid outside the provider. If the event was cancelled, the
+// record also covers the amount that was due for that reason.
 func (m *Machine) recordManualRefund(order uint32, amount int64, reference string) {
 	o := m.state.orders.At(order)
 	if amount += m.state.detailsOf(o).ManualRefundDue; amount == 0 {
@@ -388,8 +392,8 @@ func (m *Machine) recordManualRefund(order uint32, amount int64, reference strin
 	} else if m.rulesVersion >= 3 {
 		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: order, AtMs: m.state.wallMs,
 			AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
-		totals := m.editDetails(order)
-		totals.ManuallyRefunded, totals.ManualRefundDue = totals.ManuallyRefunded+amount, 0
+		details := m.editDetails(order)
+		details.ManuallyRefunded, details.ManualRefundDue = details.ManuallyRefunded+amount, 0
 	}
 	m.notify(order, holdfast.NotificationRefunded)
 }
@@ -403,7 +407,8 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	return n
 }
 
-// mailOrder sends the buyer an email about the order's current state.
+// mailOrder adds an email about the order's current state to the outbox. If the command has a new address, that
+// replaces the order's address.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -417,10 +422,10 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 
 	if c.Contact != (holdfast.ContactID{}) {
 		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.detailsOf(o).Contact != c.Contact
-		totals := m.editDetails(order)
-		totals.Contact = c.Contact
-		if corrected && totals.TicketVersion < math.MaxUint16 {
-			totals.TicketVersion++
+		details := m.editDetails(order)
+		details.Contact = c.Contact
+		if corrected && details.TicketVersion < math.MaxUint16 {
+			details.TicketVersion++
 		}
 	}
 	reason := mailReasons[o.State]

@@ -10,7 +10,8 @@ import (
 
 // This file implements the outbox, which stores effects: tasks to be done outside the cluster, such as captures,
 // refunds and emails. An effect is added by the same log entry that causes it. Workers fetch effects from the leader
-// and execute each at least once (see docs/payments.md).
+// and execute each at least once (see docs/payments.md). An effect that fails for good is dead-lettered: it stays in
+// the outbox, but does not run until an operator retries it.
 //
 // A payment has at most one active effect, not counting earlier refunds that are pending at the bank. Due effects are
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
@@ -20,23 +21,23 @@ import (
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
-	x := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: kind, Urgent: urgent, State: holdfast.EffectPending}
+	effect := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: kind, Urgent: urgent, State: holdfast.EffectPending}
 	switch kind {
 	case holdfast.EffectCapture:
-		x.Amount, x.LatestMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
+		effect.Amount, effect.LatestMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
 	case holdfast.EffectRefund:
-		x.Amount = p.Owed - p.EarlierRefunds
+		effect.Amount = p.Owed - p.EarlierRefunds
 	}
 	if p.RestoreEpoch != m.state.restoreEpoch {
-		x.State = holdfast.EffectDeadLettered
+		effect.State = holdfast.EffectDeadLettered
 	}
-	p.Effect = m.addEffect(x)
+	p.Effect = m.addEffect(effect)
 	return p.Effect
 }
 
-// setCaptureDeadline sets the deadline for capturing a payment, by which the outbox orders its captures.
-// captureBeforeMs is when the card's authorisation expires. To leave a safety margin, the deadline uses only 6/7 of the
-// time until then.
+// setCaptureDeadline sets the deadline for capturing a payment. Workers get the captures with the earliest deadline
+// first. captureBeforeMs is when the card's authorisation expires. To leave a safety margin, the deadline uses only 6/7
+// of the time until then.
 func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	slot := m.state.payments.At(payment).Effect
 	if captureBeforeMs == 0 || slot == 0 || m.state.effects.At(slot).Kind != holdfast.EffectCapture {
@@ -48,14 +49,14 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 }
 
 // addEffect gives a task an ID, adds it to the outbox, and schedules it.
-func (m *Machine) addEffect(x effectRecord) uint32 {
+func (m *Machine) addEffect(effect effectRecord) uint32 {
 	m.state.lastEffectID++
-	x.ID, x.NotBefore = m.state.lastEffectID, m.state.clock
-	slot := m.state.effects.Add(x)
-	m.effectByID.Add(m.hashEffect(x.ID), slot)
+	effect.ID, effect.NotBefore = m.state.lastEffectID, m.state.clock
+	slot := m.state.effects.Add(effect)
+	m.effectByID.Add(m.hashEffect(effect.ID), slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
-		m.output.result.Effect = x.ID
+		m.output.result.Effect = effect.ID
 	}
 	return slot
 }
@@ -65,20 +66,20 @@ func (m *Machine) dropEffect(slot uint32) {
 	if slot == 0 {
 		return
 	}
-	x := *m.state.effects.At(slot)
+	effect := *m.state.effects.At(slot)
 	m.unscheduleEffect(slot)
-	if x.Payment != 0 {
-		if p := m.state.payments.Edit(x.Payment); p.Effect == slot {
+	if effect.Payment != 0 {
+		if p := m.state.payments.Edit(effect.Payment); p.Effect == slot {
 			p.Effect = 0
 		} else {
-			p.EarlierRefunds -= x.Amount
+			p.EarlierRefunds -= effect.Amount
 		}
 	}
-	m.effectByID.Remove(m.hashEffect(x.ID), slot)
+	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
 	m.state.effects.Remove(slot)
 }
 
-// findEffect returns the index in state.effects of the outbox task with this ID, or 0 if there is none.
+// findEffect returns the slot in state.effects of the outbox task with this ID, or 0 if there is none.
 func (m *Machine) findEffect(id holdfast.EffectID) uint32 {
 	return m.effectByID.Find(m.hashEffect(id), func(slot uint32) bool { return m.state.effects.At(slot).ID == id })
 }
@@ -88,36 +89,36 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 }
 
 // scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A dead-lettered
-// task must not run, so it only increments m.deadLettered.
+// task must not run, so it is only counted.
 func (m *Machine) scheduleEffect(slot uint32) {
-	x := m.state.effects.At(slot)
+	effect := m.state.effects.At(slot)
 	switch {
-	case x.State == holdfast.EffectDeadLettered:
+	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount++
-		if x.Kind == holdfast.EffectRefund {
-			m.state.payments.Edit(x.Payment).FailedRefunds += x.Amount
+		if effect.Kind == holdfast.EffectRefund {
+			m.state.payments.Edit(effect.Payment).FailedRefunds += effect.Amount
 		}
-	case x.NotBefore > m.state.clock:
-		m.delayedEffects.Add(slot, x.NotBefore)
+	case effect.NotBefore > m.state.clock:
+		m.delayedEffects.Add(slot, effect.NotBefore)
 	default:
-		m.dueEffects.Add(slot, effectPriority(x))
-		m.state.events[x.Event].dueEffectCount++
+		m.dueEffects.Add(slot, effectPriority(effect))
+		m.state.events[effect.Event].dueEffectCount++
 	}
 }
 
 // unscheduleEffect reverts scheduleEffect.
 func (m *Machine) unscheduleEffect(slot uint32) {
-	switch x := m.state.effects.At(slot); {
-	case x.State == holdfast.EffectDeadLettered:
+	switch effect := m.state.effects.At(slot); {
+	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount--
-		if x.Kind == holdfast.EffectRefund {
-			m.state.payments.Edit(x.Payment).FailedRefunds -= x.Amount
+		if effect.Kind == holdfast.EffectRefund {
+			m.state.payments.Edit(effect.Payment).FailedRefunds -= effect.Amount
 		}
 	case m.delayedEffects.Has(slot):
 		m.delayedEffects.Remove(slot)
 	default:
-		m.dueEffects.Remove(slot, effectPriority(x))
-		m.state.events[x.Event].dueEffectCount--
+		m.dueEffects.Remove(slot, effectPriority(effect))
+		m.state.events[effect.Event].dueEffectCount--
 	}
 }
 
@@ -134,22 +135,22 @@ func (m *Machine) activateDelayedEffects() {
 	}
 }
 
-// effectPriority returns the priority of an outbox task. Queries of a payment's state come first, because a buyer is
+// effectPriority returns the priority of an outbox task. Status checks of a payment come first, because a buyer is
 // waiting. They are followed by other urgent tasks, captures (earliest deadline first), voids, refunds, receipts and
 // notifications. Among equals, the older task comes first.
-func effectPriority(x *effectRecord) container.Priority {
-	r := container.Priority{ID: uint64(x.ID)}
+func effectPriority(effect *effectRecord) container.Priority {
+	priority := container.Priority{ID: uint64(effect.ID)}
 	switch {
-	case x.Kind == holdfast.EffectCheckStatus:
-		r.Class = 0
-	case x.Urgent:
-		r.Class = 1
-	case x.Kind == holdfast.EffectCapture:
-		r.Class, r.At = 2, uint64(x.LatestMs)
+	case effect.Kind == holdfast.EffectCheckStatus:
+		priority.Class = 0
+	case effect.Urgent:
+		priority.Class = 1
+	case effect.Kind == holdfast.EffectCapture:
+		priority.Class, priority.At = 2, uint64(effect.LatestMs)
 	default:
-		r.Class = uint8(x.Kind)
+		priority.Class = uint8(effect.Kind)
 	}
-	return r
+	return priority
 }
 
 // retryLater schedules a retry of a failed outbox task. After effectTriesMax tries, it dead-letters the task instead.
@@ -160,9 +161,9 @@ func (m *Machine) retryLater(slot uint32, code string) {
 		return
 	}
 	m.unscheduleEffect(slot)
-	x := m.state.effects.Edit(slot)
-	x.State = holdfast.EffectPending
-	x.NotBefore = m.state.clock + holdfast.Clock(min(backoffMicros<<min(x.Tries-1, 12), backoffMicrosMax))
+	effect := m.state.effects.Edit(slot)
+	effect.State = holdfast.EffectPending
+	effect.NotBefore = m.state.clock + holdfast.Clock(min(backoffMicros<<min(effect.Tries-1, 12), backoffMicrosMax))
 	m.scheduleEffect(slot)
 }
 
@@ -170,33 +171,33 @@ func (m *Machine) retryLater(slot uint32, code string) {
 // backs off by waiting as long as the operation has been pending so far, but at most an hour. Polling is limited by
 // time (pollingMsMax), not by the number of tries.
 func (m *Machine) pollEffect(slot uint32, code string) {
-	x := m.state.effects.Edit(slot)
-	if x.Kind != holdfast.EffectRefund && (x.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
+	effect := m.state.effects.Edit(slot)
+	if effect.Kind != holdfast.EffectRefund && (effect.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {
 		m.retryLater(slot, code)
 		return
 	}
-	if x.LatestMs == 0 {
-		x.LatestMs = m.state.wallMs + pollingMsMax
+	if effect.LatestMs == 0 {
+		effect.LatestMs = m.state.wallMs + pollingMsMax
 	}
-	x.Tries = 0
+	effect.Tries = 0
 	m.recordTry(slot, code)
-	if m.state.wallMs >= x.LatestMs {
+	if m.state.wallMs >= effect.LatestMs {
 		m.deadLetter(slot)
 		return
 	}
 	m.unscheduleEffect(slot)
-	pendingMicros := (m.state.wallMs - (x.LatestMs - pollingMsMax)) * 1000
-	x.State = holdfast.EffectPending
-	x.NotBefore = m.state.clock + holdfast.Clock(min(max(pendingMicros, backoffMicros), backoffMicrosMax))
+	pendingMicros := (m.state.wallMs - (effect.LatestMs - pollingMsMax)) * 1000
+	effect.State = holdfast.EffectPending
+	effect.NotBefore = m.state.clock + holdfast.Clock(min(max(pendingMicros, backoffMicros), backoffMicrosMax))
 	m.scheduleEffect(slot)
 }
 
 // recordTry counts one try of an outbox task, and stores its error code.
 func (m *Machine) recordTry(slot uint32, code string) {
-	x := m.state.effects.Edit(slot)
-	x.Code = [errorCodeBytesMax]byte{}
-	x.CodeBytes = uint8(copy(x.Code[:], code))
-	x.Tries += min(1, ^x.Tries)
+	effect := m.state.effects.Edit(slot)
+	effect.Code = [errorCodeBytesMax]byte{}
+	effect.CodeBytes = uint8(copy(effect.Code[:], code))
+	effect.Tries += min(1, ^effect.Tries) // stops at the maximum instead of overflowing
 }
 
 // deadLetter stops automatic retries of an outbox task until an operator requeues it.
@@ -205,10 +206,10 @@ func (m *Machine) deadLetter(slot uint32) {
 		return
 	}
 	m.unscheduleEffect(slot)
-	x := m.state.effects.Edit(slot)
-	x.State = holdfast.EffectDeadLettered
-	if x.Payment == 0 {
-		x.LatestMs = m.state.wallMs
+	effect := m.state.effects.Edit(slot)
+	effect.State = holdfast.EffectDeadLettered
+	if effect.Payment == 0 {
+		effect.LatestMs = m.state.wallMs
 	}
 	m.scheduleEffect(slot)
 }
@@ -216,11 +217,11 @@ func (m *Machine) deadLetter(slot uint32) {
 // requeueEffect schedules an outbox task to run now, even if it was dead-lettered, and resets its retry count.
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
-	x := m.state.effects.Edit(slot)
-	x.State, x.Tries, x.NotBefore = holdfast.EffectPending, 0, m.state.clock
-	if x.Kind == holdfast.EffectRefund || x.Kind == holdfast.EffectVoid {
+	effect := m.state.effects.Edit(slot)
+	effect.State, effect.Tries, effect.NotBefore = holdfast.EffectPending, 0, m.state.clock
+	if effect.Kind == holdfast.EffectRefund || effect.Kind == holdfast.EffectVoid {
 		// Clear the polling deadline, so that pollEffect starts a new period of pollingMsMax.
-		x.LatestMs = 0
+		effect.LatestMs = 0
 	}
 	m.scheduleEffect(slot)
 }

@@ -21,7 +21,7 @@ func (p *paymentRecord) ref() []byte { return p.Ref[:p.RefBytes] }
 // refundedByProvider returns the amount refunded through the provider, which excludes manual refunds.
 func (p *paymentRecord) refundedByProvider() int64 { return p.Refunded - p.ManuallyRefunded }
 
-// costsNothing reports whether the total is 0: then the provider is not involved.
+// costsNothing reports whether the total is 0, in which case the provider is not involved.
 func (p *paymentRecord) costsNothing() bool { return p.Quote.TotalMinor == 0 }
 
 // isOpen reports whether the payment attempt is still in progress, and so can still lead to a sale.
@@ -39,7 +39,7 @@ func (p *paymentRecord) capturedOrCapturing() int64 {
 // retrying webhooks (three days for Stripe), so a repeated webhook always finds its payment.
 const retentionMs = 4 * 86_400_000
 
-// findPaymentByRef looks up a payment by its ID at the provider. It returns the index in state.payments, or 0 if not
+// findPaymentByRef looks up a payment by its ID at the provider. It returns the slot in state.payments, or 0 if not
 // found.
 func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
@@ -48,7 +48,7 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	return m.paymentByRef.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
-// findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
+// findAttempt returns the slot in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
 // payment rules have no payment records.
 func (m *Machine) findAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) uint32 {
 	return m.paymentByAttempt.Find(m.hashAttempt(hold, attempt), func(slot uint32) bool {
@@ -61,17 +61,17 @@ func (m *Machine) hashAttempt(hold holdfast.HoldID, attempt holdfast.Attempt) ui
 	return container.HashID(m.hashSeed+uint64(attempt), hold)
 }
 
-// currentPayment returns the index in state.payments of the hold's current payment attempt, or 0 if there is none. A
+// currentPayment returns the slot in state.payments of the hold's current payment attempt, or 0 if there is none. A
 // hold in state HoldHeld has none, because any earlier attempt was cancelled.
 func (m *Machine) currentPayment(h *holdRecord) uint32 {
-	// The paymentByAttempt test is a shortcut: a shard without payment records can skip the lookup.
+	// The last condition only saves time: a shard without payment records can skip the lookup.
 	if h.Attempt == 0 || h.State == holdfast.HoldHeld || m.paymentByAttempt.Len() == 0 {
 		return 0
 	}
 	return m.findAttempt(h.ID, h.Attempt)
 }
 
-// addPayment adds a payment to the table.
+// addPayment stores and indexes a new payment, and returns its slot.
 func (m *Machine) addPayment(p paymentRecord) uint32 {
 	p.RestoreEpoch, p.BegunMs = m.state.restoreEpoch, m.state.wallMs
 	slot := m.state.payments.Add(p)
@@ -151,24 +151,24 @@ func (m *Machine) voidAttempt(slot uint32) {
 
 // ledgerBalanced reports whether the payment's ledger adds up: see the equation at the type Ledger.
 func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
-	live := int64(0)
+	netSales := int64(0)
 	if p.Order != 0 {
 		o := s.orders.At(p.Order)
 		if o.Payment != slot {
 			return false
 		}
-		live = s.detailsOf(o).RemainingMinor
+		netSales = s.detailsOf(o).RemainingMinor
 	}
-	moneyIsHere := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
-	for _, part := range [...]int64{live, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn} {
-		if part < 0 || part > 0 && !moneyIsHere {
+	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
+	for _, part := range [...]int64{netSales, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn} {
+		if part < 0 || part > 0 && !mayHaveAmounts {
 			return false
 		}
 	}
-	return p.capturedOrCapturing()+p.Overdrawn == live+p.Kept+p.Owed+p.Refunded+p.ChargedBack
+	return p.capturedOrCapturing()+p.Overdrawn == netSales+p.Kept+p.Owed+p.Refunded+p.ChargedBack
 }
 
-// requireBalance stops the machine if the ledger of a changed payment does not add up.
+// requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.
 func (m *Machine) requireBalance(slot uint32) {
 	if slot == 0 {
 		return
@@ -180,9 +180,9 @@ func (m *Machine) requireBalance(slot uint32) {
 
 // sweepPayments deletes payments that ended more than retentionMs ago. To spread the work, it examines only a few
 // records per log entry.
-func (m *Machine) sweepPayments(commands int) {
+func (m *Machine) sweepPayments(commandCount int) {
 	payments := &m.state.payments
-	for range min(sweepPerEntry+sweepPerCommand*commands, payments.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, payments.Slots()) {
 		if m.state.paymentSweepCursor++; int(m.state.paymentSweepCursor) > payments.Slots() {
 			m.state.paymentSweepCursor = 1
 		}
@@ -250,7 +250,7 @@ func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, type
 	return units, types
 }
 
-// encodeSeats packs units and their price types for putChunks.
+// encodeSeats packs units for putChunks, four bytes each: 24 bits for the unit and 8 for its price type.
 func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 	for _, u := range units {
 		b = binary.LittleEndian.AppendUint32(b, uint32(u)|uint32(e.units.PriceType(u))<<24)
@@ -298,9 +298,9 @@ func (m *Machine) abandonAttempt(h *holdRecord) {
 
 // sweepEffects deletes undeliverable receipts and notifications from the outbox after retentionMs. It never deletes
 // tasks that involve money, such as refunds.
-func (m *Machine) sweepEffects(commands int) {
+func (m *Machine) sweepEffects(commandCount int) {
 	effects := &m.state.effects
-	for range min(sweepPerEntry+sweepPerCommand*commands, effects.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, effects.Slots()) {
 		if m.state.effectSweepCursor++; int(m.state.effectSweepCursor) > effects.Slots() {
 			m.state.effectSweepCursor = 1
 		}
@@ -312,17 +312,17 @@ func (m *Machine) sweepEffects(commands int) {
 	}
 }
 
-// An order's amounts are stored in an orderDetails record. To save memory, the record is omitted if it would equal
-// defaultDetails. This optimization is not visible in snapshots or command results.
+// An order's fees, discounts and refunds are stored in an orderDetails record. To save memory, the record is omitted if
+// it would equal defaultDetails. This optimization is not visible in snapshots or command results.
 
-// defaultDetails returns the totals of an order with no fees, contact address or refunds. Such an order needs no
-// orderDetails record, because its totals follow from the hold's amount. Before changing that amount, for example by
-// releasing seats, call editDetails to store the totals.
+// defaultDetails returns the details of an order with no fees, contact address or refunds. Such an order needs no
+// orderDetails record, because its details follow from the hold's amount. Before changing that amount, for example by
+// releasing seats, call editDetails to store them.
 func defaultDetails(amount int64) orderDetails {
 	return orderDetails{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
 }
 
-// detailsOf returns an order's totals.
+// detailsOf returns an order's details, whether they are stored or the default.
 func (s *state) detailsOf(o *orderRecord) orderDetails {
 	if o.Details != 0 {
 		return *s.orderDetails.At(o.Details)
@@ -330,19 +330,19 @@ func (s *state) detailsOf(o *orderRecord) orderDetails {
 	return defaultDetails(s.holds.At(o.Hold).Amount)
 }
 
-// setDetails stores the totals of a new order if they differ from the default. amount is the price of the hold.
-func (s *state) setDetails(o *orderRecord, b *orderDetails, amount int64) {
-	if *b != defaultDetails(amount) {
-		o.Details = s.orderDetails.Add(*b)
+// setDetails stores the details of a new order if they differ from the default. amount is the price of the hold.
+func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) {
+	if *details != defaultDetails(amount) {
+		o.Details = s.orderDetails.Add(*details)
 	}
 }
 
-// editDetails returns a writable pointer to an order's totals, creating the record if needed. The pointer is valid until
-// the next order is created.
+// editDetails returns a writable pointer to an order's details, creating the record if needed. The pointer is valid
+// until the next order is created.
 func (m *Machine) editDetails(order uint32) *orderDetails {
 	if o := m.state.orders.At(order); o.Details == 0 {
-		totals := m.state.orderDetails.Add(m.state.detailsOf(o))
-		m.state.orders.Edit(order).Details = totals
+		detailsSlot := m.state.orderDetails.Add(m.state.detailsOf(o))
+		m.state.orders.Edit(order).Details = detailsSlot
 	}
 	return m.state.orderDetails.Edit(m.state.orders.At(order).Details)
 }
@@ -358,9 +358,9 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	return h.Amount
 }
 
-// The functions below enforce the usage limits of promotion codes. The command that grants a discount also counts the
-// use, so a limit cannot be exceeded. Each payment attempt counts as one use. The count is decremented if the attempt
-// ends without an order, but not if the order is refunded.
+// The functions below enforce the usage limits of promotion codes. The same command checks the limit and counts the
+// use, so two buyers cannot both get the last one. Each payment attempt counts as one use. The count is decremented if
+// the attempt ends without an order, but not if the order is refunded.
 
 func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
 	return m.promoByCode.Find(m.hashPromo(event, code), func(slot uint32) bool {
@@ -381,14 +381,14 @@ func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	return 0
 }
 
-// canUsePromo reports whether a promotion code is below its usage limit. Set mine if the new payment attempt replaces
-// one with the same code, so that the replaced attempt is not counted.
-func (m *Machine) canUsePromo(e *event, p *command.Promo, mine bool) bool {
-	uses := m.promoUses(e.index, p.Code)
-	if mine {
+// canUsePromo reports whether a promotion code is below its usage limit. Set replacesUse if the new payment attempt
+// replaces one with the same code, so that the replaced attempt is not counted.
+func (m *Machine) canUsePromo(e *event, promo *command.Promo, replacesUse bool) bool {
+	uses := m.promoUses(e.index, promo.Code)
+	if replacesUse {
 		uses--
 	}
-	return p.UsesMax == 0 || uses < p.UsesMax
+	return promo.UsesMax == 0 || uses < promo.UsesMax
 }
 
 // addPromoUse increments the usage count of the payment's promotion code, if it has one.

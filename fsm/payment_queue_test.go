@@ -25,14 +25,14 @@ func newPaidQueue(t *testing.T) *queue {
 	return q
 }
 
-// begins makes the first visitor hold the two free seats and start paying. If the flag "returns" is set, a second
+// begins makes the first visitor hold the two free seats and start paying. If withWaitlist is set, a second
 // visitor joins the waitlist for two seats.
-func (q *queue) begins(capture holdfast.CaptureMethod, returns bool) command.Result {
+func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) command.Result {
 	r := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	c := begin(r, 1)
 	c.Buyer, c.Capture = queueKey(0).Buyer(), capture
 	q.must(holdfast.OK, c)
-	if returns {
+	if withWaitlist {
 		q.must(holdfast.OK, &command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2})
 	}
 	return r

@@ -72,8 +72,8 @@ func (x *situation) describe() (payment, stands, owed string) {
 	return payment, stands, owed
 }
 
-// newSituation creates a shard with one payment and its hold or order. The arguments payment and stands give their
-// respective states, as named in docs/payments.md.
+// newSituation creates a shard with one payment and its hold or order. The arguments are the states of the payment and
+// of the hold or order, as named in docs/payments.md.
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}

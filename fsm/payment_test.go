@@ -312,7 +312,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 	}
 }
 
-// TestUnbalancedLedgerStopsTheMachine: corrupts a payment's ledger. The next change to that payment must panic, even if
+// TestUnbalancedLedgerStopsTheMachine corrupts a payment's ledger. The next change to that payment must panic, even if
 // Machine.Check is never called.
 func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s := newCheckout(t)

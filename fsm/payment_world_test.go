@@ -72,8 +72,8 @@ type play struct {
 	refundBounces bool // the bank may bounce a completed refund, once
 	statesMin     int  // minimum number of states; fewer means that the exploration has lost coverage
 
-	// The remaining fields inject bugs that the model checker must find. The function plant corrupts the machine after
-	// each step, and the flags make the workers misbehave.
+	// The remaining fields inject bugs that the model checker must find. The function corrupt damages the machine's
+	// state after each step, and the flags make the workers misbehave.
 	corrupt            func(m *Machine)
 	capturesEarly      bool // a worker captures before the Sell
 	voidedAttemptSells bool // a payment attempt can still buy the seat while it is being voided
@@ -273,8 +273,8 @@ func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
-// reportProviderState simulates a worker that has seen the payment in the given state, possibly long ago, and sends the matching
-// command to the machine.
+// reportProviderState simulates a worker that has seen the payment in the given state, possibly long ago, and sends the
+// matching command to the machine.
 func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 	switch status {
 	case cancelled:

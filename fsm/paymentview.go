@@ -26,7 +26,7 @@ type EffectView struct {
 	Capture      holdfast.CaptureMethod
 	BegunMs      int64          // wall clock at the start of the attempt
 	Refunded     int64          // total of the payment's other refunds, in minor units
-	Amount       holdfast.Money // amount to capture or refund; for a status query or void, the payment's total
+	Amount       holdfast.Money // amount to capture or refund; for a status check or void, the payment's total
 	Contact      holdfast.ContactID
 	NotBefore    holdfast.Clock
 	LatestMs     int64 // for captures: the wall-clock deadline
@@ -57,18 +57,18 @@ type PaymentView struct {
 }
 
 // Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
-// (invariant I8):
+// (I8 in docs/invariants.md):
 //
 //	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
 type Ledger struct {
 	Captured    int64
 	Capturing   int64 // amount of sales whose capture the provider has not confirmed yet
 	NetSales    int64 // value of paid orders that is not refunded
-	Kept        int64 // fees retained on refunds
-	Owed        int64 // refunds that are not completed
+	Kept        int64 // fees that the organizer kept when tickets were refunded
+	Owed        int64 // refunds that are granted but not yet completed
 	Refunded    int64
 	ChargedBack int64
-	Overdrawn   int64 // chargebacks in excess of the payment's remaining value
+	Overdrawn   int64 // the organizer's loss when chargebacks exceed what is left of the payment
 	Unpaid      int64 // value of orders whose capture failed; not part of the equation
 	Outside     int64 // value of orders not paid through the provider, such as invoiced ones
 
@@ -105,11 +105,11 @@ func (m *Machine) Quote(event holdfast.EventID, hold holdfast.HoldID, code holdf
 			return QuoteView{}, holdfast.PromoUsedUp
 		}
 	}
-	q := m.quote(e, h, promo, command.RulesVersion)
-	view := QuoteView{LineItems: q.LineItems(), Total: e.money(q.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
-		TooSmall: q.TotalMinor > 0 && q.TotalMinor < e.smallestCharge(command.RulesVersion)}
-	if now := m.currentPayment(h); now != 0 {
-		view.Capture = m.state.payments.At(now).Capture
+	quote := m.quote(e, h, promo, command.RulesVersion)
+	view := QuoteView{LineItems: quote.LineItems(), Total: e.money(quote.TotalMinor), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account,
+		TooSmall: quote.TotalMinor > 0 && quote.TotalMinor < e.smallestCharge(command.RulesVersion)}
+	if payment := m.currentPayment(h); payment != 0 {
+		view.Capture = m.state.payments.At(payment).Capture
 	}
 	return view, holdfast.OK
 }
@@ -163,29 +163,29 @@ func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 func (m *Machine) Ledger(event holdfast.EventID) Ledger { return m.state.eventLedger(event) }
 
 // Ledger returns the money totals of an event.
-func (c *StateView) Ledger(event holdfast.EventID) Ledger { return c.state.eventLedger(event) }
+func (sv *StateView) Ledger(event holdfast.EventID) Ledger { return sv.state.eventLedger(event) }
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.
-func (c *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
-	return c.state.effectsFrom(from, max)
+func (sv *StateView) Effects(from holdfast.EffectID, max int) []EffectView {
+	return sv.state.effectsFrom(from, max)
 }
 
 // Payments returns the payments of an event, for reconciliation.
-func (c *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
+func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[PaymentView] {
 	return func(yield func(PaymentView) bool) {
 		// A payment record points only to its current outbox task. Collect earlier refunds that have failed, keyed by
 		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
-		for slot, x := range c.state.effects.All() {
-			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered && c.state.payments.At(x.Payment).Effect != slot {
+		for slot, x := range sv.state.effects.All() {
+			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered && sv.state.payments.At(x.Payment).Effect != slot {
 				failed[x.Payment] = x.ID
 			}
 		}
-		for slot, p := range c.state.payments.All() {
-			if c.state.events[p.Event].id != event {
+		for slot, p := range sv.state.payments.All() {
+			if sv.state.events[p.Event].id != event {
 				continue
 			}
-			v := c.state.paymentView(slot)
+			v := sv.state.paymentView(slot)
 			if id := failed[slot]; id != 0 {
 				v.Effect, v.DeadLettered = id, true
 			}
@@ -289,34 +289,36 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 	return sum
 }
 
-func (s *state) countProblems(e *event, n *sales.Problems) {
+// countProblems counts what the organizer's dashboard warns about: open disputes, the share of recent payments that did
+// not lead to an order, and outbox tasks that are stuck.
+func (s *state) countProblems(e *event, problems *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
 	for slot, p := range s.payments.All() {
 		switch age := s.wallMs - p.BegunMs; {
 		case p.Event != e.index:
 		case p.Dispute == holdfast.DisputeOpened:
-			n.Disputes.Add(s.paymentView(slot).Order)
+			problems.Disputes.Add(s.paymentView(slot).Order)
 		case age > recentMs:
 		case p.Order != 0:
-			n.RecentPaid++
+			problems.RecentPaid++
 		case !p.isOpen() || age > slowMs:
-			n.RecentUnpaid++
+			problems.RecentUnpaid++
 		}
 	}
 	for slot, x := range s.effects.All() {
 		// Many tries normally mean that a task is stuck. A refund pending at the bank is an exception, because its
-		// Tries field counts status checks rather than failures.
+		// tries are only status checks.
 		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
 		case x.Kind == holdfast.EffectRefund:
-			n.StuckRefunds.Add(s.effectView(slot).Order)
+			problems.StuckRefunds.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
-			n.StuckMails.Add(s.effectView(slot).Order)
+			problems.StuckMails.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectNotify:
-			n.StuckWebhooks.Add(s.effectView(slot).Order)
+			problems.StuckWebhooks.Add(s.effectView(slot).Order)
 		default:
-			n.StuckPayments.Add(s.effectView(slot).Order)
+			problems.StuckPayments.Add(s.effectView(slot).Order)
 		}
 	}
 }
@@ -325,24 +327,24 @@ func (s *state) countProblems(e *event, n *sales.Problems) {
 // only once; the result is nil for a repeated or unknown ID.
 //
 // A StateView has no indexes, so all lookups share one pass over the table: each resumes where the last one stopped,
-// and remembers the records that it passes. Looking up orders in the order of sale keeps that set small. step is called
-// for each record scanned, so that the caller can throttle the scan.
-func (c *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
-	passed, last := map[holdfast.HoldID]uint32{}, uint32(0)
+// and remembers the records that it skips. Few are skipped if the caller looks up orders in the order of sale. step is
+// called for each record scanned, so that the caller can throttle the scan.
+func (sv *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
+	skipped, lastSlot := map[holdfast.HoldID]uint32{}, uint32(0)
 	return func(hold holdfast.HoldID) []byte {
-		for passed[hold] == 0 && int(last) < c.state.persons.Slots() {
-			if last++; c.state.persons.Has(last) {
-				passed[c.state.persons.At(last).Hold] = last
+		for skipped[hold] == 0 && int(lastSlot) < sv.state.persons.Slots() {
+			if lastSlot++; sv.state.persons.Has(lastSlot) {
+				skipped[sv.state.persons.At(lastSlot).Hold] = lastSlot
 			}
 			step()
 		}
-		slot := passed[hold]
+		slot := skipped[hold]
 		if slot == 0 {
 			return nil
 		}
-		delete(passed, hold)
-		p := c.state.persons.At(slot)
-		return c.state.readChunks(p.First, int(p.Bytes), nil)
+		delete(skipped, hold)
+		p := sv.state.persons.At(slot)
+		return sv.state.readChunks(p.First, int(p.Bytes), nil)
 	}
 }
 
@@ -353,8 +355,8 @@ type FailedRefundView struct {
 	Code        string // error code of the last try
 }
 
-// failedRefundsOf returns the failed refunds of a payment. It returns none while a dispute is open, because refunds are
-// then on hold.
+// failedRefundsOf returns the failed refunds of a payment. It returns none while a dispute is open, because refunds
+// then wait for the bank's decision.
 func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	p := s.payments.At(payment)
 	left := p.FailedRefunds
@@ -402,8 +404,8 @@ func (s *state) manualRefundsOf(order uint32) (views []ManualRefundView) {
 
 // Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans all orders
 // and outbox tasks of the shard.
-func (c *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
-	s := &c.state
+func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
+	s := &sv.state
 	for slot, o := range s.orders.All() {
 		e := s.events[s.holds.At(o.Hold).Event]
 		if e.id != id {
@@ -414,12 +416,12 @@ func (c *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			p.Unprocessed++
 		}
 		if o.Payment == 0 {
-			totals := s.detailsOf(o)
-			p.RefundedMinor += totals.ManuallyRefunded
+			details := s.detailsOf(o)
+			p.RefundedMinor += details.ManuallyRefunded
 			switch {
-			case o.State != holdfast.OrderUnpaid && totals.RemainingMinor+totals.ManualRefundDue > 0:
+			case o.State != holdfast.OrderUnpaid && details.RemainingMinor+details.ManualRefundDue > 0:
 				p.PaidElsewhere++
-			case totals.ManuallyRefunded > 0:
+			case details.ManuallyRefunded > 0:
 				p.Refunded++
 			}
 			continue

@@ -12,8 +12,9 @@ import (
 )
 
 // This file implements sale phases, such as a members' presale, and the scheduled release of reserved seats. Both
-// follow the wall clock. When a phase ends, the sale returns to the draft state, so no seats can be held until the next
-// phase opens. If that phase has a waiting room, it gets a new queue, which opens before the phase does.
+// follow the wall clock. When a phase ends, the sale returns to the state SaleDraft (not open yet), so no seats can be
+// held until the next phase opens. If that phase has a waiting room, it gets a new queue, which opens before the phase
+// does. The file also has the code for cancelled and postponed events, and for access codes.
 
 // applyPhase updates the event's phase and allocations to match the wall clock.
 func (m *Machine) applyPhase(e *event) {
@@ -74,8 +75,8 @@ const (
 	announceBacklogMax = 1024
 )
 
-// startAnnouncement checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a gradual
-// pass over all orders that notifies their buyers and, for a cancellation, refunds them.
+// startAnnouncement checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a
+// gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
 func (m *Machine) startAnnouncement(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
@@ -117,11 +118,11 @@ func (m *Machine) continueAnnouncements() {
 		return
 	}
 	m.announcementsPending = false
-	orders, visits := 0, 0
+	announced, scanned := 0, 0
 	for _, e := range m.state.events {
-		for a := &e.announcement; e.canAnnounce() && orders < announceOrdersMax && visits < announceVisitsMax; a.next++ {
-			if visits++; m.state.orders.Has(a.next) && m.announceTo(e, a.next) {
-				orders++
+		for a := &e.announcement; e.canAnnounce() && announced < announceOrdersMax && scanned < announceVisitsMax; a.next++ {
+			if scanned++; m.state.orders.Has(a.next) && m.announceTo(e, a.next) {
+				announced++
 			}
 		}
 		m.announcementsPending = m.announcementsPending || e.announcement.running()
@@ -202,7 +203,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 // codeOutcome returns OK if the access code can be used in the given phase, and otherwise the reason why not.
 func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 	switch {
-	case c.Revoked || c.Phase != 0 && int(c.Phase) != phase+1:
+	case c.Revoked || c.Phase != 0 && int(c.Phase) != phase+1: // c.Phase counts from 1; 0 means any phase
 		return holdfast.CodeInvalid
 	case c.UsedUp():
 		return holdfast.CodeUsedUp
@@ -213,16 +214,16 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // checkAccess decides whether a buyer may hold seats in the current phase. code is the buyer's access code, or zero.
 // Staff requests for a specific allocation need no code.
 //
-// current identifies the code that the hold already uses, and the result slot identifies the code that it will use.
-// Each is an index into state.codes, or 0 for no code.
-func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, current uint32) (slot uint32, o holdfast.Outcome) {
-	limited := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
+// currentSlot is the code that the hold already uses, and slot is the code that it will use. Both are slots in
+// state.accessCodes, or 0 for no code.
+func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot uint32) (slot uint32, outcome holdfast.Outcome) {
+	needsCode := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
-	case code == holdfast.AccessCode{} && limited:
+	case code == holdfast.AccessCode{} && needsCode:
 		return 0, holdfast.CodeRequired
 	case code == holdfast.AccessCode{}:
 		return 0, holdfast.OK
-	case e.audience == command.ForAddresses && limited:
+	case e.audience == command.ForAddresses && needsCode:
 		if _, invited := slices.BinarySearchFunc(e.currentPhase().Addresses, code, compareCodes); !invited {
 			return 0, holdfast.CodeInvalid
 		}
@@ -233,15 +234,15 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 		return 0, holdfast.CodeInvalid
 	}
 	found := m.state.accessCodes.At(slot)
-	if o = codeOutcome(&found, e.phaseIndex); o == holdfast.CodeUsedUp && slot == current {
-		o = holdfast.OK
+	if outcome = codeOutcome(&found, e.phaseIndex); outcome == holdfast.CodeUsedUp && slot == currentSlot {
+		outcome = holdfast.OK
 	}
-	return slot, o
+	return slot, outcome
 }
 
 // allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. It can differ from the
-// requested one, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's index in
-// state.codes, or 0 for no code.
+// requested one, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's slot in
+// state.accessCodes, or 0 for no code.
 func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -259,35 +260,35 @@ func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[
 // limitToAccessCodeSeats restricts a request to an access code's seats, if the code lists any. Explicitly selected
 // seats must be on the list; a request by quantity gets the first free ones. It returns false if the request cannot be
 // met.
-func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, r *seating.Request) bool {
-	if codeSlot == 0 || len(m.state.accessCodes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(r.Selections) == 0 {
+func (m *Machine) limitToAccessCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
+	if codeSlot == 0 || len(m.state.accessCodes.At(codeSlot).Seats) == 0 || seating.SelectedTickets(request.Selections) == 0 {
 		return true
 	}
-	all, count := m.state.accessCodes.At(codeSlot).Seats, 0
+	allowed, toPick := m.state.accessCodes.At(codeSlot).Seats, 0
 	var seats []holdfast.SeatIndex
 	var extras []command.SeatSelection
-	for i := range r.Selections {
-		switch selection := &r.Selections[i]; selection.Kind {
+	for i := range request.Selections {
+		switch selection := &request.Selections[i]; selection.Kind {
 		case command.SelectSeats:
 			seats = append(seats, selection.Seats...)
 		case command.SelectExtra:
 			extras = append(extras, *selection)
 		default:
-			count += int(selection.Count)
+			toPick += int(selection.Count)
 		}
 	}
 	for _, u := range seats {
-		if !slices.Contains(all, u) {
+		if !slices.Contains(allowed, u) {
 			return false
 		}
 	}
-	for _, u := range all {
-		if free := e.units.State(u) == holdfast.Free || slices.Contains(r.CurrentUnits, u); count > 0 && free && !slices.Contains(seats, u) {
-			seats, count = append(seats, u), count-1
+	for _, u := range allowed {
+		if free := e.units.State(u) == holdfast.Free || slices.Contains(request.CurrentUnits, u); toPick > 0 && free && !slices.Contains(seats, u) {
+			seats, toPick = append(seats, u), toPick-1
 		}
 	}
-	r.Selections = append(extras, command.SeatSelection{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats})
-	return count == 0
+	request.Selections = append(extras, command.SeatSelection{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats})
+	return toPick == 0
 }
 
 // needsCode reports whether a price type is only for holders of an access code.
@@ -304,43 +305,43 @@ func (m *Machine) codePriceType(codeSlot uint32) holdfast.PriceTypeIndex {
 	return m.state.accessCodes.At(codeSlot).PriceType
 }
 
-// applyCodePriceType gives the picked seats the price type that the hold's access code unlocks, such as a members' price.
-// It changes only seats with the default type, up to the type's per-order limit.
+// applyCodePriceType gives the picked seats the price type that the hold's access code unlocks, such as a members'
+// price. It changes only seats with the default type, up to the type's per-order limit.
 //
-// codeSlot and before identify the hold's new and previous code. If they are equal, only newly added seats change.
+// codeSlot and oldCodeSlot identify the hold's new and previous code. If they are equal, only newly added seats change.
 // Otherwise the price type unlocked by the previous code is removed first.
-func (m *Machine) applyCodePriceType(e *event, codeSlot, before uint32) {
+func (m *Machine) applyCodePriceType(e *event, codeSlot, oldCodeSlot uint32) {
 	if codeSlot == 0 || e.priceTypeCount == 1 {
 		return
 	}
-	kind := m.codePriceType(codeSlot)
-	left := cmp.Or(int(e.spec.Prices.Types[kind].PerOrderMax), holdfast.UnitsPerHoldMax)
+	priceType := m.codePriceType(codeSlot)
+	left := cmp.Or(int(e.spec.Prices.Types[priceType].PerOrderMax), holdfast.UnitsPerHoldMax)
 	for _, unit := range m.picker.Units {
-		if has := e.units.PriceType(unit); has == kind {
+		if current := e.units.PriceType(unit); current == priceType {
 			left--
-		} else if codeSlot != before && e.needsCode(has) {
+		} else if codeSlot != oldCodeSlot && e.needsCode(current) {
 			e.units.SetPriceType(unit, 0)
 		}
 	}
 	for _, unit := range m.picker.Units {
-		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (codeSlot != before || e.units.Owner(unit) == 0) {
-			e.units.SetPriceType(unit, kind)
+		if left > 0 && e.units.PriceType(unit) == 0 && !e.units.IsExtra(unit) && (codeSlot != oldCodeSlot || e.units.Owner(unit) == 0) {
+			e.units.SetPriceType(unit, priceType)
 			left--
 		}
 	}
 }
 
-// accessCodeOf returns the index in state.codes of the hold's access code, or 0 if it has none.
-func (m *Machine) accessCodeOf(hold uint32) uint32 {
-	if hold == 0 || !m.state.holds.At(hold).UsesCode {
+// accessCodeOf returns the slot in state.accessCodes of the hold's access code, or 0 if it has none.
+func (m *Machine) accessCodeOf(holdSlot uint32) uint32 {
+	if holdSlot == 0 || !m.state.holds.At(holdSlot).UsesCode {
 		return 0
 	}
-	return m.state.accessCodes.UsedBy(m.state.holds.At(hold).ID)
+	return m.state.accessCodes.UsedBy(m.state.holds.At(holdSlot).ID)
 }
 
 // useAccessCode records that a hold uses a code, and releases the hold's previous code.
-func (m *Machine) useAccessCode(codeSlot, hold uint32) {
-	h := m.state.holds.Edit(hold)
+func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
+	h := m.state.holds.Edit(holdSlot)
 	h.UsesCode = true
 	m.state.accessCodes.Use(codeSlot, h.ID)
 }
@@ -367,13 +368,13 @@ func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (CodeVi
 }
 
 // Codes returns the access codes of an event in the order of creation.
-func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
+func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 	return func(yield func(CodeView) bool) {
-		for _, e := range c.state.events {
+		for _, e := range sv.state.events {
 			if e.id != event {
 				continue
 			}
-			for found := range c.state.accessCodes.OfEvent(e.index) {
+			for found := range sv.state.accessCodes.OfEvent(e.index) {
 				if !yield(CodeView{found, codeOutcome(&found, e.phaseIndex)}) {
 					return
 				}
@@ -383,8 +384,8 @@ func (c *StateView) Codes(event holdfast.EventID) iter.Seq[CodeView] {
 }
 
 // HoldsWithCode returns the holds and orders that use an access code, in any event.
-func (c *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
-	return c.state.accessCodes.HoldsWith(code)
+func (sv *StateView) HoldsWithCode(code holdfast.AccessCode) map[holdfast.HoldID]bool {
+	return sv.state.accessCodes.HoldsWith(code)
 }
 
 // setSaleState changes the state of an event's sale.
@@ -405,7 +406,7 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	m.publishEventChange(e)
 }
 
-// publish makes a draft visible to visitors. It is called when a command opens the draft's sale or queue.
+// publish makes a draft event visible to visitors. It is called when the event's sale or queue is opened.
 func (e *event) publish() {
 	if e.spec.Stage != command.StageDraft {
 		return

@@ -17,7 +17,8 @@ import (
 // A waiting visitor needs no record in the shard. Visitors join in batches, and for each batch the shard stores one
 // draw.JoinBatch with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed.
 // To enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
-// Only if a batch lists its visitors does the shard remember them, to recognise a repeated join (dedup.Joins).
+// A batch may also list its visitors individually. The shard then remembers them, so that it can recognise a repeated
+// join (dedup.Joins).
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.
@@ -62,36 +63,37 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
-	l := e.queue
-	h := draw.JoinBatch{Base: holdfast.QueueNumber(l.entryCount), Count: uint32(c.Count), Root: c.Root}
-	var listed []draw.Hash
+	q := e.queue
+	batch := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: uint32(c.Count), Root: c.Root}
+	var newVisitors []draw.Hash
 	if len(c.Leaves) > 0 {
-		if listed = l.listedJoins.Missing(c.Leaves); len(listed) == 0 {
+		if newVisitors = q.listedJoins.Missing(c.Leaves); len(newVisitors) == 0 {
 			return holdfast.OK
 		}
-		h.Count, h.Root = uint32(len(listed)), draw.Root(listed)
+		batch.Count, batch.Root = uint32(len(newVisitors)), draw.Root(newVisitors)
 	}
-	if l.batches.Len() == holdfast.JoinBatchesMax || l.listedJoins.Len()+len(listed) > holdfast.ListedJoinsMax {
+	if q.batches.Len() == holdfast.JoinBatchesMax || q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
 		return holdfast.QueueFull
 	}
 	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
 		return holdfast.OK
 	}
 
-	l.listedJoins.Add(h.Base, listed)
-	l.batches.Grow(l.batches.Len() + 1)
-	*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
-	if l.state == holdfast.QueueOpen {
-		l.batchChain = draw.ExtendChain(l.batchChain, &h)
+	q.listedJoins.Add(batch.Base, newVisitors)
+	q.batches.Grow(q.batches.Len() + 1)
+	*q.batches.Edit(uint32(q.batches.Len() - 1)) = batch
+	if q.state == holdfast.QueueOpen {
+		q.batchChain = draw.ExtendChain(q.batchChain, &batch)
 	}
-	l.entryCount += h.Count
-	l.tail = max(l.tail, holdfast.QueuePosition(l.entryCount))
+	q.entryCount += batch.Count
+	q.tail = max(q.tail, holdfast.QueuePosition(q.entryCount))
 	m.markQueueChanged(e)
 	return holdfast.OK
 }
 
-// fillJoinBatchResult adds the entries of listed visitors to the result, or else the queue number of the batch's first
-// visitor. It looks the batch up by its Merkle root, so that a retry gets the same number.
+// fillJoinBatchResult tells the frontend which queue numbers its visitors got. If the command lists the visitors, the
+// result has an entry for each. Otherwise it has the number of the batch's first visitor. The batch is looked up by its
+// Merkle root, so that a retry gets the same number.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
 	r, e := &m.output.result, m.event(c.Event)
 	if e == nil {
@@ -109,8 +111,8 @@ func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) 
 		return
 	}
 	for i := e.queue.batches.Len() - 1; i >= 0; i-- {
-		if h := e.queue.batches.At(uint32(i)); h.Root == c.Root && h.Count == uint32(c.Count) {
-			r.QueueNumber = h.Base
+		if batch := e.queue.batches.At(uint32(i)); batch.Root == c.Root && batch.Count == uint32(c.Count) {
+			r.QueueNumber = batch.Base
 			break
 		}
 	}
@@ -123,12 +125,12 @@ func (m *Machine) applySchedule(e *event) {
 	if e.spec.Stage == command.StageDraft {
 		return
 	}
-	rules, l := &e.queueSpec, e.queue
-	if l != nil && l.state == holdfast.QueueUnopened && rules.OpensMs <= m.state.wallMs {
-		l.state = holdfast.QueueOpen
+	rules, q := &e.queueSpec, e.queue
+	if q != nil && q.state == holdfast.QueueUnopened && rules.OpensMs <= m.state.wallMs {
+		q.state = holdfast.QueueOpen
 		m.markQueueChanged(e)
 	}
-	if l != nil && l.state == holdfast.QueueOpen && rules.DrawMs != 0 && rules.DrawMs <= m.state.wallMs {
+	if q != nil && q.state == holdfast.QueueOpen && rules.DrawMs != 0 && rules.DrawMs <= m.state.wallMs {
 		m.cutOffDraw(e)
 	}
 	if e.saleState == holdfast.SaleDraft && rules.SaleMs != 0 && rules.SaleMs <= m.state.wallMs {
@@ -145,27 +147,27 @@ func (m *Machine) cutOffDraw(e *event) {
 }
 
 // nextScheduledMs returns the wall clock time of the next scheduled change; 0: none.
-func (e *event) nextScheduledMs(nowMs int64) (ms int64) {
+func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	if e.spec.Stage == command.StageDraft {
 		return e.spec.NextChangeMs(nowMs)
 	}
-	rules, l := &e.queueSpec, e.queue
-	at := func(when int64) {
-		if when != 0 && (ms == 0 || when < ms) {
-			ms = when
+	rules, q := &e.queueSpec, e.queue
+	consider := func(when int64) {
+		if when != 0 && (earliestMs == 0 || when < earliestMs) {
+			earliestMs = when
 		}
 	}
-	if l != nil && l.state == holdfast.QueueUnopened {
-		at(rules.OpensMs)
+	if q != nil && q.state == holdfast.QueueUnopened {
+		consider(rules.OpensMs)
 	}
-	if l != nil && l.state <= holdfast.QueueOpen {
-		at(rules.DrawMs)
+	if q != nil && q.state <= holdfast.QueueOpen {
+		consider(rules.DrawMs)
 	}
 	if e.saleState == holdfast.SaleDraft {
-		at(rules.SaleMs)
+		consider(rules.SaleMs)
 	}
-	at(e.spec.NextChangeMs(nowMs))
-	return ms
+	consider(e.spec.NextChangeMs(nowMs))
+	return earliestMs
 }
 
 // updateNextScheduled sets m.nextScheduledMs to the time of the earliest scheduled change of any event.
@@ -189,7 +191,8 @@ func (m *Machine) applyDueSchedules() {
 	m.updateNextScheduled()
 }
 
-// drawQueue runs the lottery that puts the waiting visitors in random order.
+// drawQueue runs the lottery that puts the waiting visitors in random order. The event's rules may require a value from
+// a beacon, a public randomness service such as drand, so that nobody can predict the order.
 func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -202,19 +205,20 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
-	l, rules := e.queue, e.queueRules()
-	if l.state == holdfast.QueueDrawn {
-		if l.beacon == c.Beacon {
+	q, rules := e.queue, e.queueRules()
+	if q.state == holdfast.QueueDrawn {
+		if q.beacon == c.Beacon {
 			return holdfast.OK
 		}
 		return holdfast.QueueConflict
 	}
-	byHand := l.state == holdfast.QueueOpen && rules.DrawMs == 0 && rules.Beacon.Kind == holdfast.BeaconNone
-	if l.state == holdfast.QueueOpen && !byHand {
+	// If the draw has no scheduled cut-off and needs no beacon, this command is also the cut-off.
+	manualCutOff := q.state == holdfast.QueueOpen && rules.DrawMs == 0 && rules.Beacon.Kind == holdfast.BeaconNone
+	if q.state == holdfast.QueueOpen && !manualCutOff {
 		return holdfast.QueueConflict
 	}
-	fallback := false
-	switch round := draw.RoundFor(&rules.Beacon, l.cutOffMs); {
+	withoutBeacon := false
+	switch round := draw.RoundFor(&rules.Beacon, q.cutOffMs); {
 	case rules.Beacon.Kind == holdfast.BeaconNone && !c.Beacon.IsZero():
 		return holdfast.BeaconInvalid
 	case rules.Beacon.Kind == holdfast.BeaconNone:
@@ -222,19 +226,19 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		if m.state.wallMs < rules.Beacon.RoundTimeMs(round)+int64(rules.FallbackMs) {
 			return holdfast.BeaconPending
 		}
-		fallback = true
+		withoutBeacon = true
 	case c.Beacon.Round != round || !draw.ValidRound(&rules.Beacon, &c.Beacon):
 		return holdfast.BeaconInvalid
 	}
 
-	if byHand {
+	if manualCutOff {
 		m.cutOffDraw(e)
 	}
-	l.drawn = true
-	l.state, l.drawnMs, l.beacon, l.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, fallback
-	l.seed = draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound())
+	q.drawn = true
+	q.state, q.drawnMs, q.beacon, q.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, withoutBeacon
+	q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
 	if faultinject.Active(faultinject.DrawSteered) {
-		l.seed = draw.Seed(l.secret, draw.EmptyChain(e.id), l.drawSize, l.beaconRound())
+		q.seed = draw.Seed(q.secret, draw.EmptyChain(e.id), q.drawSize, q.beaconRound())
 	}
 	m.markQueueChanged(e)
 	return holdfast.OK
@@ -252,14 +256,14 @@ func (m *Machine) fillDrawResult(c *command.Draw, o holdfast.Outcome) {
 }
 
 // beaconRound returns the public beacon's random value that the draw used, or nil if it used none.
-func (l *queueRecord) beaconRound() *holdfast.BeaconRound {
-	if l.beacon.IsZero() {
+func (q *queueRecord) beaconRound() *holdfast.BeaconRound {
+	if q.beacon.IsZero() {
 		return nil
 	}
-	return &l.beacon
+	return &q.beacon
 }
 
-// setQueue pauses, resumes, limits, freezes or ends a queue.
+// setQueue changes one setting of a queue: see command.QueueChange.
 func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -279,23 +283,23 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 		return holdfast.QueueConflict
 	}
 
-	l := e.queue
+	q := e.queue
 	switch c.Change {
 	case command.QueuePause, command.QueueResume:
-		l.paused = c.Change == command.QueuePause
+		q.paused = c.Change == command.QueuePause
 		m.updateTurnClock(e)
 	case command.QueueCeiling:
-		l.ceilingOverride = c.Value
+		q.ceilingOverride = c.Value
 	case command.QueueRate:
-		l.rateOverride = c.Value
+		q.rateOverride = c.Value
 	case command.QueueMessage:
 		e.activity.Message = strings.Clone(c.Message)
 	case command.QueueFreeze:
-		if l.state == holdfast.QueueOpen {
+		if q.state == holdfast.QueueOpen {
 			m.cutOffDraw(e)
 		}
 	case command.QueueClose:
-		l.state = holdfast.QueueOver
+		q.state = holdfast.QueueOver
 	}
 	m.markQueueChanged(e)
 	m.updateNextScheduled()
@@ -327,11 +331,11 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 		return holdfast.QueueProofInvalid
 	}
 	slot := m.findBuyer(e, c.Key.Buyer())
-	state, known := m.queueStateOf(slot)
+	state, hasEntry := m.queueStateOf(slot)
 	switch {
-	case known && state == holdfast.EntryLeft:
+	case hasEntry && state == holdfast.EntryLeft:
 		return holdfast.OK
-	case known && state == holdfast.EntryFinished:
+	case hasEntry && state == holdfast.EntryFinished:
 		return holdfast.QueueEntryUsed
 	case slot != 0 && m.state.buyers.At(slot).NewestHold != 0:
 		return holdfast.BuyerHasHold
@@ -357,8 +361,8 @@ func (m *Machine) fillLeaveQueueResult(c *command.LeaveQueue, o holdfast.Outcome
 }
 
 // DrawRecord returns the public record of an event's draw, or the part of it that is public so far.
-func (c *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
-	for _, e := range c.state.events {
+func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
+	for _, e := range sv.state.events {
 		if e.id == id && e.queue != nil {
 			return e.drawRecord(), true
 		}
@@ -367,22 +371,22 @@ func (c *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
 }
 
 func (e *event) drawRecord() *draw.Record {
-	rules, l := e.queueRules(), e.queue
-	r := &draw.Record{Format: draw.Format, Event: e.id, Commitment: l.commitment, DrawMs: rules.DrawMs, Beacon: rules.Beacon, OpenedMs: l.openedMs}
+	rules, q := e.queueRules(), e.queue
+	r := &draw.Record{Format: draw.Format, Event: e.id, Commitment: q.commitment, DrawMs: rules.DrawMs, Beacon: rules.Beacon, OpenedMs: q.openedMs}
 	if rules.Beacon.Kind != holdfast.BeaconNone {
 		r.FallbackMs = rules.FallbackMs
 	}
-	if !l.pastCutOff {
+	if !q.pastCutOff {
 		return r
 	}
-	r.FrozenMs, r.Participants, r.Chain = l.cutOffMs, l.drawSize, l.batchChain
-	for i := range uint32(l.batches.Len()) {
-		if h := l.batches.At(i); uint32(h.Base) < l.drawSize {
-			r.Batches = append(r.Batches, *h)
+	r.FrozenMs, r.Participants, r.Chain = q.cutOffMs, q.drawSize, q.batchChain
+	for i := range uint32(q.batches.Len()) {
+		if batch := q.batches.At(i); uint32(batch.Base) < q.drawSize {
+			r.Batches = append(r.Batches, *batch)
 		}
 	}
-	if l.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, l.drawnMs, draw.RevealedSecret(l.secret), l.beaconRound(), l.drawnWithoutBeacon, l.seed
+	if q.drawn {
+		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, q.drawnMs, draw.RevealedSecret(q.secret), q.beaconRound(), q.drawnWithoutBeacon, q.seed
 	}
 	return r
 }

@@ -103,8 +103,8 @@ func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "places", q.queueView().Issued, holdfast.JoinBatchEntriesMax)
 }
 
-// TestQueueEntriesAreKeptForADayAfterTheSale: one day after the sale was closed, queue entries are deleted and counted as
-// purged.
+// TestQueueEntriesAreKeptForADayAfterTheSale: one day after the sale was closed, queue entries are deleted and counted
+// as purged.
 func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	q, _ := randomQueue(t)
 	q.must(holdfast.OK, &command.LeaveWaitlist{Buyer: queueKey(3).Buyer()})
@@ -303,7 +303,8 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// The lists of joins span many frames of a snapshot. A restored shard must have the same state and give the same entries.
+// The shard remembers visitors whom a JoinBatch lists individually. Here they fill many frames of a snapshot. A
+// restored shard must have the same state, and return the same queue entries for them.
 func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -324,7 +325,8 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	equal(t, "last number", entries[127].QueueNumber, 127*128/2+2*127)
 }
 
-// The shard remembers a limited number of listed visitors. At the limit it refuses new ones instead of forgetting any.
+// The shard remembers a limited number of visitors whom a JoinBatch lists individually. At the limit it refuses new
+// ones instead of forgetting any.
 func TestListedJoinsAreLimited(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores four million visitors")

@@ -61,7 +61,7 @@ func digest(m *Machine) [32]byte {
 	return view.Digest()
 }
 
-// randomWalk makes random commands, most of them valid.
+// randomWalk generates random commands, most of them valid.
 type randomWalk struct {
 	*shard
 	random   *rand.Rand

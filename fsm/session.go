@@ -17,9 +17,9 @@ import (
 // While the visitor has no hold, the session ends after an idle time or at its absolute deadline. While there is a
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
-// A visitor who misses their turn is put back near the front of the queue, at most requeuesNearFrontMax times; after that
-// they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The offset
-// varies so that late visitors do not all get their next turn at once.
+// A visitor who misses their turn is put back near the front of the queue, at most requeuesNearFrontMax times; after
+// that they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The
+// offset varies so that late visitors do not all get their next turn at once.
 const (
 	requeuesNearFrontMax = 2
 	requeueDistance      = 10
@@ -56,28 +56,28 @@ func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntrySta
 	m.markQueueChanged(e)
 }
 
-// validProof reports whether the Merkle proof p shows that its key and number belong to an entry in the event's queue.
-func (e *event) validProof(p *command.Proof) bool {
-	if e.queue == nil || uint32(p.QueueNumber) >= e.queue.entryCount {
+// validProof reports whether the Merkle proof shows that its key and number belong to an entry in the event's queue.
+func (e *event) validProof(proof *command.Proof) bool {
+	if e.queue == nil || uint32(proof.QueueNumber) >= e.queue.entryCount {
 		return false
 	}
 	batches := &e.queue.batches
 	low, high := uint32(0), uint32(batches.Len())
 	for high-low > 1 { // binary search for the batch that contains the number
-		if mid := (low + high) / 2; batches.At(mid).Base > p.QueueNumber {
+		if mid := (low + high) / 2; batches.At(mid).Base > proof.QueueNumber {
 			high = mid
 		} else {
 			low = mid
 		}
 	}
-	h := batches.At(low)
-	return draw.VerifyPath(h.Root, h.Count, uint32(p.QueueNumber-h.Base), draw.Leaf(e.id, p.Key), p.Path)
+	batch := batches.At(low)
+	return draw.VerifyPath(batch.Root, batch.Count, uint32(proof.QueueNumber-batch.Base), draw.Leaf(e.id, proof.Key), proof.Path)
 }
 
-// drawnPosition computes the position that the draw gave to a queue entry. It applies until the visitor has a buyer
-// record, which stores the current position.
-func (l *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
-	return draw.Position(l.seed, l.drawSize, number, key)
+// drawnPosition computes the position that the draw gave to a queue entry. Once the visitor has a buyer record, use its
+// QueuePosition instead, because the position can change.
+func (q *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
+	return draw.Position(q.seed, q.drawSize, number, key)
 }
 
 // startSession starts a shopping session for a visitor whose turn has come, or returns the reason for refusing. A
@@ -87,36 +87,36 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	if o := queueRefusal(e); o != holdfast.OK {
 		return o
 	}
-	l, rules, proven := e.queue, e.queueRules(), e.validProof(&c.Proof)
+	q, rules, proven := e.queue, e.queueRules(), e.validProof(&c.Proof)
 	slot := m.findBuyer(e, c.Key.Buyer())
-	state, known := m.queueStateOf(slot)
-	if proven && known && state == holdfast.EntryAdmitted {
+	state, hasEntry := m.queueStateOf(slot)
+	if proven && hasEntry && state == holdfast.EntryAdmitted {
 		return holdfast.OK
 	}
 	switch {
-	case l.state == holdfast.QueueOver:
+	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	case !proven:
 		return holdfast.QueueProofInvalid
-	case known && isFinal(state):
+	case hasEntry && isFinal(state):
 		return holdfast.QueueEntryUsed
 	}
-	position := l.drawnPosition(c.QueueNumber, c.Key)
-	if known {
+	position := q.drawnPosition(c.QueueNumber, c.Key)
+	if hasEntry {
 		position = m.state.buyers.At(slot).QueuePosition
 	}
-	ceiling, _ := l.activeLimits(&rules)
-	switch turn, _ := l.turnState(position, m.state.clock, rules.CallMs); {
+	ceiling, _ := q.activeLimits(&rules)
+	switch turn, _ := q.turnState(position, m.state.clock, rules.CallMs); {
 	case turn == holdfast.EntryWaiting:
 		return holdfast.TurnPending
 	case turn == holdfast.EntryNoShow && state != holdfast.EntryOffered:
 		m.requeue(e, m.ensureQueueEntry(e, &c.Proof))
 		return holdfast.TurnMissed
-	case l.paused:
+	case q.paused:
 		return holdfast.QueuePaused
-	case l.entriesByState[holdfast.EntryAdmitted] >= ceiling:
+	case q.entriesByState[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
-	case !known && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
+	case !hasEntry && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
 		// The buyer still has a hold from an earlier phase. Refuse, because the end of that hold would also end the new
 		// session.
 		return holdfast.BuyerHasHold
@@ -205,26 +205,26 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		m.sessionTimers.Remove(slot)
 		e.queue.idleSessions--
 	}
-	begun := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
-	e.queue.admission.recordSession(uint32(min((m.state.clock-min(begun, m.state.clock))/1000, command.DurationMsMax)))
+	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs), m.state.buyers.At(slot).SessionEnds)
+	e.queue.admission.recordSession(uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, command.DurationMsMax)))
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds, b.IdleEnds = 0, 0
 }
 
 // moveToBack gives the visitor the last position of the queue.
 func (m *Machine) moveToBack(e *event, slot uint32) {
-	l := e.queue
-	m.state.buyers.Edit(slot).QueuePosition = max(l.tail, l.calledUpTo)
-	l.tail = max(l.tail, l.calledUpTo) + 1
+	q := e.queue
+	m.state.buyers.Edit(slot).QueuePosition = max(q.tail, q.calledUpTo)
+	q.tail = max(q.tail, q.calledUpTo) + 1
 }
 
 // requeue gives a visitor who missed a turn a new position.
 func (m *Machine) requeue(e *event, slot uint32) {
-	l, b := e.queue, m.state.buyers.Edit(slot)
-	at := l.calledUpTo + requeueDistance + holdfast.QueuePosition(l.requeueCount%requeueSpread)
-	l.requeueCount++
-	if b.MissedTurns < requeuesNearFrontMax && at < l.tail {
-		b.QueuePosition = at
+	q, b := e.queue, m.state.buyers.Edit(slot)
+	nearFront := q.calledUpTo + requeueDistance + holdfast.QueuePosition(q.requeueCount%requeueSpread)
+	q.requeueCount++
+	if b.MissedTurns < requeuesNearFrontMax && nearFront < q.tail {
+		b.QueuePosition = nearFront
 	} else {
 		m.moveToBack(e, slot)
 	}
@@ -236,10 +236,10 @@ func (m *Machine) requeue(e *event, slot uint32) {
 func (m *Machine) stopIdleTimer(h *holdRecord) {
 	if m.sessionTimers.Has(h.Buyer) {
 		m.sessionTimers.Remove(h.Buyer)
-		l := m.state.events[h.Event].queue
-		l.idleSessions--
-		l.admission.totals.Held++
-		l.admission.totals.Units += uint64(h.Count)
+		q := m.state.events[h.Event].queue
+		q.idleSessions--
+		q.admission.totals.Held++
+		q.admission.totals.Units += uint64(h.Count)
 	}
 }
 
@@ -268,7 +268,7 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 	m.setQueueState(e, slot, holdfast.EntrySessionExpired)
 }
 
-// finishQueueEntry ends the queue entry of a buyer who has bought.
+// finishQueueEntry ends the queue entry of the buyer of h, which has just been sold.
 func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
 	e.queue.admission.totals.Sold++
@@ -285,7 +285,7 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 // timer fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
 	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
-	ends := m.expiredSlots[:0]
+	toEnd := m.expiredSlots[:0]
 	for _, slot := range m.expiredSlots {
 		b := m.state.buyers.At(slot)
 		e := m.state.events[b.Event]
@@ -299,13 +299,13 @@ func (m *Machine) expireSessions() {
 			m.sessionTimers.Add(slot, b.sessionDeadline())
 			continue
 		}
-		ends = append(ends, slot)
+		toEnd = append(toEnd, slot)
 	}
-	slices.SortFunc(ends, func(x, y uint32) int {
+	slices.SortFunc(toEnd, func(x, y uint32) int {
 		a, b := m.state.buyers.At(x), m.state.buyers.At(y)
 		return cmp.Or(cmp.Compare(a.sessionDeadline(), b.sessionDeadline()), bytes.Compare(a.ID[:], b.ID[:]))
 	})
-	for _, slot := range ends {
+	for _, slot := range toEnd {
 		m.expireSession(m.state.events[m.state.buyers.At(slot).Event], slot)
 	}
 }
@@ -364,7 +364,7 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 
 // QueueEntryView is the current state of one queue entry.
 type QueueEntryView struct {
-	Number      holdfast.QueueNumber
+	Number      holdfast.QueueNumber // rank in order of arrival
 	State       holdfast.QueueEntryState
 	Drawn       bool                   // whether the draw has taken place; only then are Position and Ahead valid
 	Position    holdfast.QueuePosition // current position
@@ -383,8 +383,8 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {
 		return QueueEntryView{}, false
 	}
-	l := e.queue
-	v := QueueEntryView{Number: number, CalledUpTo: l.calledUpTo, Drawn: l.drawn}
+	q := e.queue
+	v := QueueEntryView{Number: number, CalledUpTo: q.calledUpTo, Drawn: q.drawn}
 	slot := m.findBuyer(e, key.Buyer())
 	if state, ok := m.queueStateOf(slot); ok {
 		b := m.state.buyers.At(slot)
@@ -393,8 +393,8 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 		v.Waitlist = b.WaitlistSlot != 0
 		v.Rank = e.waitlistRank(m, b.WaitlistSlot)
 	} else if v.Drawn {
-		v.Position = l.drawnPosition(number, key)
-		v.State, v.Until = l.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
+		v.Position = q.drawnPosition(number, key)
+		v.State, v.Until = q.turnState(v.Position, m.state.clock, e.queueRules().CallMs)
 	}
 	if v.Drawn && v.Position > v.CalledUpTo {
 		v.Ahead = uint32(v.Position - v.CalledUpTo)
@@ -403,10 +403,10 @@ func (m *Machine) QueueEntry(id holdfast.EventID, number holdfast.QueueNumber, k
 }
 
 // sweepBuyers checks a few buyer records and deletes those that are no longer needed. Each call continues where the
-// previous one stopped.
-func (m *Machine) sweepBuyers(commands int) {
+// previous one stopped. commandCount is the number of commands in the current log entry.
+func (m *Machine) sweepBuyers(commandCount int) {
 	buyers := &m.state.buyers
-	for range min(sweepPerEntry+sweepPerCommand*commands, buyers.Slots()) {
+	for range min(sweepPerEntry+sweepPerCommand*commandCount, buyers.Slots()) {
 		if m.state.buyerSweepCursor++; int(m.state.buyerSweepCursor) > buyers.Slots() {
 			m.state.buyerSweepCursor = 1
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// The functions below handle unmatched payments: money that the provider reports, but that no Sell has turned into an
-// order.
+// This file handles what the payment provider and the workers report: unmatched payments, disputes, failed payments,
+// and the results of outbox tasks. An unmatched payment is money at the provider that no Sell has turned into an order.
 
 // reportUnmatchedPayment handles a payment that exists at the provider but has no order. Payments are identified by the
 // provider's reference, so a repeated report is harmless, and a payment that does have an order is left alone.
@@ -139,7 +139,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 
 	// Sell the units that m.picker has just selected. Numbered seats are the same as in the original hold, but for an
-	// add-on such as parking, the picker may have chosen another free parking space.
+	// extra such as parking, the picker may have chosen another free parking space.
 	copy(seats, m.picker.Units)
 	for i, unit := range seats {
 		e.units.SetPriceType(unit, types[i])
@@ -147,6 +147,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, p.Buyer)
 	}
+	// An order is made from a hold, so recreate the hold. It is sold at once, so any future deadline will do.
 	slot := m.addHold(holdRecord{
 		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
 		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldHeld,
@@ -171,11 +172,11 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot := m.findPaymentByRef([]byte(c.Payment))
-	known := slot != 0 && m.state.payments.At(slot).Event == e.index
+	found := slot != 0 && m.state.payments.At(slot).Event == e.index
 	switch {
-	case known && (c.Amount.Currency != e.spec.Currency || c.Amount.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
+	case found && (c.Amount.Currency != e.spec.Currency || c.Amount.AmountMinor > m.state.payments.At(slot).capturedOrCapturing()):
 		return holdfast.AmountMismatch
-	case !known:
+	case !found:
 		return holdfast.PaymentUnknown
 	}
 	p := m.state.payments.At(slot)
@@ -227,11 +228,11 @@ func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot := m.findAttempt(c.Hold, c.Attempt)
-	known := slot != 0 && m.state.payments.At(slot).Event == e.index
+	found := slot != 0 && m.state.payments.At(slot).Event == e.index
 	switch {
-	case known && !m.canAttachRef(slot, c.Payment):
+	case found && !m.canAttachRef(slot, c.Payment):
 		return holdfast.PaymentReused
-	case !known:
+	case !found:
 		return holdfast.PaymentUnknown
 	}
 
@@ -284,21 +285,21 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	if slot == 0 || m.state.effects.At(slot).Event != e.index {
 		return holdfast.EffectNotFound
 	}
-	x := *m.state.effects.At(slot)
-	moves := c.Result == holdfast.EffectDone && (x.Kind == holdfast.EffectCapture || x.Kind == holdfast.EffectRefund)
+	effect := *m.state.effects.At(slot)
+	movedMoney := c.Result == holdfast.EffectDone && (effect.Kind == holdfast.EffectCapture || effect.Kind == holdfast.EffectRefund)
 	switch {
-	case moves && c.Amount != e.money(x.Amount), c.Amount.AmountMinor != 0 && c.Amount.Currency != e.spec.Currency:
+	case movedMoney && c.Amount != e.money(effect.Amount), c.Amount.AmountMinor != 0 && c.Amount.Currency != e.spec.Currency:
 		return holdfast.AmountMismatch
-	case x.Payment != 0 && !m.canAttachRef(x.Payment, c.Payment):
+	case effect.Payment != 0 && !m.canAttachRef(effect.Payment, c.Payment):
 		return holdfast.PaymentReused
-	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(x.Payment).RefBytes == 0:
+	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(effect.Payment).RefBytes == 0:
 		// The worker tried to void the payment, but found it already captured. Recording the capture requires the
 		// provider's payment reference, which is missing.
 		return holdfast.PaymentUnknown
 	}
 
-	if x.Payment != 0 {
-		m.attachRef(x.Payment, c.Payment)
+	if effect.Payment != 0 {
+		m.attachRef(effect.Payment, c.Payment)
 	}
 	switch c.Result {
 	case holdfast.EffectDone:
@@ -310,9 +311,9 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case holdfast.EffectInProgress:
 		m.pollEffect(slot, c.ErrorCode)
 	}
-	if x.Kind == holdfast.EffectRefund {
+	if effect.Kind == holdfast.EffectRefund {
 		// A payment's refunds are requested one at a time, so start the next one if any is waiting.
-		m.enqueueRefund(x.Payment)
+		m.enqueueRefund(effect.Payment)
 	}
 	return holdfast.OK
 }
@@ -323,37 +324,37 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 
 // completeEffect removes a successful effect, such as a capture or refund, from the outbox and updates its payment.
 func (m *Machine) completeEffect(slot uint32) {
-	x := *m.state.effects.At(slot)
+	effect := *m.state.effects.At(slot)
 	m.dropEffect(slot)
-	if x.Payment == 0 {
+	if effect.Payment == 0 {
 		return
 	}
-	p := m.state.payments.Edit(x.Payment)
-	switch x.Kind {
+	p := m.state.payments.Edit(effect.Payment)
+	switch effect.Kind {
 	case holdfast.EffectCapture:
-		p.Captured = x.Amount
-		m.setPaymentState(x.Payment, holdfast.PaymentCaptured)
+		p.Captured = effect.Amount
+		m.setPaymentState(effect.Payment, holdfast.PaymentCaptured)
 		m.markPaid(p.Order)
 		if faultinject.Active(faultinject.RefundLost) {
 			break
 		}
-		m.enqueueRefund(x.Payment)
+		m.enqueueRefund(effect.Payment)
 	case holdfast.EffectVoid:
-		superseded := p.State == holdfast.PaymentVoidPending
-		m.setPaymentState(x.Payment, holdfast.PaymentVoided)
-		if !superseded {
+		wasAbandoned := p.State == holdfast.PaymentVoidPending
+		m.setPaymentState(effect.Payment, holdfast.PaymentVoided)
+		if !wasAbandoned {
 			m.expireWaitingHold(p.Hold, p.Attempt)
 		}
 		m.deleteUnneededPerson(p.Hold)
 	case holdfast.EffectRefund:
-		p.Owed, p.Refunded = p.Owed-x.Amount, p.Refunded+x.Amount
+		p.Owed, p.Refunded = p.Owed-effect.Amount, p.Refunded+effect.Amount
 		if p.Order != 0 {
 			m.notify(p.Order, holdfast.NotificationRefunded)
 		}
-		m.enqueueRefund(x.Payment)
-		m.closeReturnedPayment(x.Payment)
+		m.enqueueRefund(effect.Payment)
+		m.closeReturnedPayment(effect.Payment)
 	}
-	m.requireBalance(x.Payment)
+	m.requireBalance(effect.Payment)
 }
 
 // closeReturnedPayment sets a payment's state to PaymentReturned if it has no order and has been refunded in full.
@@ -367,15 +368,15 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 // the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money stays owed.
 // A void is also dead-lettered if it failed for an unknown reason.
 func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
-	switch x := *m.state.effects.At(slot); {
-	case x.Kind == holdfast.EffectCheckStatus:
+	switch effect := *m.state.effects.At(slot); {
+	case effect.Kind == holdfast.EffectCheckStatus:
 		m.dropEffect(slot)
-		m.endGraceEarly(x.Payment)
-	case x.Kind == holdfast.EffectCapture:
-		m.markPaymentFailed(x.Payment)
-	case x.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
-		m.handleCaptureBeforeVoid(x.Payment, c.Amount.AmountMinor)
-	case x.Kind == holdfast.EffectRefund && m.state.payments.At(x.Payment).Overdrawn > 0:
+		m.endGraceEarly(effect.Payment)
+	case effect.Kind == holdfast.EffectCapture:
+		m.markPaymentFailed(effect.Payment)
+	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
+		m.handleCaptureBeforeVoid(effect.Payment, c.Amount.AmountMinor)
+	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).Overdrawn > 0:
 		m.settleByChargeback(slot)
 	default:
 		m.recordTry(slot, c.ErrorCode)
@@ -396,21 +397,21 @@ func (m *Machine) endGraceEarly(payment uint32) {
 	}
 }
 
-// settleByChargeback completes a refund that the provider refuses because a bank has already reversed the payment: the
-// buyer has the money.
+// settleByChargeback handles a refund that the provider refused because of a chargeback. The chargeback has already
+// returned money to the buyer, so that amount is no longer owed.
 func (m *Machine) settleByChargeback(slot uint32) {
 	payment := m.state.effects.At(slot).Payment
 	p := m.state.payments.Edit(payment)
-	n := min(m.state.effects.At(slot).Amount, p.Overdrawn)
-	p.Owed, p.Overdrawn = p.Owed-n, p.Overdrawn-n
+	covered := min(m.state.effects.At(slot).Amount, p.Overdrawn)
+	p.Owed, p.Overdrawn = p.Owed-covered, p.Overdrawn-covered
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)
 	m.requireBalance(payment)
 }
 
-// handleCaptureBeforeVoid handles a payment that could not be voided because the buyer had already been charged. If the hold
-// still has its seats, they are sold to the buyer. Otherwise captureUnmatched handles the money.
+// handleCaptureBeforeVoid handles a payment that could not be voided because the buyer had already been charged. If the
+// hold still has its seats, they are sold to the buyer. Otherwise captureUnmatched handles the money.
 func (m *Machine) handleCaptureBeforeVoid(payment uint32, amount int64) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
@@ -453,15 +454,15 @@ func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 	if slot == 0 || m.state.effects.At(slot).Event != e.index || m.state.effects.At(slot).Kind != holdfast.EffectRefund {
 		return holdfast.EffectNotFound
 	}
-	x := *m.state.effects.At(slot)
-	if m.state.payments.At(x.Payment).Dispute == holdfast.DisputeOpened {
+	effect := *m.state.effects.At(slot)
+	if m.state.payments.At(effect.Payment).Dispute == holdfast.DisputeOpened {
 		return holdfast.OrderDisputed
 	}
-	if x.State != holdfast.EffectDeadLettered {
+	if effect.State != holdfast.EffectDeadLettered {
 		return holdfast.RefundPending
 	}
 
-	m.addManualRefund(x.Payment, x.Amount, c.Reference)
+	m.addManualRefund(effect.Payment, effect.Amount, c.Reference)
 	m.completeEffect(slot)
 	return holdfast.OK
 }

@@ -24,11 +24,12 @@ import (
 // sweepBuyers) have got. It omits whatever can be recomputed.
 //
 // A snapshot starts with snapshotMagic and the format number. Its parts, which snapshot_records.go lists, follow in
-// checksummed frames (see package frame). A version of holdfast reads all formats up to its own and refuses newer ones.
+// checksummed frames (see package frame). Each release of holdfast reads its own format and all older ones, and refuses
+// newer ones.
 
 // WriteTo writes the snapshot and returns the number of bytes.
-func (c *StateView) WriteTo(w io.Writer) (int64, error) {
-	if c.pin.Released() {
+func (sv *StateView) WriteTo(w io.Writer) (int64, error) {
+	if sv.pin.Released() {
 		invariant.Fail("a released view cannot be written")
 	}
 	head := append([]byte(snapshotMagic), snapshotFormat, 0, 0, 0)
@@ -37,15 +38,15 @@ func (c *StateView) WriteTo(w io.Writer) (int64, error) {
 		return int64(n), err
 	}
 	f := frame.NewWriter(w)
-	c.state.write(f, c.shard)
+	sv.state.write(f, sv.shard)
 	frames, err := f.Finish()
 	return int64(n) + frames, err
 }
 
 // Digest returns the state hash: the SHA-256 of the snapshot.
-func (c *StateView) Digest() (digest [32]byte) {
+func (sv *StateView) Digest() (digest [32]byte) {
 	h := sha256.New()
-	if _, err := c.WriteTo(h); err != nil {
+	if _, err := sv.WriteTo(h); err != nil {
 		invariant.Fail("the hash refused the snapshot: %v", err)
 	}
 	h.Sum(digest[:0])

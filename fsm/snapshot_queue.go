@@ -52,33 +52,33 @@ func (s *state) writeQueues(f *frame.Writer) {
 	writeSlab(f, partWaitlist, &s.waitlist, (*waitlistEntry).write)
 }
 
-func (l *queueRecord) write(f *frame.Writer) {
-	f.U8(uint8(l.state))
-	f.Bool(l.pastCutOff)
-	f.Bool(l.drawn)
-	f.Bool(l.paused)
-	f.Bytes(l.secret[:])
-	for _, ms := range []int64{l.openedMs, l.cutOffMs, l.drawnMs, l.saleClosedMs} {
+func (q *queueRecord) write(f *frame.Writer) {
+	f.U8(uint8(q.state))
+	f.Bool(q.pastCutOff)
+	f.Bool(q.drawn)
+	f.Bool(q.paused)
+	f.Bytes(q.secret[:])
+	for _, ms := range []int64{q.openedMs, q.cutOffMs, q.drawnMs, q.saleClosedMs} {
 		f.U64(uint64(ms))
 	}
-	f.Bytes(l.batchChain[:])
-	f.U32(l.drawSize)
-	f.U64(l.beacon.Round)
-	f.Bytes(l.beacon.Previous[:])
-	f.Bytes(l.beacon.Signature[:])
-	f.Bool(l.drawnWithoutBeacon)
-	for _, v := range []uint32{uint32(l.calledUpTo), uint32(l.tail), l.ceilingOverride, l.rateOverride, l.requeueCount, l.waitlistArrivals, l.purgedCount} {
+	f.Bytes(q.batchChain[:])
+	f.U32(q.drawSize)
+	f.U64(q.beacon.Round)
+	f.Bytes(q.beacon.Previous[:])
+	f.Bytes(q.beacon.Signature[:])
+	f.Bool(q.drawnWithoutBeacon)
+	for _, v := range []uint32{uint32(q.calledUpTo), uint32(q.tail), q.ceilingOverride, q.rateOverride, q.requeueCount, q.waitlistArrivals, q.purgedCount} {
 		f.U32(v)
 	}
-	f.U64(uint64(l.timersPausedAt))
-	f.U64(l.offerCount)
+	f.U64(uint64(q.timersPausedAt))
+	f.U64(q.offerCount)
 	f.Record()
-	l.admission.write(f)
-	f.U32(uint32(l.batches.Len()))
-	for i := range uint32(l.batches.Len()) {
+	q.admission.write(f)
+	f.U32(uint32(q.batches.Len()))
+	for i := range uint32(q.batches.Len()) {
 		f.Record()
-		h := l.batches.At(i)
-		leaves := l.listedJoins.Batch(h.Base)
+		h := q.batches.At(i)
+		leaves := q.listedJoins.Batch(h.Base)
 		if leaves == nil {
 			f.U32(h.Count)
 			f.Bytes(h.Root[:])
@@ -92,41 +92,41 @@ func (l *queueRecord) write(f *frame.Writer) {
 	}
 }
 
-// leavesFollow is a flag bit in the encoded size of a batch of joins. If it is set, the batch's leaves are stored
-// instead of its root.
+// leavesFollow is a flag bit in the encoded size of a batch of joins. If it is set, the snapshot has the hash of each
+// visitor (the leaves of the Merkle tree) instead of the tree's root.
 const leavesFollow = 1 << 31
 
 // readListed reads and stores the leaves of a batch of joins, and returns its root.
-func (l *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
+func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
 	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
 	for i := range leaves {
 		f.Bytes(leaves[i][:])
 	}
-	if count == 0 || uint32(len(l.listedJoins.Missing(leaves))) != count {
+	if count == 0 || uint32(len(q.listedJoins.Missing(leaves))) != count {
 		f.Fail("a batch lists %d visitors, or lists one again", count)
 		return root
 	}
-	l.listedJoins.Add(holdfast.QueueNumber(l.entryCount), leaves)
+	q.listedJoins.Add(holdfast.QueueNumber(q.entryCount), leaves)
 	return draw.Root(leaves)
 }
 
-func (p *admissionState) write(f *frame.Writer) {
-	f.U32(uint32(p.expiredBefore))
-	f.U64(p.rateCredit)
-	f.U64(uint64(p.rateCreditAt))
-	f.U32(p.target)
-	f.U16(p.busyPermille)
-	f.U32(p.providerPerMinute)
-	f.U8(uint8(p.limitedBy))
-	for _, v := range []uint32{uint32(p.showUpRate), uint32(p.ticketsPerOrder), uint32(p.conversionRate), p.sessionMeanMs} {
+func (a *admissionState) write(f *frame.Writer) {
+	f.U32(uint32(a.expiredBefore))
+	f.U64(a.rateCredit)
+	f.U64(uint64(a.rateCreditAt))
+	f.U32(a.target)
+	f.U16(a.busyPermille)
+	f.U32(a.providerPerMinute)
+	f.U8(uint8(a.limitedBy))
+	for _, v := range []uint32{uint32(a.showUpRate), uint32(a.ticketsPerOrder), uint32(a.conversionRate), a.sessionMeanMs} {
 		f.U32(v)
 	}
-	t := &p.totals
+	t := &a.totals
 	for _, v := range []uint64{t.Arrived, t.ArrivalMs, t.Held, t.Units, t.Sold} {
 		f.U64(v)
 	}
-	f.U8(uint8(len(p.calledGroups)))
-	for _, c := range p.calledGroups {
+	f.U8(uint8(len(a.calledGroups)))
+	for _, c := range a.calledGroups {
 		f.Record()
 		f.U32(uint32(c.endPosition))
 		f.U64(uint64(c.calledAt))
@@ -134,7 +134,8 @@ func (p *admissionState) write(f *frame.Writer) {
 	}
 }
 
-// Snapshots store the length of admissionState.calls in one byte. This line fails to compile if calledGroupsMax does not fit.
+// Snapshots store the length of admissionState.calledGroups in one byte. This line fails to compile if calledGroupsMax
+// does not fit.
 const _ = uint8(calledGroupsMax)
 
 func (r *waitlistEntry) write(f *frame.Writer) {
@@ -168,9 +169,9 @@ func (s *state) readQueues(f *frame.Reader) {
 			return
 		}
 		last = index
-		l := &queueRecord{}
-		l.read(f, s.events[index].id)
-		s.events[index].queue = l
+		q := &queueRecord{}
+		q.read(f, s.events[index].id)
+		s.events[index].queue = q
 	}
 	s.waitlist.Read(f, (*waitlistEntry).read)
 	if f.Failed() {
@@ -184,31 +185,31 @@ func (s *state) readQueues(f *frame.Reader) {
 	}
 }
 
-func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
-	l.state = holdfast.QueueState(f.U8())
-	l.pastCutOff, l.drawn, l.paused = f.Bool(), f.Bool(), f.Bool()
-	f.Bytes(l.secret[:])
-	for _, ms := range []*int64{&l.openedMs, &l.cutOffMs, &l.drawnMs, &l.saleClosedMs} {
+func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
+	q.state = holdfast.QueueState(f.U8())
+	q.pastCutOff, q.drawn, q.paused = f.Bool(), f.Bool(), f.Bool()
+	f.Bytes(q.secret[:])
+	for _, ms := range []*int64{&q.openedMs, &q.cutOffMs, &q.drawnMs, &q.saleClosedMs} {
 		*ms = int64(f.U64())
 	}
-	f.Bytes(l.batchChain[:])
-	l.drawSize = f.U32()
-	l.beacon.Round = f.U64()
-	f.Bytes(l.beacon.Previous[:])
-	f.Bytes(l.beacon.Signature[:])
-	l.drawnWithoutBeacon = f.Bool()
-	l.calledUpTo, l.tail = holdfast.QueuePosition(f.U32()), holdfast.QueuePosition(f.U32())
-	for _, v := range []*uint32{&l.ceilingOverride, &l.rateOverride, &l.requeueCount, &l.waitlistArrivals, &l.purgedCount} {
+	f.Bytes(q.batchChain[:])
+	q.drawSize = f.U32()
+	q.beacon.Round = f.U64()
+	f.Bytes(q.beacon.Previous[:])
+	f.Bytes(q.beacon.Signature[:])
+	q.drawnWithoutBeacon = f.Bool()
+	q.calledUpTo, q.tail = holdfast.QueuePosition(f.U32()), holdfast.QueuePosition(f.U32())
+	for _, v := range []*uint32{&q.ceilingOverride, &q.rateOverride, &q.requeueCount, &q.waitlistArrivals, &q.purgedCount} {
 		*v = f.U32()
 	}
-	l.timersPausedAt = holdfast.Clock(f.U64())
-	l.offerCount = f.U64()
-	l.admission.read(f)
+	q.timersPausedAt = holdfast.Clock(f.U64())
+	q.offerCount = f.U64()
+	q.admission.read(f)
 	for range f.Count("join batches", holdfast.JoinBatchesMax) {
-		h := draw.JoinBatch{Base: holdfast.QueueNumber(l.entryCount), Count: f.U32()}
+		h := draw.JoinBatch{Base: holdfast.QueueNumber(q.entryCount), Count: f.U32()}
 		if h.Count&leavesFollow != 0 {
 			h.Count &^= leavesFollow
-			h.Root = l.readListed(f, h.Count)
+			h.Root = q.readListed(f, h.Count)
 		} else {
 			f.Bytes(h.Root[:])
 		}
@@ -218,29 +219,29 @@ func (l *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 		if f.Failed() {
 			return
 		}
-		l.batches.Grow(l.batches.Len() + 1)
-		*l.batches.Edit(uint32(l.batches.Len() - 1)) = h
-		l.entryCount += h.Count
+		q.batches.Grow(q.batches.Len() + 1)
+		*q.batches.Edit(uint32(q.batches.Len() - 1)) = h
+		q.entryCount += h.Count
 	}
-	if l.state > holdfast.QueueOver {
-		f.Fail("a queue in state %s", l.state)
+	if q.state > holdfast.QueueOver {
+		f.Fail("a queue in state %s", q.state)
 	}
-	l.commitment = draw.Commitment(event, l.secret)
-	if l.drawn {
-		l.seed = draw.Seed(l.secret, l.batchChain, l.drawSize, l.beaconRound())
+	q.commitment = draw.Commitment(event, q.secret)
+	if q.drawn {
+		q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
 	}
 }
 
-func (p *admissionState) read(f *frame.Reader) {
-	p.expiredBefore = holdfast.QueuePosition(f.U32())
-	p.rateCredit = f.U64()
-	p.rateCreditAt = holdfast.Clock(f.U64())
-	p.target, p.busyPermille, p.providerPerMinute = f.U32(), f.U16(), f.U32()
-	if p.limitedBy = holdfast.LimitedBy(f.U8()); p.limitedBy >= holdfast.LimitedByCount {
-		f.Fail("unknown limit %d", p.limitedBy)
+func (a *admissionState) read(f *frame.Reader) {
+	a.expiredBefore = holdfast.QueuePosition(f.U32())
+	a.rateCredit = f.U64()
+	a.rateCreditAt = holdfast.Clock(f.U64())
+	a.target, a.busyPermille, a.providerPerMinute = f.U32(), f.U16(), f.U32()
+	if a.limitedBy = holdfast.LimitedBy(f.U8()); a.limitedBy >= holdfast.LimitedByCount {
+		f.Fail("unknown limit %d", a.limitedBy)
 	}
-	p.showUpRate, p.ticketsPerOrder, p.conversionRate, p.sessionMeanMs = movingAverage(f.U32()), movingAverage(f.U32()), movingAverage(f.U32()), f.U32()
-	t := &p.totals
+	a.showUpRate, a.ticketsPerOrder, a.conversionRate, a.sessionMeanMs = movingAverage(f.U32()), movingAverage(f.U32()), movingAverage(f.U32()), f.U32()
+	t := &a.totals
 	for _, v := range []*uint64{&t.Arrived, &t.ArrivalMs, &t.Held, &t.Units, &t.Sold} {
 		*v = f.U64()
 	}
@@ -248,7 +249,7 @@ func (p *admissionState) read(f *frame.Reader) {
 	if n > calledGroupsMax {
 		f.Fail("%d calls, at most %d are allowed", n, calledGroupsMax)
 	}
-	before := p.expiredBefore
+	before := a.expiredBefore
 	for range n {
 		c := calledGroup{endPosition: holdfast.QueuePosition(f.U32()), calledAt: holdfast.Clock(f.U64()), arrived: f.U32()}
 		if c.endPosition < before {
@@ -258,7 +259,7 @@ func (p *admissionState) read(f *frame.Reader) {
 			return
 		}
 		before = c.endPosition
-		p.calledGroups = append(p.calledGroups, c)
+		a.calledGroups = append(a.calledGroups, c)
 	}
 }
 
@@ -280,10 +281,10 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 func (s *state) validateQueues() error {
 	for slot, b := range s.buyers.All() {
 		state, ok := b.queueState()
-		l := s.events[b.Event].queue
+		q := s.events[b.Event].queue
 		switch {
 		case !ok:
-		case l == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= l.entryCount:
+		case q == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= q.entryCount:
 			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d", slot, b.QueueNumber, b.QueueEntryState, b.Event)
 		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)

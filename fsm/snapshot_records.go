@@ -52,6 +52,8 @@ const (
 	partManualRefunds uint8 = 38 // omitted if there are no manual refunds
 )
 
+// partNames names the parts in error messages. "memory", "line" and "returns" are old names for the deduplication
+// table, the queue and the waitlist.
 var partNames = map[uint8]string{
 	partMachine:       "machine",
 	partEvent:         "event",
@@ -325,56 +327,57 @@ func (c *chunkRecord) read(f *frame.Reader) {
 	f.Bytes(c.Bytes[:])
 }
 
-// ticketVersionFollows is a flag bit in the encoded Kind of an order. If it is set, orderDetails.Serial is encoded next. Orders
-// whose Serial is 0 keep the encoding of earlier versions.
+// ticketVersionFollows is a flag bit in the encoded Kind of an order. If it is set, orderDetails.TicketVersion is
+// encoded next. Orders whose TicketVersion is 0 keep the encoding of earlier versions.
 const ticketVersionFollows = 0x80
 
-// manualRefundsFollow is such a flag for orderDetails.ManuallyRefunded and ManualRefundDue, which come after the serial.
+// manualRefundsFollow is another flag bit in the encoded Kind. If it is set, orderDetails.ManuallyRefunded and
+// ManualRefundDue are encoded after the ticket version.
 const manualRefundsFollow = 0x40
 
 // writeOrder writes an order to a snapshot: first the fields of snapshot format 1, then those that format 2 added.
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
-	b := s.detailsOf(o)
+	details := s.detailsOf(o)
 	f.U64(uint64(o.SoldAtMs))
 	f.U32(o.Hold)
 	kind := uint8(o.Kind)
-	if b.TicketVersion != 0 {
+	if details.TicketVersion != 0 {
 		kind |= ticketVersionFollows
 	}
-	if b.ManuallyRefunded|b.ManualRefundDue != 0 {
+	if details.ManuallyRefunded|details.ManualRefundDue != 0 {
 		kind |= manualRefundsFollow
 	}
 	if f.U8(kind); kind&ticketVersionFollows != 0 {
-		f.U16(b.TicketVersion)
+		f.U16(details.TicketVersion)
 	}
 	if kind&manualRefundsFollow != 0 {
-		f.U64(uint64(b.ManuallyRefunded))
-		f.U64(uint64(b.ManualRefundDue))
+		f.U64(uint64(details.ManuallyRefunded))
+		f.U64(uint64(details.ManualRefundDue))
 	}
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
 	f.U8(uint8(o.State))
 	f.Bool(o.CountsPromo)
 	f.U32(o.Payment)
-	writeQuote(f, &b.Quote)
-	f.U64(uint64(b.RemainingMinor))
-	f.U64(uint64(b.RemainingFeeMinor))
-	f.U64(b.RefundedUnits)
-	f.Bytes(b.Promo[:])
-	f.Bytes(b.Contact[:])
+	writeQuote(f, &details.Quote)
+	f.U64(uint64(details.RemainingMinor))
+	f.U64(uint64(details.RemainingFeeMinor))
+	f.U64(details.RefundedUnits)
+	f.Bytes(details.Promo[:])
+	f.Bytes(details.Contact[:])
 }
 
 // readOrder reads an order from a snapshot. Snapshot format 1 has no payment data, so its orders are restored as paid,
-// with default totals and no payment record.
+// with default details and no payment record.
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs = int64(f.U64())
 	o.Hold = f.U32()
-	kind, b := f.U8(), orderDetails{}
+	kind, details := f.U8(), orderDetails{}
 	if kind&ticketVersionFollows != 0 {
-		b.TicketVersion = f.U16()
+		details.TicketVersion = f.U16()
 	}
 	if kind&manualRefundsFollow != 0 {
-		b.ManuallyRefunded, b.ManualRefundDue = int64(f.U64()), int64(f.U64())
+		details.ManuallyRefunded, details.ManualRefundDue = int64(f.U64()), int64(f.U64())
 	}
 	o.Kind = command.SaleKind(kind &^ (ticketVersionFollows | manualRefundsFollow))
 	o.RefBytes = readRef(f, &o.Ref)
@@ -383,12 +386,12 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 		return
 	}
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
-	b.Quote = readQuote(f)
-	b.RemainingMinor, b.RemainingFeeMinor, b.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
-	b.Promo, b.Contact = f.ID(), f.ID()
-	// A damaged snapshot may lack the order's hold. Skip the totals then; validate reports the error later.
+	details.Quote = readQuote(f)
+	details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
+	details.Promo, details.Contact = f.ID(), f.ID()
+	// A damaged snapshot may lack the order's hold. Skip the details then; validate reports the error later.
 	if !f.Failed() && s.holds.Has(o.Hold) {
-		s.setDetails(o, &b, s.holds.At(o.Hold).Amount)
+		s.setDetails(o, &details, s.holds.At(o.Hold).Amount)
 	}
 }
 

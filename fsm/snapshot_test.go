@@ -138,9 +138,9 @@ func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 	return s, r
 }
 
-// TestRestoredMachineContinuesIdentically applies the same entries to three machines: the original, one that is restored
-// from its snapshot, and one that is later restored from a snapshot of the second. All must return the same results and
-// write the same snapshots.
+// TestRestoredMachineContinuesIdentically applies the same entries to three machines: the original, one that is
+// restored from its snapshot, and one that is later restored from a snapshot of the second. All must return the same
+// results and write the same snapshots.
 func TestRestoredMachineContinuesIdentically(t *testing.T) {
 	var all Stats
 	ended, free := 0, 0

@@ -35,12 +35,12 @@ type EventView struct {
 	Revision    holdfast.Revision
 	Spec        *command.EventSpec // shared with the machine; must not be modified
 	Grown       []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
-	Total       seating.Counts
-	Sections    []seating.Counts // unit counts per section, indexed like Spec.Sections
-	Tiers       []seating.Counts // unit counts per tier, indexed like Spec.Tiers
-	Allocations []seating.Counts // unit counts per allocation; index 0 is holdfast.Public
-	Prices      []int64          // the prices that a new hold would get: see command.EventSpec.PriceList
-	Holds       int              // holds that are not sold
+	Total       seating.Counts     // number of units in each state
+	Sections    []seating.Counts   // unit counts per section, indexed like Spec.Sections
+	Tiers       []seating.Counts   // unit counts per tier, indexed like Spec.Tiers
+	Allocations []seating.Counts   // unit counts per allocation; index 0 is holdfast.Public
+	Prices      []int64            // the prices that a new hold would get: see command.EventSpec.PriceList
+	Holds       int                // holds that are not sold
 	Orders      int
 	Waitlist    int // number of buyers on the waitlist
 }
@@ -68,7 +68,7 @@ type OrderView struct {
 	Prices   []command.SeatPrice // one for each seat, in the same order
 	Amount   holdfast.Money
 	SaleKind command.SaleKind
-	Payment  string
+	Payment  string // the provider's id of the payment, or an invoice's reference
 	Attempt  holdfast.Attempt
 	SoldAtMs int64 // time of the sale, in Unix milliseconds
 
@@ -84,7 +84,7 @@ type OrderView struct {
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
 	EventVersion  uint32 // version of the event's spec
-	Serial        uint16 // how often the buyer's email address was changed
+	Serial        uint16 // ticket version: increases when the email address is changed, to invalidate old tickets
 }
 
 // Valid reports whether the order's tickets are valid for admission.
@@ -204,19 +204,19 @@ func (m *Machine) Order(id holdfast.OrderID) (OrderView, bool) {
 	return m.state.orderView(m.state.holds.At(slot).Order), true
 }
 
-// orderView returns the order in a slot.
+// orderView describes the order in a slot of state.orders.
 func (s *state) orderView(slot uint32) OrderView {
 	o := s.orders.At(slot)
 	h := s.holds.At(o.Hold)
-	e, b := s.events[h.Event], s.detailsOf(o)
+	e, details := s.events[h.Event], s.detailsOf(o)
 	v := OrderView{
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
-		Amount: e.money(b.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
-		State: o.State, LineItems: b.Quote.LineItems(), Promo: b.Promo, Contact: b.Contact, Deadline: h.Deadline, Remaining: b.RemainingMinor,
-		EventVersion: e.version, Serial: b.TicketVersion,
+		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
+		State: o.State, LineItems: details.Quote.LineItems(), Promo: details.Promo, Contact: details.Contact, Deadline: h.Deadline, Remaining: details.RemainingMinor,
+		EventVersion: e.version, Serial: details.TicketVersion,
 	}
 	for index, unit := range v.Seats {
-		if b.RefundedUnits>>index&1 != 0 {
+		if details.RefundedUnits>>index&1 != 0 {
 			v.Refunded = append(v.Refunded, unit)
 		}
 	}
@@ -225,7 +225,7 @@ func (s *state) orderView(slot uint32) OrderView {
 		v.Disputed = p.Dispute == holdfast.DisputeOpened || p.Dispute == holdfast.DisputeLost
 		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
 	} else {
-		v.Ledger = Ledger{Owed: b.ManualRefundDue, Refunded: b.ManuallyRefunded, ManuallyRefunded: b.ManuallyRefunded}
+		v.Ledger = Ledger{Owed: details.ManualRefundDue, Refunded: details.ManuallyRefunded, ManuallyRefunded: details.ManuallyRefunded}
 	}
 	if v.Ledger.ManuallyRefunded != 0 {
 		v.ManualRefunds = s.manualRefundsOf(slot)
@@ -234,8 +234,8 @@ func (s *state) orderView(slot uint32) OrderView {
 }
 
 // Seats returns the state of every unit of an event, one byte each, and the event's revision.
-func (c *StateView) Seats(id holdfast.EventID) (states []byte, revision holdfast.Revision, ok bool) {
-	for _, e := range c.state.events {
+func (sv *StateView) Seats(id holdfast.EventID) (states []byte, revision holdfast.Revision, ok bool) {
+	for _, e := range sv.state.events {
 		if e.id == id {
 			return e.units.AppendStates(nil), e.revision, true
 		}
@@ -244,10 +244,10 @@ func (c *StateView) Seats(id holdfast.EventID) (states []byte, revision holdfast
 }
 
 // Orders returns the orders of an event in the order of sale.
-func (c *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
+func (sv *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
 	return func(yield func(OrderView) bool) {
-		for slot, o := range c.state.orders.All() {
-			if e := c.state.events[c.state.holds.At(o.Hold).Event]; e.id == id && !yield(c.state.orderView(slot)) {
+		for slot, o := range sv.state.orders.All() {
+			if e := sv.state.events[sv.state.holds.At(o.Hold).Event]; e.id == id && !yield(sv.state.orderView(slot)) {
 				return
 			}
 		}
@@ -255,17 +255,17 @@ func (c *StateView) Orders(id holdfast.EventID) iter.Seq[OrderView] {
 }
 
 // WallMs returns the wall clock of the view, in Unix milliseconds.
-func (c *StateView) WallMs() int64 { return c.state.wallMs }
+func (sv *StateView) WallMs() int64 { return sv.state.wallMs }
 
 // RestoreEpoch returns the epoch that identifies the cluster's latest restore or recovery. It also reports whether
 // holds and payments are suspended until the shard has been reconciled with the payment provider.
-func (c *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
-	return c.state.restoreEpoch, c.state.pausedAfterRestore
+func (sv *StateView) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
+	return sv.state.restoreEpoch, sv.state.pausedAfterRestore
 }
 
 // Currency returns the currency of an event, if the shard has it.
-func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
-	for _, e := range c.state.events {
+func (sv *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
+	for _, e := range sv.state.events {
 		if e.id == id {
 			return e.spec.Currency, true
 		}
@@ -274,7 +274,7 @@ func (c *StateView) Currency(id holdfast.EventID) (holdfast.Currency, bool) {
 }
 
 // QueueView is the current state of an event's queue. The numbers of visitors whose turn it is, and of those who missed
-// their turn, are estimates, because the shard does not track visitors individually until they respond.
+// their turn, are estimates, because the shard does not track visitors individually until they try to enter the shop.
 type QueueView struct {
 	State   holdfast.QueueState
 	Paused  bool
@@ -282,7 +282,7 @@ type QueueView struct {
 
 	Commitment [32]byte // public hash of the draw's secret
 	OpenedMs   int64    // wall clock of the OpenQueue command; 0: not yet
-	FrozenMs   int64    // wall clock when the participants of the draw were fixed; 0: not yet
+	FrozenMs   int64    // wall clock of the cut-off for taking part in the draw; 0: not yet
 	DrawnMs    int64    // wall clock of the draw; 0: not yet
 	Cohort     uint32   // number of visitors in the draw; 0 before the cut-off
 	Chain      [32]byte // hash chain over the participants: see package draw
@@ -309,14 +309,14 @@ type QueueView struct {
 	Totals         QueueTotals
 	CalledRecently uint32 // the part of Called whose turn began so recently that they are still expected to arrive
 
-	// The remaining fields feed the leader's admission controller: the values that it last submitted, and recent
-	// averages.
+	// The remaining fields feed the leader's admission controller: the values that it last submitted (see
+	// command.AdvanceQueue), and recent averages.
 	Target            uint32
 	BusyPermille      uint16
 	ProviderPerMinute uint32
 	LimitedBy         holdfast.LimitedBy
 	ShowPermille      uint32 // share of visitors who entered the shop on their turn
-	UnitsPerHoldMilli uint32 // average number of units per order, times 1,000
+	UnitsPerHoldMilli uint32 // average number of tickets per order, times 1,000
 	PayPermille       uint32 // share of holds that were sold
 	SessionMeanMs     uint32 // average length of a session
 }
@@ -342,15 +342,15 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 // VisitorView is the current state of a buyer in the queue.
 type VisitorView struct {
 	Buyer    holdfast.BuyerID
-	Number   holdfast.QueueNumber
+	Number   holdfast.QueueNumber // rank in order of arrival
 	State    holdfast.QueueEntryState
-	Position holdfast.QueuePosition
-	Session  holdfast.Clock    // when the session expires if the buyer does nothing; 0 without a session
-	Latest   holdfast.Clock    // absolute session deadline, unless a hold extends it
-	Holds    []holdfast.HoldID // holds that are not sold, the newest first
-	Units    uint32            // number of tickets that the buyer holds, is paying for, or has bought
-	Waitlist bool
-	Rank     uint32 // number of waitlist entries ahead
+	Position holdfast.QueuePosition // rank in order of admission
+	Session  holdfast.Clock         // when the session expires if the buyer does nothing; 0 without a session
+	Latest   holdfast.Clock         // when the session ends despite any activity, unless the buyer has a hold
+	Holds    []holdfast.HoldID      // holds that are not sold, the newest first
+	Units    uint32                 // number of tickets that the buyer holds, is paying for, or has bought
+	Waitlist bool                   // whether the buyer is on the waitlist
+	Rank     uint32                 // number of waitlist entries ahead
 }
 
 // Queue returns an event's queue. Its state is QueueUnopened until it opens. ok is false if the event has no queue.
@@ -363,50 +363,50 @@ func (m *Machine) Queue(id holdfast.EventID) (QueueView, bool) {
 }
 
 func (e *event) queueView(clock holdfast.Clock) QueueView {
-	rules, l := e.queueRules(), e.queue
+	rules, q := e.queueRules(), e.queue
 	v := QueueView{Units: e.units.ByAllocation()[holdfast.Public], Ceiling: rules.Ceiling, Rate: rules.RatePerSecond}
-	if l == nil {
+	if q == nil {
 		return v
 	}
-	v.State, v.Paused, v.Message = l.state, l.paused, e.activity.Message
-	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = l.commitment, l.openedMs, l.cutOffMs, l.drawnMs
-	if l.pastCutOff {
-		v.Cohort, v.Chain = l.drawSize, l.batchChain
-		if v.Round = draw.RoundFor(&rules.Beacon, l.cutOffMs); v.Round != 0 {
+	v.State, v.Paused, v.Message = q.state, q.paused, e.activity.Message
+	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = q.commitment, q.openedMs, q.cutOffMs, q.drawnMs
+	if q.pastCutOff {
+		v.Cohort, v.Chain = q.drawSize, q.batchChain
+		if v.Round = draw.RoundFor(&rules.Beacon, q.cutOffMs); v.Round != 0 {
 			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
 		}
 	}
-	v.Fallback, v.Seed = l.drawnWithoutBeacon, l.seed
-	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = l.entryCount, uint32(l.batches.Len()), l.calledUpTo, l.tail
-	v.Sessions, v.Browsing, v.Called = l.entriesByState[holdfast.EntryAdmitted], l.idleSessions, l.expectedArrivals(clock, rules.CallMs)
-	v.Counts = l.countEntries(v.Called)
-	v.Ceiling, v.Rate = l.activeLimits(&rules)
+	v.Fallback, v.Seed = q.drawnWithoutBeacon, q.seed
+	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.entryCount, uint32(q.batches.Len()), q.calledUpTo, q.tail
+	v.Sessions, v.Browsing, v.Called = q.entriesByState[holdfast.EntryAdmitted], q.idleSessions, q.expectedArrivals(clock, rules.CallMs)
+	v.Counts = q.countEntries(v.Called)
+	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlist = uint32(len(e.waitlist))
-	p := &l.admission
-	v.Totals, v.CalledRecently = p.totals, l.recentlyCalled(clock, rules.CallMs)
-	v.Target, v.BusyPermille, v.ProviderPerMinute = p.target, p.busyPermille, p.providerPerMinute
-	v.LimitedBy = p.limitedBy
-	v.ShowPermille, v.UnitsPerHoldMilli, v.PayPermille, v.SessionMeanMs = p.showUpRate.scale(1000), p.ticketsPerOrder.scale(1000), p.conversionRate.scale(1000), p.sessionMeanMs
+	admission := &q.admission
+	v.Totals, v.CalledRecently = admission.totals, q.recentlyCalled(clock, rules.CallMs)
+	v.Target, v.BusyPermille, v.ProviderPerMinute = admission.target, admission.busyPermille, admission.providerPerMinute
+	v.LimitedBy = admission.limitedBy
+	v.ShowPermille, v.UnitsPerHoldMilli, v.PayPermille, v.SessionMeanMs = admission.showUpRate.scale(1000), admission.ticketsPerOrder.scale(1000), admission.conversionRate.scale(1000), admission.sessionMeanMs
 	return v
 }
 
 // countEntries counts the queue entries in each state. Visitors without a buyer record are not tracked individually:
 // they may be waiting, have their turn now, or have missed it. The split between these three states is an estimate, but
 // the sum is exact.
-func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStateCount]uint32) {
-	counts = l.entriesByState
-	known := l.purgedCount
+func (q *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStateCount]uint32) {
+	counts = q.entriesByState
+	tracked := q.purgedCount
 	for _, n := range counts {
-		known += n
+		tracked += n
 	}
-	counts[holdfast.EntryPurged] += l.purgedCount
-	left := l.entryCount - known
-	called = min(called, left)
-	passed := min(uint32(l.calledUpTo), l.entryCount)
-	missed := min(passed-min(passed, known+called), left-called)
+	counts[holdfast.EntryPurged] += q.purgedCount
+	untracked := q.entryCount - tracked
+	called = min(called, untracked)
+	everCalled := min(uint32(q.calledUpTo), q.entryCount)
+	missed := min(everCalled-min(everCalled, tracked+called), untracked-called)
 	counts[holdfast.EntryCalled] += called
 	counts[holdfast.EntryNoShow] += missed
-	counts[holdfast.EntryWaiting] += left - called - missed
+	counts[holdfast.EntryWaiting] += untracked - called - missed
 	return counts
 }
 
@@ -415,8 +415,8 @@ func (l *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntrySt
 // scheduled.
 func (m *Machine) NextScheduledMs() int64 { return m.nextScheduledMs }
 
-// Visitor returns the state of a buyer. The buyer must have a stored queue entry, be using the waitlist, or have holds
-// in an event without a queue.
+// Visitor returns the state of a buyer. It returns false if the shard has no record of the buyer, or if the event has a
+// queue and the buyer uses neither the queue nor the waitlist.
 func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorView, bool) {
 	e := m.event(id)
 	if e == nil {
@@ -444,27 +444,27 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorV
 
 // Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
 // time.
-func (c *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
-	s := &c.state
+func (sv *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf func(ms int64) string) *sales.Tally {
+	s := &sv.state
 	e := s.events[slices.IndexFunc(s.events, func(e *event) bool { return e.id == id })]
-	t := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
-	t.DropOuts, t.QueueHistory = e.activity.DropOuts, e.activity.Samples()
+	tally := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
+	tally.DropOuts, tally.QueueHistory = e.activity.DropOuts, e.activity.Samples()
 	for _, h := range s.holds.All() {
 		if h.Event == e.index && h.State != holdfast.HoldSold {
-			t.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
+			tally.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
 			if h.Attempt > 0 {
-				t.HoldsPaying++
+				tally.HoldsPaying++
 			}
 		}
 	}
-	for o := range c.Orders(id) {
-		t.AddOrder(&sales.Order{ID: o.ID, State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
+	for o := range sv.Orders(id) {
+		tally.AddOrder(&sales.Order{ID: o.ID, State: o.State, SoldAtMs: o.SoldAtMs, Seats: o.Seats, Prices: o.Prices,
 			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
 	}
-	l := s.eventLedger(id)
-	t.Balance = sales.Balance{KeptMinor: l.Kept, PendingMinor: l.Owed, ByHandMinor: l.ManuallyRefunded,
-		OutsideMinor: l.Outside, CapturingMinor: l.Capturing, OverdrawnMinor: l.Overdrawn,
-		ProviderMinor: l.Captured - (l.Refunded - l.ManuallyRefunded) - l.ChargedBack}
-	s.countProblems(e, &t.Problems)
-	return t
+	ledger := s.eventLedger(id)
+	tally.Balance = sales.Balance{KeptMinor: ledger.Kept, PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
+		OutsideMinor: ledger.Outside, CapturingMinor: ledger.Capturing, OverdrawnMinor: ledger.Overdrawn,
+		ProviderMinor: ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack}
+	s.countProblems(e, &tally.Problems)
+	return tally
 }

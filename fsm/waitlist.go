@@ -36,7 +36,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 		return o
 	}
 	slot := m.findBuyer(e, c.Key.Buyer())
-	if state, known := m.queueStateOf(slot); known && isFinal(state) {
+	if state, hasEntry := m.queueStateOf(slot); hasEntry && isFinal(state) {
 		return holdfast.QueueEntryUsed
 	}
 	// There is no waitlist during a restricted presale: offers need no access code, so they would bypass the
@@ -46,7 +46,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	}
 	entry := waitlistEntry{Event: e.index, Section: c.Section, Tier: c.Tier, Count: c.Count, Offer: c.Offer}
 	selections := []command.SeatSelection{entry.selection(e)}
-	// Buyers cannot wait for an add-on such as parking, because its tier has no seats to offer.
+	// Buyers cannot wait for an extra such as parking, because its tier has no seats to offer.
 	extra := int(c.Tier) < len(e.spec.Tiers) && e.spec.Tiers[c.Tier].Extra
 	if extra && m.rulesVersion >= 3 || !e.validSelections(holdfast.Public, selections) {
 		return holdfast.SelectionInvalid
@@ -84,8 +84,8 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 }
 
 // waitlistRefusal returns OK if the state of the sale and of the queue allows joining the waitlist, or else the reason
-// for refusing. e may be nil. While visitors are queueing for unsold seats, only they may join. Otherwise the waitlist
-// would be a way around the waiting room's bot check.
+// for refusing. e may be nil. While visitors are queueing for unsold seats, only visitors with a queue entry may join.
+// Otherwise the waitlist would be a way around the waiting room's bot check.
 func (e *event) waitlistRefusal(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case e != nil && e.saleState != holdfast.SaleOpen:
@@ -115,11 +115,11 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	}
 	switch {
 	case b.WaitlistSlot != 0:
-		r := m.state.waitlist.Edit(b.WaitlistSlot)
-		r.Section, r.Tier, r.Count = entry.Section, entry.Tier, entry.Count
+		existing := m.state.waitlist.Edit(b.WaitlistSlot)
+		existing.Section, existing.Tier, existing.Count = entry.Section, entry.Tier, entry.Count
 		if !entry.Offer.IsZero() {
-			m.deletePerson(r.Offer)
-			r.Offer = entry.Offer
+			m.deletePerson(existing.Offer)
+			existing.Offer = entry.Offer
 		}
 		return
 	case e.queue != nil:
@@ -134,9 +134,9 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 		}
 		e.queue.waitlistArrivals++
 	}
-	at := m.state.waitlist.Add(entry)
-	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = at
-	e.insertWaitlistEntry(m, at)
+	slot := m.state.waitlist.Add(entry)
+	m.state.buyers.Edit(entry.Buyer).WaitlistSlot = slot
+	e.insertWaitlistEntry(m, slot)
 	m.markQueueChanged(e)
 }
 
@@ -189,40 +189,40 @@ func (m *Machine) offerUnits(e *event) {
 	m.unmetSelections = m.unmetSelections[:0]
 	for i := 0; i < len(e.waitlist) && len(m.unmetSelections) < unmetSelectionsMax && e.units.ByAllocation()[holdfast.Public][holdfast.Free] > 0; {
 		slot := e.waitlist[i]
-		r := *m.state.waitlist.At(slot)
-		b := m.state.buyers.At(r.Buyer)
-		skip := slices.ContainsFunc(m.unmetSelections, func(t unmetSelection) bool {
-			return t.section == r.Section && t.tier == r.Tier && t.count <= r.Count
+		entry := *m.state.waitlist.At(slot)
+		b := m.state.buyers.At(entry.Buyer)
+		skip := slices.ContainsFunc(m.unmetSelections, func(unmet unmetSelection) bool {
+			return unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count
 		})
-		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(r.Count) > e.remainingLimit(b.Tickets) {
+		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds || uint32(entry.Count) > e.remainingLimit(b.Tickets) {
 			i++
 			continue
 		}
-		if m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{r.selection(e)}, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
-			m.unmetSelections = append(m.unmetSelections, unmetSelection{r.Section, r.Tier, r.Count})
+		if m.picker.Pick(&e.units, &seating.Request{Selections: []command.SeatSelection{entry.selection(e)}, NoOrphans: e.rules.NoOrphans}) != holdfast.OK {
+			m.unmetSelections = append(m.unmetSelections, unmetSelection{entry.Section, entry.Tier, entry.Count})
 			i++
 			continue
 		}
-		m.makeOffer(e, r.Buyer, r.Offer)
-		m.removeFromWaitlist(e, r.Buyer)
+		m.makeOffer(e, entry.Buyer, entry.Offer)
+		m.removeFromWaitlist(e, entry.Buyer)
 	}
 }
 
 // makeOffer creates a hold on the seats in m.picker for a buyer on the waitlist. For an emailed offer, id is the hold
 // ID to use; otherwise it is zero, and an ID is generated.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
-	count, prices := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
-	lastsMs := e.queueRules().OfferMs
+	count, listIndex := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
+	durationMs := e.queueRules().OfferMs
 	if id.IsZero() {
 		id = m.nextOfferID(e)
 	} else {
-		lastsMs = e.mailedOfferMs(m.state.wallMs)
+		durationMs = e.mailedOfferMs(m.state.wallMs)
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
 			Urgent: true, State: holdfast.EffectPending})
 	}
 	slot := m.addHold(holdRecord{
-		ID: id, Deadline: m.state.clock + clockFromMs(lastsMs), Amount: e.totalPrice(prices, m.picker.Units),
-		Buyer: buyerSlot, Event: e.index, Prices: prices, Count: uint8(count), State: holdfast.HoldHeld,
+		ID: id, Deadline: m.state.clock + clockFromMs(durationMs), Amount: e.totalPrice(listIndex, m.picker.Units),
+		Buyer: buyerSlot, Event: e.index, Prices: listIndex, Count: uint8(count), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
 	m.state.buyers.Edit(buyerSlot).Tickets += count
@@ -232,8 +232,8 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	m.markQueueChanged(e)
 }
 
-// mailedOfferMs returns how long a buyer has to accept an emailed waitlist offer. Shortly before the event starts, this
-// is cut to half of the remaining time, so that the next buyer also gets a chance.
+// mailedOfferMs returns how long a buyer has to accept an emailed waitlist offer. Shortly before the event starts, the
+// buyer gets only half of the time until the start, so that the next buyer also gets a chance.
 func (e *event) mailedOfferMs(wallMs int64) uint32 {
 	ms := int64(cmp.Or(e.spec.WaitlistOfferMs, command.WaitlistOfferMsDefault))
 	if starts := e.spec.Details.Starts; starts.IsSet() {
