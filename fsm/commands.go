@@ -119,7 +119,7 @@ func withEventInResult(next handler) handler {
 	}
 }
 
-// execute runs the handler of an encoded command. See handler for firstOutcome.
+// execute runs the handler of an encoded command. firstOutcome is undecided unless the command is a retry.
 func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
 	run := handlers[command.KindOf(cmd)]
 	if run == nil {
@@ -129,7 +129,7 @@ func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Ou
 }
 
 // Apply applies the encoded log entry that has the given log index. It writes the results to out if out.WantResults is
-// set. It panics with an *invariant.Error if the entry is damaged or was meant for another machine; the machine must
+// set. It panics with an *invariant.Error if the entry is damaged or is out of order; the machine must
 // not be used afterwards.
 func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	entry, err := command.OpenEntry(data)
@@ -226,7 +226,7 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 		}
 		m.prefetch(batch[:n])
 		for i, cmd := range batch[:n] {
-			// Each element of Authors names the sender of all commands from its FirstCommand on.
+			// Each element of Authors names the sender of a run of commands, which starts at FirstCommand.
 			for len(entry.Authors) > 0 && int(entry.Authors[0].FirstCommand) <= done+i {
 				m.author, entry.Authors = entry.Authors[0].Author, entry.Authors[1:]
 			}

@@ -271,8 +271,7 @@ func (m *Machine) setSale(c *command.SetSale) holdfast.Outcome {
 		if e.saleState == holdfast.SaleDraft {
 			return e.saleRefusal()
 		}
-		// No phase is open now, so set the sale to SaleDraft (not open yet). It opens automatically with the next
-		// phase.
+		// No phase is open now, so set the sale to SaleDraft (not open yet). It opens with the next phase.
 		to = holdfast.SaleDraft
 	}
 

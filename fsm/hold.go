@@ -452,8 +452,8 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 }
 
 // priceListForReseat finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for
-// the old ones. This keeps refunds and reports correct if the tier changes. It returns all price lists and the index of
-// that one.
+// the old ones. This keeps refunds and reports correct if the tier changes. It returns the event's price lists,
+// including that list, and its index.
 //
 // It returns false if two seats of the same tier and price type would need different prices. It also returns false
 // instead of growing the lists beyond half of priceListsMax, to leave room for the organizer's price changes.

@@ -52,12 +52,12 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 			for _, fault := range x.faults {
 				t.Error(fault)
 			}
-			t.Logf("%d states, %d final; objects by state: %v", len(x.scenes), len(x.ends), x.seen)
+			t.Logf("%d states, %d final; objects by state: %v", len(x.states), len(x.ends), x.seen)
 			for name := range reached {
 				reached[name] += x.seen[name]
 			}
-			if len(x.scenes) < p.statesMin || len(x.ends) == 0 {
-				t.Errorf("%d states and %d final states: the exploration has lost coverage", len(x.scenes), len(x.ends))
+			if len(x.states) < p.statesMin || len(x.ends) == 0 {
+				t.Errorf("%d states and %d final states: the exploration has lost coverage", len(x.states), len(x.ends))
 			}
 		})
 	}
@@ -124,7 +124,7 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			x := explore(t, c.play)
 			if !slices.ContainsFunc(x.faults, func(fault string) bool { return strings.Contains(fault, c.want) }) {
-				t.Errorf("%d states; the faults are %q, want %q", len(x.scenes), x.faults, c.want)
+				t.Errorf("%d states; the faults are %q, want %q", len(x.states), x.faults, c.want)
 			}
 		})
 	}

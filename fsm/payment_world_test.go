@@ -84,7 +84,7 @@ type explorer struct {
 	testing.TB
 	play
 	hold   holdfast.HoldID
-	scenes []systemState
+	states []systemState
 	index  map[string]int
 	back   [][]int // for each state, the states that lead to it by a step of a worker or the clock
 	ends   []int
@@ -100,7 +100,7 @@ type explorer struct {
 func explore(t testing.TB, p play) *explorer {
 	x := &explorer{TB: t, play: p, index: map[string]int{}, seen: map[string]int{}}
 	x.open()
-	for at := 0; at < len(x.scenes) && len(x.faults) == 0; at++ {
+	for at := 0; at < len(x.states) && len(x.faults) == 0; at++ {
 		if !x.steps(at) {
 			x.ends = append(x.ends, at)
 			x.checkFinalState(at)
@@ -127,10 +127,10 @@ func (x *explorer) open() {
 
 const seatPrice = 5000
 
-// steps tries every step that is possible from x.scenes[at]. It returns true if a worker or the clock can still change
+// steps tries every step that is possible from x.states[at]. It returns true if a worker or the clock can still change
 // the state, which means that the state is not final.
 func (x *explorer) steps(at int) (onward bool) {
-	from, fresh := x.scenes[at], (*Machine)(nil)
+	from, fresh := x.states[at], (*Machine)(nil)
 	try := func(free bool, name string, step func() bool) {
 		if len(x.faults) > 0 {
 			return
@@ -410,10 +410,10 @@ func (x *explorer) add(parent int, by string, system bool) int {
 	key := x.key()
 	at, known := x.index[key]
 	if !known {
-		at = len(x.scenes)
+		at = len(x.states)
 		x.index[key] = at
 		x.s.snapshot, x.s.parent, x.s.stepName = snapshot(x, x.m), parent, by
-		x.scenes, x.back = append(x.scenes, x.s), append(x.back, nil)
+		x.states, x.back = append(x.states, x.s), append(x.back, nil)
 		x.checkState(at)
 	}
 	if system && parent >= 0 && at != parent {
@@ -491,8 +491,8 @@ func (x *explorer) key() string {
 
 func (x *explorer) fault(at int, format string, args ...any) {
 	var way []string
-	for i := at; i >= 0; i = x.scenes[i].parent {
-		way = append(way, x.scenes[i].stepName)
+	for i := at; i >= 0; i = x.states[i].parent {
+		way = append(way, x.states[i].stepName)
 	}
 	slices.Reverse(way)
 	x.faults = append(x.faults, fmt.Sprintf(format, args...)+"\n\tafter "+strings.Join(way, ", "))
@@ -531,7 +531,7 @@ func (x *explorer) checkState(at int) {
 
 // checkFinalState checks a final state: one in which nothing changes until a buyer acts.
 func (x *explorer) checkFinalState(at int) {
-	x.m, x.s = restored(x.TB, x.scenes[at].snapshot), x.scenes[at]
+	x.m, x.s = restored(x.TB, x.states[at].snapshot), x.states[at]
 	ledger := x.m.Ledger(theEvent)
 	for a, in := range x.s.intents {
 		net := -in.refunded - in.lost - in.byHand
@@ -565,7 +565,7 @@ func (x *explorer) checkFinalState(at int) {
 
 // checkLiveness checks that a final state can be reached from every state by steps of workers and the clock alone.
 func (x *explorer) checkLiveness() {
-	reached := make([]bool, len(x.scenes))
+	reached := make([]bool, len(x.states))
 	queue := slices.Clone(x.ends)
 	for _, at := range queue {
 		reached[at] = true
