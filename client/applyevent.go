@@ -63,7 +63,7 @@ func (c *Client) PlanEvent(ctx context.Context, spec command.EventSpec) (Plan, e
 	if p.Refusal = current.checkDetails("plan event", &p.Next); p.Refusal != nil {
 		return p, nil
 	}
-	err = c.examine(ctx, &p, false)
+	err = c.completePlan(ctx, &p, false)
 	return p, err
 }
 
@@ -88,9 +88,9 @@ func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 	return nil
 }
 
-// examine completes the plan p. It adds how the planned change would affect seats and access codes, or why the shard
-// would refuse the change. Pass refused=true if the shard has already refused it.
-func (c *Client) examine(ctx context.Context, p *Plan, refused bool) error {
+// completePlan completes the plan p. It adds how the planned change would affect seats and access codes, or why the
+// shard would refuse the change. Pass refused=true if the shard has already refused it.
+func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error {
 	e := &p.Current
 	seats, err := c.Seats(ctx, e.EventRef)
 	if err != nil {
@@ -231,10 +231,10 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
-		// The shard does not say why it refused. This is the default reason, used if examine finds no other.
+		// The shard does not say why it refused. This is the default reason, used if completePlan finds no other.
 		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"}
-		// If examine fails, return the refusal without an explanation.
-		if c.examine(ctx, &p, true) == nil {
+		// If completePlan fails, return the refusal without an explanation.
+		if c.completePlan(ctx, &p, true) == nil {
 			refused.Field, refused.Reason, refused.Unavailable = p.Refusal.Field, p.Refusal.Reason, p.Refusal.Unavailable
 		}
 	}

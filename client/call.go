@@ -189,7 +189,7 @@ func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse boo
 		}
 		next := tries.NextAction(result, timeLeft, randomDuration)
 		if next.Leader != "" {
-			sc.client.routes.hint(sc.shard, next.Leader)
+			sc.client.routes.recordRedirect(sc.shard, next.Leader)
 		}
 		switch next.Kind {
 		case retry.ActionRetry:

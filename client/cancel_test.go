@@ -170,7 +170,7 @@ func (q *cancellingCaller) sellSeats() {
 
 // settle tests cancellation of the calls that settlement workers make for an order.
 func (q *cancellingCaller) settle(event client.EventRef, sold client.Hold) {
-	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+	lease, err := q.LeaseEffects(q.t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
 		q.t.Fatalf("leased %+v, %v", lease, err)
@@ -256,7 +256,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	spec := hall("paid", 10, 10)
 	spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
-	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+	ask := client.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
@@ -279,7 +279,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	if lease, err := c.LeaseEffects(t.Context(), other); err != nil || len(lease.Effects) != 0 {
 		t.Errorf("another worker got %+v, %v", lease.Effects, err)
 	}
-	ask.Number++
+	ask.Sequence++
 	if lease, err := c.LeaseEffects(t.Context(), ask); err != nil || len(lease.Effects) != 1 {
 		t.Errorf("the worker got %+v, %v", lease.Effects, err)
 	}

@@ -80,8 +80,8 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// KeyOwner is optional. If set, IdempotencyKey is shared with this buyer's calls of BeginPayment, so that one request
-	// either begins a payment or sells for free, never both. Otherwise the key belongs to the hold.
+	// KeyOwner is optional. If set, IdempotencyKey is shared with this buyer's calls of BeginPayment, so that one
+	// request either begins a payment or sells for free, never both. Otherwise the key belongs to the hold.
 	KeyOwner holdfast.BuyerID
 	Event    EventRef
 	Hold     holdfast.HoldID
@@ -133,8 +133,8 @@ type Hold struct {
 	LogPosition    holdfast.LogPosition
 }
 
-// TimeLeft returns the time to show in the buyer's countdown. It equals Remaining until the time to pay is over. Then it
-// is 0, although the seats stay held for a grace period, so that a payment in progress can finish.
+// TimeLeft returns the time to show in the buyer's countdown. It equals Remaining until the time to pay is over. Then
+// it is 0, although the seats stay held for a grace period, so that a payment in progress can finish.
 func (h *Hold) TimeLeft() time.Duration {
 	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
 		return 0
@@ -145,14 +145,14 @@ func (h *Hold) TimeLeft() time.Duration {
 // Hold reserves seats for a buyer until the hold's Deadline. If it cannot reserve all of them, it reserves none and
 // returns a *Refusal that suggests alternatives.
 func (c *Client) Hold(ctx context.Context, req HoldRequest) (Hold, error) {
-	result, err := c.submit(ctx, "hold", req.Event, &command.Hold{Header: header(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+	result, err := c.submit(ctx, "hold", req.Event, &command.Hold{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, req SwapRequest) (Hold, error) {
 	result, err := c.submit(ctx, "swap", req.Event,
-		&command.Swap{Header: header(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
+		&command.Swap{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Allocation: req.Allocation, Selections: req.Selections, Code: req.Code})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
@@ -170,19 +170,19 @@ type PriceTypesRequest struct {
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (Hold, error) {
 	result, err := c.submit(ctx, "set price types", req.Event,
-		&command.SetPriceTypes{Header: header(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
+		&command.SetPriceTypes{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSetPriceTypes, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Seats: req.Seats})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
 func (c *Client) Extend(ctx context.Context, req HoldRef) (Hold, error) {
-	result, err := c.submit(ctx, "extend", req.Event, &command.Extend{Header: header(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.submit(ctx, "extend", req.Event, &command.Extend{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
 func (c *Client) Release(ctx context.Context, req HoldRef) error {
-	_, err := c.submit(ctx, "release", req.Event, &command.Release{Header: header(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
+	_, err := c.submit(ctx, "release", req.Event, &command.Release{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
 	return err
 }
 
@@ -190,7 +190,7 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
 	result, err := c.submit(ctx, "begin payment", req.Event,
-		&command.BeginPayment{Header: header(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
+		&command.BeginPayment{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
 			Capture: req.Capture, Promo: req.Promo, Contact: req.Contact})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
@@ -211,17 +211,17 @@ func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
 }
 
 // CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
-// command that follows under req.IdempotencyKey. If the shard has already decided that command, the call changes nothing
-// and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
+// command that follows under req.IdempotencyKey. If the shard has already decided that command, the call changes
+// nothing and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
 func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
-	result, err := c.prepare(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.submitBefore(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// prepare sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until an
-// upgrade is finalized, the cluster cannot check and execute in one step, so prepare then takes two.
-func (c *Client) prepare(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
-	*cmd.Head() = header(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
+// submitBefore sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until
+// an upgrade is finalized, the cluster cannot check and execute in one step, so this then takes two round trips.
+func (c *Client) submitBefore(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
+	*cmd.Head() = buyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
 	result, err := c.submit(ctx, op, req.Event, cmd)
 	if !errors.Is(err, holdfast.UpgradePending) {
 		return result, err
@@ -233,9 +233,9 @@ func (c *Client) prepare(ctx context.Context, op string, next command.Kind, req 
 	return c.submit(ctx, op, req.Event, cmd)
 }
 
-// KeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for req.Buyer and req.Hold.
-// It changes nothing and does not use up the key. Call it before a step outside the shard that a repeated request
-// must skip. Another copy of the request may still use the key right afterwards.
+// KeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for req.Buyer and
+// req.Hold. It changes nothing and does not use up the key. Call it before a step outside the shard that a repeated
+// request must skip. Another copy of the request may still use the key right afterwards.
 func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
 	if req.IdempotencyKey == "" {
 		return false, nil
@@ -259,7 +259,7 @@ func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (u
 	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
 		id = newID(validUntil.Add(24 * time.Hour))
 	}
-	probe := &command.Release{Header: header(id, req.IdempotencyKey, kind, req.Buyer, req.Hold), Buyer: req.Buyer,
+	probe := &command.Release{Header: buyerHeader(id, req.IdempotencyKey, kind, req.Buyer, req.Hold), Buyer: req.Buyer,
 		Hold: holdfast.HoldID(id)}
 	result, err := c.submit(ctx, op, event, probe)
 	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
@@ -273,9 +273,9 @@ func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (u
 
 // Sell turns a hold into an order. Repeating the same request returns the same order.
 func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
-	head := header(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
+	head := buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
 	if req.KeyOwner != (holdfast.BuyerID{}) {
-		head = header(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.KeyOwner, req.Hold)
+		head = buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.KeyOwner, req.Hold)
 	}
 	result, err := c.submit(ctx, "sell", req.Event,
 		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
@@ -297,7 +297,7 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 	if err != nil {
 		return Hold{}, err
 	}
-	if over := holdfast.Outcome(answer.GetOver()); over != 0 {
+	if over := holdfast.Outcome(answer.GetEndReason()); over != 0 {
 		return Hold{}, &Refusal{Op: op, Outcome: over, Hold: id, LogPosition: logPositionOf(answer.GetLogPosition())}
 	}
 	var quote *Quote
@@ -311,9 +311,9 @@ func (c *Client) GetHold(ctx context.Context, event EventRef, id holdfast.HoldID
 		LogPosition: logPositionOf(answer.GetLogPosition())}, nil
 }
 
-// holdFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may have
-// changed since the first execution. In that case holdFromResult returns the hold as it is now, or an error if it has
-// ended.
+// holdFromResult converts a command's result to a Hold with the given state. If the command was a retry, the hold may
+// have changed since the first execution. In that case holdFromResult returns the hold as it is now, or an error if it
+// has ended.
 func (c *Client) holdFromResult(ctx context.Context, result *eventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState) (Hold, error) {
 	hold := result.hold(buyer, state)
 	if err != nil || !result.Repeated {

@@ -150,8 +150,8 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 	}
 }
 
-// If the outcome of the first attempt is unknown, and the retry is refused because the command id has expired, the client
-// must still report the outcome as unknown: the first attempt may have been executed.
+// If the outcome of the first attempt is unknown, and the retry is refused because the command id has expired, the
+// client must still report the outcome as unknown: the first attempt may have been executed.
 func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)

@@ -20,10 +20,10 @@ import (
 // Client is a connection to one cluster. It is safe for concurrent use. Share one Client across the whole process, so
 // that it can combine concurrent calls into batches.
 type Client struct {
-	timeout time.Duration
-	dial    []grpc.DialOption
-	log     *slog.Logger
-	tracer  Tracer // nil if tracing is off
+	timeout     time.Duration
+	dialOptions []grpc.DialOption
+	log         *slog.Logger
+	tracer      Tracer // nil if tracing is off
 
 	ctx    context.Context // cancelled by Close
 	cancel context.CancelFunc
@@ -33,9 +33,9 @@ type Client struct {
 	calls  sync.Pool // pool of *call
 
 	// These caches are copy-on-write: writers hold mu, and readers need no lock.
-	shardConns atomic.Pointer[map[holdfast.ShardID]*shardConn]
-	events     atomic.Pointer[eventCache]
-	moved      atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
+	shardConns  atomic.Pointer[map[holdfast.ShardID]*shardConn]
+	events      atomic.Pointer[eventCache]
+	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
 	mu     sync.Mutex
 	conns  map[string]*grpc.ClientConn // connections by member address; they stay open until Close
@@ -91,12 +91,14 @@ type Tracer interface {
 // WithTracer enables tracing. Each call adds spans to the trace in its context, including the commit on the shard's
 // leader.
 func WithTracer(t Tracer) Option {
-	return func(c *Client) { c.tracer, c.dial = t, append(c.dial, grpc.WithChainUnaryInterceptor(t.Invoke)) }
+	return func(c *Client) {
+		c.tracer, c.dialOptions = t, append(c.dialOptions, grpc.WithChainUnaryInterceptor(t.Invoke))
+	}
 }
 
 // WithDialOptions adds gRPC options, such as a dialer. They override the client's own.
 func WithDialOptions(opts ...grpc.DialOption) Option {
-	return func(c *Client) { c.dial = append(c.dial, opts...) }
+	return func(c *Client) { c.dialOptions = append(c.dialOptions, opts...) }
 }
 
 // gRPC settings.
@@ -127,7 +129,7 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 		return nil, withOp("client", invalid("endpoints", "at least one member's address is required"))
 	}
 	c := &Client{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[string]*grpc.ClientConn{}}
-	c.dial = []grpc.DialOption{
+	c.dialOptions = []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(receiveBytesMax), grpc.MaxCallSendMsgSize(sendBytesMax)),
 		grpc.WithInitialWindowSize(streamWindowBytes),
@@ -148,7 +150,7 @@ func New(endpoints []string, opts ...Option) (*Client, error) {
 	c.calls.New = func() any { return newCall() }
 	c.shardConns.Store(&map[holdfast.ShardID]*shardConn{})
 	c.events.Store(&eventCache{})
-	c.moved.Store(&map[holdfast.EventID]holdfast.ShardID{})
+	c.movedEvents.Store(&map[holdfast.EventID]holdfast.ShardID{})
 	return c, nil
 }
 
@@ -177,8 +179,8 @@ func (c *Client) Close() error {
 	return errors.Join(errs...)
 }
 
-// start runs f in a goroutine that Close waits for. After Close it returns false and does not run f.
-func (c *Client) start(f func()) bool {
+// startGoroutine runs f in a goroutine that Close waits for. After Close it returns false and does not run f.
+func (c *Client) startGoroutine(f func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {

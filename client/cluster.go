@@ -50,10 +50,10 @@ func (c *Client) Digest(ctx context.Context, address string, shard holdfast.Shar
 	return hash, nil
 }
 
-// Transfer hands the leadership of a shard to the named member, and waits until that member leads. Commands in flight
-// are briefly delayed but not lost.
-func (c *Client) Transfer(ctx context.Context, shard holdfast.ShardID, to string) error {
-	slow := func(r *readState) { r.wait = readTimeout } // the old leader replies only after the handover
+// TransferLeadership hands the leadership of a shard to the named member, and waits until that member leads. Commands
+// in flight are briefly delayed but not lost.
+func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
+	slow := func(r *readState) { r.serverWait = readTimeout } // the old leader replies only after the handover
 	_, err := read(ctx, c, "transfer", shard, []ReadOption{slow}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
 		return api.NewClusterClient(conn).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
 	})

@@ -148,7 +148,7 @@ func (n *eventCache) find(event EventRef) (EventRef, bool) {
 // resolve fills in the ID and Shard of an EventRef, from the cache or by asking the event directory.
 func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) {
 	event, err := c.lookUp(ctx, event)
-	if shard, moved := (*c.moved.Load())[event.ID]; moved {
+	if shard, moved := (*c.movedEvents.Load())[event.ID]; moved {
 		event.Shard = shard
 	}
 	return event, err
@@ -158,9 +158,9 @@ func (c *Client) resolve(ctx context.Context, event EventRef) (EventRef, error) 
 func (c *Client) recordMove(event holdfast.EventID, to holdfast.ShardID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	moved := maps.Clone(*c.moved.Load())
+	moved := maps.Clone(*c.movedEvents.Load())
 	moved[event] = to
-	c.moved.Store(&moved)
+	c.movedEvents.Store(&moved)
 }
 
 func (c *Client) lookUp(ctx context.Context, event EventRef) (EventRef, error) {
@@ -268,9 +268,9 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	if err != nil {
 		return Event{}, &holdfast.Error{Kind: holdfast.Internal, Op: op, Message: "the event's description cannot be decoded", Err: err}
 	}
-	grown := make([]command.Growth, len(e.GetGrown())/2)
+	grown := make([]command.Growth, len(e.GetGrowthSteps())/2)
 	for i := range grown {
-		grown[i] = command.Growth{Section: holdfast.SectionIndex(e.GetGrown()[2*i]), Count: e.GetGrown()[2*i+1]}
+		grown[i] = command.Growth{Section: holdfast.SectionIndex(e.GetGrowthSteps()[2*i]), Count: e.GetGrowthSteps()[2*i+1]}
 	}
 	layout, err := command.NewLayout(&spec, grown)
 	if err != nil {

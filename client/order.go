@@ -47,9 +47,9 @@ type Order struct {
 	EventVersion  uint32 // version of the event's spec
 	LogPosition   holdfast.LogPosition
 
-	// Serial is incremented when the buyer's email address changes. Links and ticket codes with a lower serial are no
-	// longer valid.
-	Serial uint16
+	// TicketVersion is incremented when the buyer's email address changes. Links and ticket codes with a lower ticket
+	// version are no longer valid.
+	TicketVersion uint16
 }
 
 // FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
@@ -126,7 +126,7 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		SaleKind: command.SaleKind(o.GetSaleKind()), Payment: o.GetPayment(), Attempt: holdfast.Attempt(o.GetAttempt()),
 		SoldAt: time.UnixMilli(o.GetSoldAtMs()), State: holdfast.OrderState(o.GetState()), Refunded: seatsOf(o.GetRefunded()), Prices: pricesOf(o.GetPrices()),
 		CapturedMinor: o.GetCapturedMinor(), OwedMinor: o.GetOwedMinor(), RefundedMinor: o.GetRefundedMinor(), ChargedBackMinor: o.GetChargedBackMinor(),
-		RemainingMinor: o.GetRemainingMinor(), Serial: uint16(o.GetSerial()),
+		RemainingMinor: o.GetRemainingMinor(), TicketVersion: uint16(o.GetTicketVersion()),
 		Disputed: o.GetDisputed(), Deadline: holdfast.Clock(o.GetDeadlineUs()), LogPosition: logPosition}
 	if len(order.Prices) < len(order.Seats) { // older servers do not send prices
 		order.Prices = make([]command.SeatPrice, len(order.Seats))

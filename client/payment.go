@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file contains the commands for payments, orders and effects (background jobs, such as captures and refunds). The
+// This file contains the commands for payments, orders and effects (see Effect). The
 // shard recognises a retry of these commands by its contents, and answers OK even if the retry has a new command id.
 
 // AttemptRef identifies a payment attempt for a hold.
@@ -53,7 +53,7 @@ func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPaymen
 	return err
 }
 
-// EffectReport is a settlement worker's report on an Effect (a job such as a capture or refund) that it has tried.
+// EffectReport is a settlement worker's report on an Effect, such as a capture or refund, that it has tried.
 type EffectReport struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Effect    holdfast.EffectID
@@ -71,8 +71,8 @@ func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
 	return err
 }
 
-// shortCode truncates a provider's error code to command.ErrorCodeBytesMax bytes. The cut may split a multi-byte character,
-// so it also removes invalid UTF-8, which would make the shard refuse the whole command.
+// shortCode truncates a provider's error code to command.ErrorCodeBytesMax bytes. The cut may split a multi-byte
+// character, so it also removes invalid UTF-8, which would make the shard refuse the whole command.
 func shortCode(code string) string {
 	return strings.ToValidUTF8(code[:min(len(code), command.ErrorCodeBytesMax)], "")
 }
@@ -114,7 +114,7 @@ func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfa
 // holdfast.OrderWithoutMail if the order has no email address.
 //
 // Pass a zero contact to use the order's current address. To change the address, store the new one with PutPerson and
-// pass its ContactID. Changing the address invalidates the links in earlier emails: see Order.Serial.
+// pass its ContactID. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
 func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, contact holdfast.ContactID) error {
 	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, Contact: contact})
 	return err
@@ -128,10 +128,10 @@ type RefundRequest struct {
 	Seats       []holdfast.SeatIndex // if empty, all remaining seats are refunded
 	ReturnSeats bool                 // put the seats back on sale
 	Reason      holdfast.RefundReason
-	// ByHand is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment provider
-	// then refunds nothing. The value identifies that transfer, in at most command.ReferenceBytesMax bytes. It must not
-	// name the buyer, because it is stored in the Raft log and cannot be erased.
-	ByHand string
+	// ManualReference is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment
+	// provider then refunds nothing. The value identifies that transfer, in at most command.ReferenceBytesMax bytes. It
+	// must not name the buyer, because it is stored in the Raft log and cannot be erased.
+	ManualReference string
 }
 
 // Refunded is the result of Refund.
@@ -144,7 +144,7 @@ type Refunded struct {
 // Refund records a refund. A settlement worker then sends it to the payment provider.
 func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error) {
 	result, err := c.submit(ctx, "refund", req.Event, &command.Refund{Header: command.Header{ID: req.CommandID}, Order: req.Order, Reason: req.Reason, ReturnSeats: req.ReturnSeats, Seats: req.Seats,
-		ManualReference: req.ByHand})
+		ManualReference: req.ManualReference})
 	if err != nil {
 		return Refunded{}, err
 	}
@@ -214,7 +214,7 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 // PutPersonBefore is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
 // overwrite newer data. See CancelPaymentBefore for next, req and the refusal.
 func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
-	_, err := c.prepare(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
+	_, err := c.submitBefore(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
 	return err
 }
 

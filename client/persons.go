@@ -246,7 +246,7 @@ func askAll[T any](c *Client, members []*api.Member, question func(context.Conte
 			a.answer, a.err = question(ctx, conn)
 			return a
 		}
-		if !c.start(func() { answers <- one() }) {
+		if !c.startGoroutine(func() { answers <- one() }) {
 			answers <- memberAnswer[T]{member: i, err: errClosed}
 		}
 	}

@@ -95,7 +95,7 @@ type QueueSummary struct {
 	Seed         draw.Hash // lottery seed, the input of draw.Position; zero before the draw
 	FrozenMs     int64     // when entry to the lottery closed, in Unix milliseconds, or 0
 	DrawnMs      int64
-	Round        uint64 // round of the randomness beacon used for the draw, or 0
+	BeaconRound  uint64 // round of the randomness beacon used for the draw, or 0
 
 	Sessions   uint32             // number of visitors who are shopping (have a session)
 	Browsing   uint32             // number of shopping visitors who hold no seats yet
@@ -115,9 +115,9 @@ type Queue struct {
 	OpenedMs    int64
 	// FallbackAtMs is when the lottery stops waiting for the public randomness beacon, in Unix milliseconds. After that
 	// time, its seed is derived without the beacon's value.
-	FallbackAtMs int64
-	Fallback     bool   // true if the draw was made without the beacon
-	Rate         uint32 // maximum number of visitors admitted per second; 0 means no limit
+	FallbackAtMs       int64
+	DrawnWithoutBeacon bool   // true if the draw was made without the beacon
+	Rate               uint32 // maximum number of visitors admitted per second; 0 means no limit
 
 	// The following fields show the state of the leader's admission controller.
 	Target            uint32
@@ -154,16 +154,16 @@ type Visitor struct {
 	Number   holdfast.QueueNumber
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
-	// Session is when the session expires if the visitor stays idle, and Latest is when it expires regardless of
+	// Session is when the session expires if the visitor stays idle, and SessionLimit is when it expires regardless of
 	// activity. Both are on the shard's hold clock. They are 0 if there is no session, or while the visitor has a hold.
-	// SessionRemaining and LatestRemaining say how far away these deadlines were when the shard answered.
-	Session, Latest                   holdfast.Clock
-	SessionRemaining, LatestRemaining time.Duration
-	Holds                             []holdfast.HoldID // the visitor's unsold holds, newest first
-	Units                             int               // number of seats that the visitor holds or has bought
-	Waitlisted                        bool
-	WaitlistRank                      uint32 // number of waitlist entries ahead
-	LogPosition                       holdfast.LogPosition
+	// SessionRemaining and SessionLimitRemaining say how far away these deadlines were when the shard answered.
+	Session, SessionLimit                   holdfast.Clock
+	SessionRemaining, SessionLimitRemaining time.Duration
+	Holds                                   []holdfast.HoldID // the visitor's unsold holds, newest first
+	Units                                   int               // number of seats that the visitor holds or has bought
+	Waitlisted                              bool
+	WaitlistRank                            uint32 // number of waitlist entries ahead
+	LogPosition                             holdfast.LogPosition
 }
 
 // OpenQueue lets visitors join an event's queue, either now or from the opening time in the queue's rules. It generates
@@ -235,7 +235,7 @@ func (c *Client) StartSession(ctx context.Context, req QueueEntryRef) (EntryStat
 
 // LeaveQueue removes a visitor from the queue, and ends their shopping session if they have one.
 func (c *Client) LeaveQueue(ctx context.Context, req QueueEntryRef) error {
-	_, err := c.submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: header(req.CommandID, req.IdempotencyKey, command.KindLeaveQueue, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
+	_, err := c.submit(ctx, "leave queue", req.Event, &command.LeaveQueue{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindLeaveQueue, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof()})
 	return err
 }
 
@@ -265,7 +265,7 @@ func (c *Client) JoinWaitlist(ctx context.Context, req JoinWaitlistRequest) (Ent
 	if req.Count < 1 || req.Count > holdfast.UnitsPerHoldMax {
 		return EntryStatus{}, withOp(op, invalid("count", "%d units; a request has 1 to %d", req.Count, holdfast.UnitsPerHoldMax))
 	}
-	result, err := c.submit(ctx, op, req.Event, &command.JoinWaitlist{Header: header(req.CommandID, req.IdempotencyKey, command.KindJoinWaitlist, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof(), Section: req.Section, Tier: req.Tier, Count: uint8(req.Count),
+	result, err := c.submit(ctx, op, req.Event, &command.JoinWaitlist{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindJoinWaitlist, req.Key.Buyer(), holdfast.HoldID{}), Proof: req.proof(), Section: req.Section, Tier: req.Tier, Count: uint8(req.Count),
 		WithoutEntry: req.WithoutEntry, Offer: req.Offer, Person: req.Person})
 	return result.entryStatus(), err
 }
@@ -281,7 +281,7 @@ func (c *Client) ClaimOffer(ctx context.Context, event EventRef, offer holdfast.
 // LeaveWaitlist removes a buyer from the waitlist.
 func (c *Client) LeaveWaitlist(ctx context.Context, req BuyerRef) error {
 	_, err := c.submit(ctx, "leave waitlist", req.Event,
-		&command.LeaveWaitlist{Header: header(req.CommandID, req.IdempotencyKey, command.KindLeaveWaitlist, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer})
+		&command.LeaveWaitlist{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindLeaveWaitlist, req.Buyer, holdfast.HoldID{}), Buyer: req.Buyer})
 	return err
 }
 
@@ -299,15 +299,15 @@ func (c *Client) Queue(ctx context.Context, event EventRef, opts ...ReadOption) 
 
 func queueOf(event EventRef, l *api.QueueState) Queue {
 	queue := Queue{Event: event, QueueSummary: *summaryOf(l.GetSummary()), JoinBatches: l.GetJoinBatches(), OpenedMs: l.GetOpenedMs(), FallbackAtMs: l.GetFallbackAtMs(),
-		Fallback: l.GetFallback(), Rate: l.GetRate(), Target: l.GetTarget(), Busy: float64(l.GetBusyPermille()) / 1000,
-		ProviderPerMinute: l.GetProviderPerMinute(), ShowUp: float64(l.GetShowPermille()) / 1000, UnitsPerHold: float64(l.GetUnitsPerHoldMilli()) / 1000,
-		PaidShare: float64(l.GetPayPermille()) / 1000, SessionMean: millis(uint64(l.GetSessionMeanMs())), LogPosition: logPositionOf(l.GetLogPosition())}
+		DrawnWithoutBeacon: l.GetDrawnWithoutBeacon(), Rate: l.GetRate(), Target: l.GetTarget(), Busy: float64(l.GetBusyPermille()) / 1000,
+		ProviderPerMinute: l.GetProviderPerMinute(), ShowUp: float64(l.GetShowUpPermille()) / 1000, UnitsPerHold: float64(l.GetUnitsPerHoldMilli()) / 1000,
+		PaidShare: float64(l.GetConversionPermille()) / 1000, SessionMean: millis(uint64(l.GetSessionMeanMs())), LogPosition: logPositionOf(l.GetLogPosition())}
 	copy(queue.Counts[:], l.GetCounts())
 	return queue
 }
 
-// QueueEntry reads the state of a queue entry. If req.Key and req.Path do not prove ownership of the entry, it returns an
-// error of kind holdfast.NotFound.
+// QueueEntry reads the state of a queue entry. If req.Key and req.Path do not prove ownership of the entry, it returns
+// an error of kind holdfast.NotFound.
 func (c *Client) QueueEntry(ctx context.Context, req QueueEntryRef, opts ...ReadOption) (QueueEntry, error) {
 	path := make([][]byte, len(req.Path))
 	for i := range req.Path {
@@ -334,8 +334,8 @@ func (c *Client) Visitor(ctx context.Context, event EventRef, buyer holdfast.Buy
 		return Visitor{}, err
 	}
 	visitor := Visitor{Event: event, Buyer: buyer, Number: holdfast.QueueNumber(answer.GetNumber()), State: holdfast.QueueEntryState(answer.GetState()),
-		Position: holdfast.QueuePosition(answer.GetPosition()), Session: holdfast.Clock(answer.GetSessionUs()), Latest: holdfast.Clock(answer.GetLatestUs()),
-		SessionRemaining: millis(answer.GetSessionMs()), LatestRemaining: millis(answer.GetLatestMs()), Units: int(answer.GetUnits()), Waitlisted: answer.GetWaitlist(),
+		Position: holdfast.QueuePosition(answer.GetPosition()), Session: holdfast.Clock(answer.GetSessionUs()), SessionLimit: holdfast.Clock(answer.GetSessionLimitUs()),
+		SessionRemaining: millis(answer.GetSessionMs()), SessionLimitRemaining: millis(answer.GetSessionLimitMs()), Units: int(answer.GetUnits()), Waitlisted: answer.GetWaitlist(),
 		WaitlistRank: answer.GetWaitlistRank(), LogPosition: logPositionOf(answer.GetLogPosition())}
 	for _, id := range answer.GetHolds() {
 		visitor.Holds = append(visitor.Holds, holdOf(id))
@@ -379,7 +379,7 @@ func summaryOf(s *api.QueueSummary) *QueueSummary {
 		return nil
 	}
 	l := &QueueSummary{State: holdfast.QueueState(s.GetState()), Paused: s.GetPaused(), Joined: s.GetJoined(), CalledUpTo: holdfast.QueuePosition(s.GetCalledUpTo()),
-		Tail: holdfast.QueuePosition(s.GetTail()), DrawnEntries: s.GetCohort(), FrozenMs: s.GetFrozenMs(), DrawnMs: s.GetDrawnMs(), Round: s.GetRound(),
+		Tail: holdfast.QueuePosition(s.GetTail()), DrawnEntries: s.GetDrawSize(), FrozenMs: s.GetFrozenMs(), DrawnMs: s.GetDrawnMs(), BeaconRound: s.GetBeaconRound(),
 		Sessions: s.GetSessions(), Browsing: s.GetBrowsing(), Called: s.GetCalled(), Ceiling: s.GetCeiling(), Waitlisted: s.GetWaitlist(), Units: countsOf(s.GetUnits()), LimitedBy: holdfast.LimitedBy(s.GetLimitedBy())}
 	l.Message = s.GetMessage()
 	copy(l.Commitment[:], s.GetCommitment())

@@ -38,15 +38,15 @@ const (
 
 // readState is the state of one read across its tries.
 type readState struct {
-	c        *Client
-	shard    holdfast.ShardID
-	event    *EventRef // event.Shard is updated if the event moves; nil if the read has no event
-	stale    bool
-	deadline time.Time
-	timeout  time.Duration // how long to wait for one member's answer
-	wait     time.Duration // how long the leader may block before it answers
-	backoff  retry.Backoff
-	hinted   bool
+	c                *Client
+	shard            holdfast.ShardID
+	event            *EventRef // event.Shard is updated if the event moves; nil if the read has no event
+	stale            bool
+	deadline         time.Time
+	timeout          time.Duration // how long to wait for one member's answer
+	serverWait       time.Duration // how long the leader may block before it answers
+	backoff          retry.Backoff
+	followedRedirect bool
 }
 
 func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadOption) *readState {
@@ -75,8 +75,8 @@ func (r *readState) consistency() api.Consistency {
 	return api.Consistency_LINEARIZABLE
 }
 
-// member returns the member to ask next.
-func (r *readState) member(ctx context.Context) (address string, conn *grpc.ClientConn, err error) {
+// nextMember returns the member to ask next.
+func (r *readState) nextMember(ctx context.Context) (address string, conn *grpc.ClientConn, err error) {
 	if r.stale {
 		address = r.c.routes.nextMember()
 	} else if address, err = r.c.routes.awaitLeader(ctx, r.shard, r.deadline); err != nil {
@@ -93,13 +93,13 @@ func (r *readState) tryContext(ctx context.Context, address string) (context.Con
 	if r.stale {
 		return ctx, cancel
 	}
-	timer := r.c.lookUpLeader(ctx, cancel, r.shard, address, r.wait+retry.AnswerTimeout)
+	timer := r.c.cancelOnLeaderChange(ctx, cancel, r.shard, address, r.serverWait+retry.AnswerTimeout)
 	return ctx, func() { timer.Stop(); cancel() }
 }
 
-// lookUpLeader calls cancel if the member at address stops being the shard's leader. It checks in the background, first
-// after the given delay and then periodically until ctx ends.
-func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
+// cancelOnLeaderChange calls cancel if the member at address stops being the shard's leader. It checks in the
+// background, first after the given delay and then periodically until ctx ends.
+func (c *Client) cancelOnLeaderChange(ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string,
 	after time.Duration) *time.Timer {
 	return time.AfterFunc(after, func() {
 		switch leader, _ := c.routes.leader(shard); {
@@ -108,7 +108,7 @@ func (c *Client) lookUpLeader(ctx context.Context, cancel context.CancelFunc, sh
 			cancel()
 		default:
 			c.routes.refreshAfter(retry.LookupInterval)
-			c.lookUpLeader(ctx, cancel, shard, address, retry.LookupInterval)
+			c.cancelOnLeaderChange(ctx, cancel, shard, address, retry.LookupInterval)
 		}
 	})
 }
@@ -125,9 +125,9 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 		r.shard, r.event.Shard = failure.Shard, failure.Shard
 	}
 	if failure.Leader != "" {
-		r.c.routes.hint(r.shard, failure.Leader)
-		if !r.hinted {
-			r.hinted = true
+		r.c.routes.recordRedirect(r.shard, failure.Leader)
+		if !r.followedRedirect {
+			r.followedRedirect = true
 			return nil
 		}
 	}
@@ -144,7 +144,7 @@ type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency a
 // read asks a shard. It retries, possibly with other members, until it succeeds, fails with an error that cannot be
 // retried, or the deadline passes. op names the operation in errors.
 func read[T any](ctx context.Context, c *Client, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
-	return askUntilFinal(ctx, c.newRead(ctx, shard, opts), op, ask)
+	return askWithRetries(ctx, c.newRead(ctx, shard, opts), op, ask)
 }
 
 // readEvent is like read, for the shard that stores the event. It keeps *event up to date: see newEventRead.
@@ -153,10 +153,10 @@ func readEvent[T any](ctx context.Context, c *Client, op string, event *EventRef
 	if err != nil {
 		return none, withOp(op, err)
 	}
-	return askUntilFinal(ctx, r, op, ask)
+	return askWithRetries(ctx, r, op, ask)
 }
 
-func askUntilFinal[T any](ctx context.Context, r *readState, op string, ask query[T]) (none T, _ error) {
+func askWithRetries[T any](ctx context.Context, r *readState, op string, ask query[T]) (none T, _ error) {
 	for {
 		answer, err := askMember(ctx, r, ask)
 		if err == nil {
@@ -169,7 +169,7 @@ func askUntilFinal[T any](ctx context.Context, r *readState, op string, ask quer
 }
 
 func askMember[T any](ctx context.Context, r *readState, ask query[T]) (answer T, err error) {
-	address, conn, err := r.member(ctx)
+	address, conn, err := r.nextMember(ctx)
 	if err != nil {
 		return answer, err
 	}
@@ -213,7 +213,7 @@ func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[
 // readPagesOnce asks one member for a list, and passes each page to use until that returns false.
 func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]],
 	use func(*T) bool) error {
-	address, conn, err := r.member(ctx)
+	address, conn, err := r.nextMember(ctx)
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.Ser
 	waiting, stopWaiting := context.WithCancel(ctx) // a change of leader matters only until the first page
 	defer stopWaiting()
 	if !r.stale {
-		r.c.lookUpLeader(waiting, cancel, r.shard, address, retry.AnswerTimeout)
+		r.c.cancelOnLeaderChange(waiting, cancel, r.shard, address, retry.AnswerTimeout)
 	}
 	pages, err := open(ctx, conn, r.consistency())
 	if err != nil {

@@ -114,8 +114,8 @@ func (r *routes) markUnresponsive(address string) {
 	r.unresponsiveAt[address] = time.Now()
 }
 
-// hint records the leader's address from a member's redirect. The next leader lookup can override it.
-func (r *routes) hint(shard holdfast.ShardID, address string) {
+// recordRedirect records the leader's address from a member's redirect. The next leader lookup can override it.
+func (r *routes) recordRedirect(shard holdfast.ShardID, address string) {
 	r.mu.Lock()
 	known := r.leaders[shard]
 	r.leaders[shard] = known.UpdateFromHint(address)
@@ -138,7 +138,7 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	}
 	n := &refreshRound{started: time.Now(), answered: make(chan struct{})}
 	for _, address := range r.members {
-		if !r.inFlight[address] && r.c.start(func() { r.ask(n, address) }) {
+		if !r.inFlight[address] && r.c.startGoroutine(func() { r.ask(n, address) }) {
 			r.inFlight[address] = true
 			n.waiting++
 		}
@@ -269,7 +269,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	if ok {
 		return conn, nil
 	}
-	conn, err := grpc.NewClient("passthrough:///"+address, c.dial...)
+	conn, err := grpc.NewClient("passthrough:///"+address, c.dialOptions...)
 	if err != nil {
 		return nil, invalid("endpoints", "%s: %v", address, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file contains the methods for settlement workers and operators. They fetch background jobs (see Effect), share
+// This file contains the methods for settlement workers and operators. They lease effects (see Effect), share
 // the payment provider's rate limit, and read an event's payment records.
 
 // Effect is a task, such as a capture or refund, that a shard has recorded for a settlement worker to carry out.
@@ -34,7 +34,7 @@ type Effect struct {
 	RefundedMinor int64
 
 	NotBefore    holdfast.Clock // earliest time of the next try, on the hold clock
-	Latest       time.Time      // deadline, by the shard's wall clock; zero if none
+	Deadline     time.Time      // deadline, by the shard's wall clock; zero if none
 	BlocksSeats  bool           // true if seats stay unavailable until the effect is done
 	DeadLettered bool           // true if workers have given up; RetryEffect resumes it
 	Tries        int
@@ -49,14 +49,14 @@ type ClusterIdentity struct {
 	RestoreEpoch holdfast.RestoreEpoch
 }
 
-// LeaseRequest is a settlement worker's request for jobs (see Effect) from one shard.
+// LeaseRequest is a settlement worker's request for effects from one shard.
 type LeaseRequest struct {
-	Shard  holdfast.ShardID
-	Worker string                // unique name of the worker
-	Number uint64                // sequence number; must increase with each request of a worker
-	Kinds  []holdfast.EffectKind // the kinds that the worker can carry out
+	Shard    holdfast.ShardID
+	Worker   string                // unique name of the worker
+	Sequence uint64                // sequence number; must increase with each request of a worker
+	Kinds    []holdfast.EffectKind // the kinds that the worker can carry out
 	// Account and Mode (test or live) name the payment provider account that the worker has credentials for. The worker
-	// gets jobs only for events that use this account.
+	// gets effects only for events that use this account.
 	Account    string
 	Mode       holdfast.PaymentMode
 	Max        int                 // maximum number of new effects to lease; 0 only updates InProgress
@@ -64,7 +64,7 @@ type LeaseRequest struct {
 	Wait       time.Duration       // how long to wait for an effect if none is due
 }
 
-// Lease lists the jobs that a settlement worker has been assigned. After ValidFor has passed, the shard may assign
+// Lease lists the effects that a settlement worker has been assigned. After ValidFor has passed, the shard may assign
 // unfinished ones to another worker.
 type Lease struct {
 	ClusterIdentity
@@ -73,21 +73,21 @@ type Lease struct {
 	LogPosition holdfast.LogPosition
 }
 
-// LeaseEffects assigns jobs that are due, such as captures and refunds, to a settlement worker for a limited time. The
-// most urgent come first. Call it again whenever the worker has room for more.
+// LeaseEffects assigns effects that are due, such as captures and refunds, to a settlement worker for a limited time.
+// The most urgent come first. Call it again whenever the worker has room for more.
 func (c *Client) LeaseEffects(ctx context.Context, req LeaseRequest) (Lease, error) {
 	const op = "lease effects"
 	if req.Shard == holdfast.Directory {
 		return Lease{}, withOp(op, invalid("shard", "the directory shard has no effects"))
 	}
-	ask := &api.LeaseRequest{Shard: uint32(req.Shard), Worker: req.Worker, Number: req.Number, Account: req.Account, Mode: uint32(req.Mode), Max: uint32(max(req.Max, 0)), WaitMs: uint32(req.Wait.Milliseconds())}
+	ask := &api.LeaseRequest{Shard: uint32(req.Shard), Worker: req.Worker, Number: req.Sequence, Account: req.Account, Mode: uint32(req.Mode), Max: uint32(max(req.Max, 0)), WaitMs: uint32(req.Wait.Milliseconds())}
 	for _, kind := range req.Kinds {
 		ask.Kinds |= 1 << kind
 	}
 	for _, id := range req.InProgress {
-		ask.Have = append(ask.Have, uint64(id))
+		ask.InProgress = append(ask.InProgress, uint64(id))
 	}
-	blocks := func(r *readState) { r.timeout, r.wait = readTimeout+req.Wait, req.Wait }
+	blocks := func(r *readState) { r.timeout, r.serverWait = readTimeout+req.Wait, req.Wait }
 	answer, err := read(ctx, c, op, req.Shard, []ReadOption{blocks}, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.LeaseResponse, error) {
 		return api.NewSettlementClient(conn).Lease(ctx, ask)
 	})
@@ -107,8 +107,8 @@ func effectOf(shard holdfast.ShardID, e *api.Effect) Effect {
 		Kind: holdfast.EffectKind(e.GetKind()), Attempt: holdfast.Attempt(e.GetAttempt()), Payment: e.GetPayment(),
 		Amount:        holdfast.Money{AmountMinor: e.GetAmountMinor(), Currency: holdfast.Currency(e.GetCurrency())},
 		Total:         holdfast.Money{AmountMinor: e.GetTotalMinor(), Currency: holdfast.Currency(e.GetCurrency())},
-		CaptureMethod: holdfast.CaptureMethod(e.GetMethod()), StartedAt: timeOf(e.GetBegunMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
-		NotBefore: holdfast.Clock(e.GetNotBeforeUs()), Latest: timeOf(e.GetLatestMs()), BlocksSeats: e.GetUrgent(), DeadLettered: e.GetDeadLettered(),
+		CaptureMethod: holdfast.CaptureMethod(e.GetMethod()), StartedAt: timeOf(e.GetStartedMs()), RestoreEpoch: holdfast.RestoreEpoch(e.GetRestoreEpoch()), RefundedMinor: e.GetRefundedMinor(),
+		NotBefore: holdfast.Clock(e.GetNotBeforeUs()), Deadline: timeOf(e.GetDeadlineMs()), BlocksSeats: e.GetBlocksSeats(), DeadLettered: e.GetDeadLettered(),
 		Tries: int(e.GetTries()), Code: e.GetCode(), Reason: holdfast.NotificationReason(e.GetReason())}
 	copy(effect.Hold[:], e.GetHold())
 	return effect
@@ -129,7 +129,7 @@ type GrantRequest struct {
 	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
 	Burst                           time.Duration
 	Want, Unused                    []uint32 // per priority class: permits requested, and unused permits being returned
-	Limited                         bool     // the provider has rejected a request because of its rate limit
+	RateLimited                     bool     // the provider has rejected a request because of its rate limit
 }
 
 // Grant is the result of RequestPermits. Permits says how many calls to the provider the caller may make in each
@@ -145,19 +145,19 @@ type Grant struct {
 func (c *Client) RequestPermits(ctx context.Context, req GrantRequest) (Grant, error) {
 	answer, err := read(ctx, c, "grant permits", holdfast.Directory, nil, func(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.GrantResponse, error) {
 		return api.NewSettlementClient(conn).Grant(ctx, &api.GrantRequest{Account: req.Account, ReadsPerSecond: req.ReadsPerSecond,
-			WritesPerSecond: req.WritesPerSecond, BurstMs: uint32(req.Burst.Milliseconds()), Want: req.Want, Back: req.Unused, Limited: req.Limited})
+			WritesPerSecond: req.WritesPerSecond, BurstMs: uint32(req.Burst.Milliseconds()), Want: req.Want, Unused: req.Unused, Limited: req.RateLimited})
 	})
 	if err != nil {
 		return Grant{}, err
 	}
 	return Grant{Permits: answer.GetGranted(), ValidFor: time.Duration(answer.GetValidMs()) * time.Millisecond,
-		RetryAfter: time.Duration(answer.GetAgainMs()) * time.Millisecond}, nil
+		RetryAfter: time.Duration(answer.GetRetryAfterMs()) * time.Millisecond}, nil
 }
 
 // effectsPageSize is the number of items that Client.Effects fetches with each request.
 const effectsPageSize = 1000
 
-// Effects lists a shard's unfinished background jobs, including those that workers have given up on, ordered by id. It
+// Effects lists a shard's pending effects, including those that workers have given up on, ordered by id. It
 // reads page by page, so it may miss concurrent changes. The iterator stops after yielding an error.
 func (c *Client) Effects(ctx context.Context, shard holdfast.ShardID, opts ...ReadOption) iter.Seq2[Effect, error] {
 	return func(yield func(Effect, error) bool) {
@@ -194,36 +194,36 @@ type Payment struct {
 	ManuallyRefundedMinor int64
 	Dispute               holdfast.DisputeState // 0 if the payment is not disputed
 	StartedAt             time.Time             // when the attempt started
-	Ordered               bool                  // the payment belongs to an order
+	HasOrder              bool                  // the payment belongs to an order
 	UnmatchedPayment      bool                  // the payment belongs to no known attempt
 	RestoreEpoch          holdfast.RestoreEpoch // the shard's restore epoch when the attempt started
-	// Effect identifies the pending job for this payment, such as its capture or refund. It is 0 if there is none.
+	// Effect identifies the pending effect for this payment, such as its capture or refund. It is 0 if there is none.
 	Effect             holdfast.EffectID
 	EffectDeadLettered bool
 }
 
 // Ledger holds the totals of an event's payments, in minor currency units. They always satisfy this equation:
 //
-//	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
+//	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack
 type Ledger struct {
-	Currency    holdfast.Currency
-	Captured    int64
-	Capturing   int64 // sold orders whose capture is not confirmed yet
-	NetSales    int64 // line items of paid orders that were not refunded
-	Kept        int64 // fees retained when orders were refunded
-	Owed        int64 // refunds that are not completed yet
-	Refunded    int64
-	ChargedBack int64
-	Overdrawn   int64 // amount by which chargebacks and refunds exceed what was paid
-	Unpaid      int64 // orders whose capture failed; not part of the equation above
-	Outside     int64 // orders not paid through the provider, such as sales by invoice
+	Currency       holdfast.Currency
+	Captured       int64
+	Capturing      int64 // sold orders whose capture is not confirmed yet
+	NetSales       int64 // line items of paid orders that were not refunded
+	RetainedFees   int64 // fees retained when orders were refunded
+	Owed           int64 // refunds that are not completed yet
+	Refunded       int64
+	ChargedBack    int64
+	ChargebackLoss int64 // amount by which chargebacks and refunds exceed what was paid
+	Unpaid         int64 // orders whose capture failed; not part of the equation above
+	PaidElsewhere  int64 // orders not paid through the provider, such as sales by invoice
 }
 
 // EventPayments is a consistent snapshot of all payments of an event, with their totals.
 type EventPayments struct {
 	ClusterIdentity
-	Event EventRef
-	Wall  time.Time // the shard's wall clock
+	Event     EventRef
+	WallClock time.Time // the shard's wall clock
 	// Suspended is true after a restore, until payments are reconciled. No payment can start meanwhile.
 	Suspended   bool
 	Ledger      Ledger
@@ -257,7 +257,7 @@ func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPaym
 	all := EventPayments{Event: event}
 	err := readPagesOnce(ctx, r, open, func(page *api.PaymentPage) bool {
 		all.ClusterIdentity = ClusterIdentity{page.GetCluster(), holdfast.RestoreEpoch(page.GetRestoreEpoch())}
-		all.Wall, all.LogPosition = timeOf(page.GetWallMs()), logPositionOf(page.GetLogPosition())
+		all.WallClock, all.LogPosition = timeOf(page.GetWallMs()), logPositionOf(page.GetLogPosition())
 		all.Suspended, all.Ledger = page.GetSuspended(), ledgerOf(page.GetLedger())
 		for _, p := range page.GetPayments() {
 			all.Payments = append(all.Payments, paymentOf(event, p))
@@ -271,9 +271,9 @@ func (r *readState) readPayments(ctx context.Context, event EventRef) (EventPaym
 }
 
 func ledgerOf(l *api.Ledger) Ledger {
-	return Ledger{Currency: holdfast.Currency(l.GetCurrency()), Captured: l.GetCapturedMinor(), Capturing: l.GetCapturingMinor(), NetSales: l.GetLiveMinor(),
-		Kept: l.GetKeptMinor(), Owed: l.GetOwedMinor(), Refunded: l.GetRefundedMinor(), ChargedBack: l.GetChargedBackMinor(),
-		Overdrawn: l.GetOverdrawnMinor(), Unpaid: l.GetUnpaidMinor(), Outside: l.GetOutsideMinor()}
+	return Ledger{Currency: holdfast.Currency(l.GetCurrency()), Captured: l.GetCapturedMinor(), Capturing: l.GetCapturingMinor(), NetSales: l.GetNetSalesMinor(),
+		RetainedFees: l.GetRetainedFeesMinor(), Owed: l.GetOwedMinor(), Refunded: l.GetRefundedMinor(), ChargedBack: l.GetChargedBackMinor(),
+		ChargebackLoss: l.GetChargebackLossMinor(), Unpaid: l.GetUnpaidMinor(), PaidElsewhere: l.GetPaidElsewhereMinor()}
 }
 
 func paymentOf(event EventRef, p *api.Payment) Payment {
@@ -282,7 +282,7 @@ func paymentOf(event EventRef, p *api.Payment) Payment {
 		Amount:        holdfast.Money{AmountMinor: p.GetAmountMinor(), Currency: holdfast.Currency(p.GetCurrency())},
 		CapturedMinor: p.GetCapturedMinor(), OwedMinor: p.GetOwedMinor(), RefundedMinor: p.GetRefundedMinor(), ChargedBackMinor: p.GetChargedBackMinor(),
 		ManuallyRefundedMinor: p.GetManuallyRefundedMinor(),
-		Dispute:               holdfast.DisputeState(p.GetDispute()), StartedAt: timeOf(p.GetBegunMs()), Ordered: p.GetOrdered(), UnmatchedPayment: p.GetUnmatched(), RestoreEpoch: holdfast.RestoreEpoch(p.GetRestoreEpoch()),
+		Dispute:               holdfast.DisputeState(p.GetDispute()), StartedAt: timeOf(p.GetStartedMs()), HasOrder: p.GetOrdered(), UnmatchedPayment: p.GetUnmatched(), RestoreEpoch: holdfast.RestoreEpoch(p.GetRestoreEpoch()),
 		Effect: holdfast.EffectID(p.GetEffect()), EffectDeadLettered: p.GetDeadLettered()}
 	copy(payment.Hold[:], p.GetHold())
 	return payment
@@ -340,8 +340,8 @@ func (c *Client) Progress(ctx context.Context, event EventRef, opts ...ReadOptio
 	if err != nil {
 		return holdfast.RefundProgress{}, err
 	}
-	return holdfast.RefundProgress{Orders: p.GetOrders(), Unprocessed: p.GetWaiting(), Refunded: p.GetRefunded(),
+	return holdfast.RefundProgress{Orders: p.GetOrders(), Unprocessed: p.GetUnprocessed(), Refunded: p.GetRefunded(),
 		RefundsPending: p.GetRefundsPending(), RefundsAtBank: p.GetRefundsAtBank(), RefundsFailed: p.GetRefundsFailed(),
-		Disputed: p.GetDisputed(), PaidElsewhere: p.GetOutside(), MailsPending: p.GetMailsPending(),
+		Disputed: p.GetDisputed(), PaidElsewhere: p.GetPaidElsewhere(), MailsPending: p.GetMailsPending(),
 		MailsFailed: p.GetMailsFailed(), RefundedMinor: p.GetRefundedMinor()}, nil
 }

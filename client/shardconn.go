@@ -36,9 +36,9 @@ type shardConn struct {
 	shard  holdfast.ShardID
 	// clockBase is the reference point for local time: methods of `clock` get time.Since(clockBase). It is set slightly
 	// in the past, because ShardClock takes a local time of 0 to mean "no reading yet".
-	clockBase   time.Time
-	clock       retry.ShardClock
-	leaderMoved chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
+	clockBase     time.Time
+	clock         retry.ShardClock
+	leaderChanged chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
 
 	mu       sync.Mutex
 	changed  sync.Cond // wakes sendLoop when a call is queued, a batch is answered, or on close
@@ -65,7 +65,7 @@ type leaderStream struct {
 }
 
 func newShardConn(c *Client, shard holdfast.ShardID) *shardConn {
-	sc := &shardConn{client: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderMoved: make(chan struct{}, 1)}
+	sc := &shardConn{client: c, shard: shard, clockBase: time.Now().Add(-time.Second), leaderChanged: make(chan struct{}, 1)}
 	sc.changed.L = &sc.mu
 	return sc
 }
@@ -212,7 +212,7 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 		return nil, atMember(address, err)
 	}
 	stream = &leaderStream{address: address, stream: connected, cancel: cancel, inFlight: map[uint64]*batch{}}
-	if !sc.client.start(func() { sc.receiveLoop(stream) }) {
+	if !sc.client.startGoroutine(func() { sc.receiveLoop(stream) }) {
 		cancel()
 		return nil, errClosed
 	}
@@ -327,7 +327,7 @@ func (sc *shardConn) followLeader(leader string) {
 		sc.retire(stream)
 	}
 	select {
-	case sc.leaderMoved <- struct{}{}:
+	case sc.leaderChanged <- struct{}{}:
 	default:
 	}
 }
@@ -336,7 +336,7 @@ func (sc *shardConn) followLeader(leader string) {
 func (sc *shardConn) pause(d time.Duration) {
 	select {
 	case <-time.After(d):
-	case <-sc.leaderMoved:
+	case <-sc.leaderChanged:
 	case <-sc.client.ctx.Done():
 	}
 }

@@ -43,8 +43,8 @@ func (c *Client) Do(ctx context.Context, event EventRef, cmds []command.Command,
 	return results, nil
 }
 
-// header makes the header of a buyer's command.
-func header(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
+// buyerHeader makes the header of a buyer's command.
+func buyerHeader(id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID) command.Header {
 	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }
 

@@ -49,6 +49,6 @@ func (c *Client) As(token string) (*Client, error) {
 	c.routes.mu.Lock()
 	members := slices.Clone(c.routes.members)
 	c.routes.mu.Unlock()
-	return New(members, WithTimeout(c.timeout), func(user *Client) { user.dial = slices.Clone(c.dial) },
+	return New(members, WithTimeout(c.timeout), func(user *Client) { user.dialOptions = slices.Clone(c.dialOptions) },
 		WithUserToken(func(context.Context) (string, error) { return token, nil }))
 }

@@ -80,7 +80,7 @@ type watchState struct {
 func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	address, conn, err := w.member(ctx)
+	address, conn, err := w.nextMember(ctx)
 	if err != nil {
 		return false, err
 	}

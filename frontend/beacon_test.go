@@ -62,7 +62,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	r.signature.Store(&forged)
 	failed := s.beaconFetcher.Failures() + 2
 	until(t, "the forged round is noticed", func() bool { return s.beaconFetcher.Failures() > failed })
-	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.State != holdfast.QueueFrozen || q.Round != lateRound {
+	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.State != holdfast.QueueFrozen || q.BeaconRound != lateRound {
 		t.Fatalf("with a forged round: %+v, %v", q, err)
 	}
 	right := lateSignature

@@ -65,7 +65,7 @@ func (p *pageRequest) lastOrder() string {
 	if err != nil {
 		return ""
 	}
-	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.Serial)
+	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.TicketVersion)
 }
 
 // writeCheckout fills in the rest of v and writes the page.

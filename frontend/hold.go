@@ -277,8 +277,8 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 	return out, nil
 }
 
-// allocation returns the pool of seats to pick from: the wheelchair seats if body.Accessible is set, otherwise the public
-// seats. A request cannot name any other pool; those are unlocked by access codes.
+// allocation returns the pool of seats to pick from: the wheelchair seats if body.Accessible is set, otherwise the
+// public seats. A request cannot name any other pool; those are unlocked by access codes.
 func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
 	if !body.Accessible {
 		return holdfast.Public, nil

@@ -145,7 +145,7 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
 		return s.limitExceeded(wait, "too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 	}
-	if wait, ok := s.joins.Take(struct{}{}); !ok {
+	if wait, ok := s.allJoins.Take(struct{}{}); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: max(wait, queue.JoinRetryAfter), Message: queue.TooManyJoinsMessage}
 	}
 	check := func(ctx context.Context) error {

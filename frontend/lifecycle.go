@@ -77,9 +77,9 @@ func (s *Server) initLimiters() {
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)
 	s.holds = overload.NewHoldLimiter(l.AddressFailedPaymentsPerHour/3600/share, max(int(l.AddressFailedPaymentsPerHour/share), 1))
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
-	s.credited = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
-	s.perMail = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
-	s.joins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
+	s.recentCredits = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
+	s.perMailbox = overload.NewBuckets[[16]byte](1/mailInterval.Seconds(), 3)
+	s.allJoins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
 	s.gate.Capacity = int64(l.InFlightMax)
 	s.listener = &overload.Listener{Listener: s.cfg.Listener, ConnsMax: int64(l.ConnsMax), Plaintext: s.cfg.TLS == nil, IsTrustedProxy: s.trusted}
 }

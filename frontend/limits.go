@@ -58,7 +58,7 @@ func (s *Server) limitMails(from netip.Addr, address string) error {
 	if wait, ok := s.unusedLinks.Take(from); !ok {
 		return s.limitExceeded(wait, "many links were sent for people on your network who did not open them; try again later")
 	}
-	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
+	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return s.limitExceeded(wait, "a link was just sent to this address; check your inbox")
 	}
 	return nil
@@ -122,7 +122,7 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 	// Count the try before it runs, so that parallel guesses cannot exceed the limit. A presale code that was valid
 	// within creditInterval is no guess. It is still refused at the limit, or the refusal would reveal wrong codes.
 	admit := s.wrongCodes.Check
-	_, counted := s.credited.Check(command.AccessCodeOf(code))
+	_, counted := s.recentCredits.Check(command.AccessCodeOf(code))
 	if counted {
 		admit = s.wrongCodes.Take
 	}
@@ -144,7 +144,7 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 // creditOnce allows the visitor's network creditTokens more tries under the given limit. key identifies the valid code
 // or the mailbox that earned them, so that a bot cannot refill the limit by repeating one success.
 func (s *Server) creditOnce(limit *overload.NetworkBuckets, from netip.Addr, key [16]byte) {
-	if _, first := s.credited.Take(key); first {
+	if _, first := s.recentCredits.Take(key); first {
 		limit.Credit(from, creditTokens)
 	}
 }
@@ -166,7 +166,7 @@ func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 		return
 	}
 	s.holds.PaymentBegun(r.address, overload.Attempt{Event: r.event.Ref.ID, Hold: p.Hold.ID, Number: p.Hold.Attempt,
-		Again: again, Until: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.now())
+		ForUnpaidOrder: again, Deadline: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.now())
 }
 
 // paymentEnded counts a hold's payment as succeeded or failed. o is the hold's order, or zero if it has none. The state

@@ -29,7 +29,7 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	if !ok {
 		return // the cookie is missing, or left over from a different account
 	}
-	if _, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
+	if _, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return // this address has reached its mail rate limit
 	}
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/queue?" + url.Values{"token": {token}}.Encode()
@@ -81,15 +81,15 @@ func (s *Server) mailOrderForm(r *request, order client.Order) error {
 }
 
 // mailOrder resends an order's tickets, optionally to a new address. Changing the address revokes the old link to the
-// order. In that case mailOrder updates order.Serial, from which the caller builds the new link.
+// order. In that case mailOrder updates order.TicketVersion, from which the caller builds the new link.
 func (s *Server) mailOrder(r *request, order *client.Order) error {
 	address := strings.TrimSpace(r.PostFormValue("mail"))
-	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.Serial) {
+	if address != "" && s.linkToken(r, *order) != s.cfg.Secret.orderToken(r.event.Ref.ID, order.ID, order.TicketVersion) {
 		return &holdfast.Error{Kind: holdfast.Denied, Message: "this link is temporary, so the tickets are sent only to the address of the order"}
 	}
 	// Rate-limit the mails both per order and per recipient.
 	for _, key := range [][16]byte{order.ID, s.cfg.Secret.contactHash(address)} {
-		if wait, ok := s.perMail.Take(key); !ok {
+		if wait, ok := s.perMailbox.Take(key); !ok {
 			return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent; check your inbox, and try again later"}
 		}
 		if address == "" {
@@ -108,7 +108,7 @@ func (s *Server) mailOrder(r *request, order *client.Order) error {
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, order.ID)
 	if err == nil && changed.Contact == contact {
-		order.Serial = changed.Serial
+		order.TicketVersion = changed.TicketVersion
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
 	if !s.canFindOrders() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
 	}
-	if wait, ok := s.perMail.Take(s.cfg.Secret.contactHash(address)); !ok {
+	if wait, ok := s.perMailbox.Take(s.cfg.Secret.contactHash(address)); !ok {
 		return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: "a mail was just sent to this address; check your inbox"}
 	}
 	select {
@@ -174,7 +174,7 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 				return err
 			}
 			if len(links) < foundLinksMax {
-				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.Serial, s.now().Add(foundLinkLife))
+				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.TicketVersion, s.now().Add(foundLinkLife))
 				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(e.ID, order.ID, token)))
 			}
 		}

@@ -106,7 +106,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	newBrowser(t).get(s, link).want(401)
 	// A link that expires while its request is being served must not lead to a permanent one.
 	late := httptest.NewRequest("GET", link, nil)
-	if s.linkToken(&request{Request: late}, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), Serial: 1}) !=
+	if s.linkToken(&request{Request: late}, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
 		late.FormValue("t") {
 		t.Error("a link that has just expired was exchanged for another one")
 	}

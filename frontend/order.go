@@ -55,54 +55,54 @@ func orderName(event holdfast.EventID, id holdfast.OrderID) string {
 	return id.String() + "." + strconv.FormatUint(uint64(event), 10)
 }
 
-// orderToken returns the access token for an order's link. Anyone with the link can open the order. serial is a counter
-// in the order. Changing the order's mail address increments it, which revokes older links. Do not change the MAC's
-// input: that would invalidate all mailed links.
-func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
-	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendSerial(nil, serial), []byte("order link"),
-		appendSerial(id[:], serial)))
+// orderToken returns the access token for an order's link. Anyone with the link can open the order. ticketVersion is a
+// counter in the order. Changing the order's mail address increments it, which revokes older links. Do not change the
+// MAC's input: that would invalidate all mailed links.
+func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
+	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(appendTicketVersion(nil, ticketVersion), []byte("order link"),
+		appendTicketVersion(id[:], ticketVersion)))
 }
 
 // orderTokenUntil returns an order token that expires.
-func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, serial uint16, until time.Time) string {
-	head := appendSerial(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), serial)
+func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time) string {
+	head := appendTicketVersion(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
-// appendSerial appends to b the counter that revokes old order links (see orderToken). A value of 0 is omitted, so that
-// links issued before this counter was introduced stay valid.
-func appendSerial(b []byte, serial uint16) []byte {
-	if serial == 0 {
+// appendTicketVersion appends to b the counter that revokes old order links (see orderToken). A value of 0 is omitted,
+// so that links issued before this counter was introduced stay valid.
+func appendTicketVersion(b []byte, ticketVersion uint16) []byte {
+	if ticketVersion == 0 {
 		return b
 	}
-	return binary.LittleEndian.AppendUint16(b, serial)
+	return binary.LittleEndian.AppendUint16(b, ticketVersion)
 }
 
-// verifyOrderToken checks the token of an order link, and returns the serial number stored in it (see orderToken). ok
+// verifyOrderToken checks the token of an order link, and returns the ticket version stored in it (see orderToken). ok
 // is false if the token is forged or has expired.
 //
-// The token's layout is: expiry uint64 (optional) | serial uint16 (optional) | MAC.
+// The token's layout is: expiry uint64 (optional) | ticket version uint16 (optional) | MAC.
 func (s *Secrets) verifyOrderToken(token string, event holdfast.EventID, id holdfast.OrderID,
-	now time.Time) (serial uint16, ok bool) {
+	now time.Time) (ticketVersion uint16, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) < mac.Size {
 		return 0, false
 	}
 	keys, head, code := s.keys(forOrderLinks, event), raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
 	if len(head)%8 == 2 {
-		serial = binary.LittleEndian.Uint16(head[len(head)-2:])
+		ticketVersion = binary.LittleEndian.Uint16(head[len(head)-2:])
 	}
 	if len(head) < 8 {
-		return serial, keys.Valid(code, []byte("order link"), append(id[:], head...))
+		return ticketVersion, keys.Valid(code, []byte("order link"), append(id[:], head...))
 	}
 	until := int64(binary.LittleEndian.Uint64(head))
-	return serial, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until
+	return ticketVersion, keys.Valid(code, []byte("order link until"), head, id[:]) && now.Unix() < until
 }
 
 // OrderPath returns the path of an order's page, including its access token. The link is mailed in receipts, and works
-// on every frontend of the cluster. Pass the order's Serial field as serial; it is 0 for a new order.
-func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
-	return orderPath(event, id, s.orderToken(event, id, serial))
+// on every frontend of the cluster. ticketVersion is the order's TicketVersion, which is 0 for a new order.
+func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
+	return orderPath(event, id, s.orderToken(event, id, ticketVersion))
 }
 
 func orderPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
@@ -130,10 +130,10 @@ func (s *Server) linkToken(r *request, o client.Order) string {
 	// readOrder has accepted the token, but it may have expired since. So check it as of a time before this request
 	// began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
-	if serial, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && serial == o.Serial {
+	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && ticketVersion == o.TicketVersion {
 		return t
 	}
-	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.Serial)
+	return s.cfg.Secret.orderToken(o.Event.ID, o.ID, o.TicketVersion)
 }
 
 // buyerLinkToken returns the token for the link to the buyer's order. It returns "" for a buyer identified only by a
@@ -169,8 +169,8 @@ func (s *Server) withOrder(next func(*request, client.Order) error) handler {
 // readOrder reads an order. The request must either carry the access token from the order's link, or come from the
 // buyer.
 func (s *Server) readOrder(r *request, id holdfast.OrderID) (client.Order, error) {
-	if serial, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
-		if order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id); err != nil || order.Serial == serial {
+	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(r.FormValue("t"), r.event.Ref.ID, id, s.now()); ok {
+		if order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id); err != nil || order.TicketVersion == ticketVersion {
 			return order, err
 		}
 	}
@@ -264,7 +264,7 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 		}
 		if t.Valid = t.Reason == ""; t.Valid {
 			t.Code = s.ticketSigner.Code(ticket.Ticket{Event: event.ID, Extra: t.Seat.Extra, Order: o.ID, Seat: seat,
-				Serial: o.Serial})
+				Version: o.TicketVersion})
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
 				return nil, err

@@ -249,7 +249,7 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 	}
 	status.State, status.Position = record.State, record.Position
 	if record.Session != 0 {
-		status.Remaining = r.event.HoldClock(s.now()).Until(min(record.Session, record.Latest))
+		status.Remaining = r.event.HoldClock(s.now()).Until(min(record.Session, record.SessionLimit))
 	}
 	if len(record.Holds) > 0 {
 		status.Hold = record.Holds[0]

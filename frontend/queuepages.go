@@ -205,8 +205,8 @@ func (p *pageRequest) drawFacts() *page.Draw {
 		if kind == holdfast.BeaconChain {
 			d.Beacon = hex.EncodeToString(rules.Beacon.PublicKey[:8]) + "…"
 		}
-		if q.Round > 0 {
-			d.Beacon = p.locale.Text("{beacon}, round {round}", "beacon", d.Beacon, "round", p.locale.Count(int64(q.Round)))
+		if q.BeaconRound > 0 {
+			d.Beacon = p.locale.Text("{beacon}, round {round}", "beacon", d.Beacon, "round", p.locale.Count(int64(q.BeaconRound)))
 		}
 	}
 	return d

@@ -234,8 +234,8 @@ func (s *Server) locale(r *request) *locale.Locale {
 	return cmp.Or(locale.Accepted(r.Header.Get("Accept-Language")), other)
 }
 
-// readJSON decodes the request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An empty
-// body is an empty object.
+// readJSON decodes the request's body. It refuses unknown fields, since a misspelt one would be ignored silently. An
+// empty body is an empty object.
 func (r *request) readJSON(v any) error {
 	if kind := r.Header.Get("Content-Type"); kind != "" {
 		if media, _, err := mime.ParseMediaType(kind); err != nil || media != "application/json" {

@@ -102,10 +102,10 @@ type Server struct {
 	holds           *overload.HoldLimiter    // held seats and failed payments
 
 	// Other limits.
-	perBuyer *overload.Buckets[holdfast.BuyerID] // requests of one buyer
-	perMail  *overload.Buckets[[16]byte]         // mails to one address, by its hash
-	joins    *overload.Buckets[struct{}]         // joins of all visitors together
-	credited *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
+	perBuyer      *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+	perMailbox    *overload.Buckets[[16]byte]         // mails to one address, by its hash
+	allJoins      *overload.Buckets[struct{}]         // joins of all visitors together
+	recentCredits *overload.Buckets[[16]byte]         // how often one success may refill a limit: see creditOnce
 
 	ctx         context.Context // cancelled by Close
 	cancel      context.CancelFunc

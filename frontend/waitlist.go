@@ -143,7 +143,7 @@ func (s *Server) addMailAddress(r *request, join *client.JoinWaitlistRequest, ad
 	}
 	wait, ok := s.waitlistJoins.Take(r.address)
 	if ok {
-		wait, ok = s.perMail.Take(s.cfg.Secret.contactHash(to.Mail))
+		wait, ok = s.perMailbox.Take(s.cfg.Secret.contactHash(to.Mail))
 	}
 	if !ok {
 		return s.limitExceeded(wait, "too many requests to join the waitlist; nothing was changed: try again in a minute")

@@ -341,16 +341,16 @@ func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	s.must(holdfast.OK, &command.Release{Hold: join.Offer, Buyer: buyerNo(2)})
 }
 
-func TestOnlyAnotherAddressRaisesTheSerial(t *testing.T) {
+func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 	s := newCheckout(t)
 	order := s.paidOrder("pi_1", 0)
 	for _, step := range []struct {
-		contact byte
-		serial  uint16
+		contact       byte
+		ticketVersion uint16
 	}{{0, 0}, {1, 0}, {2, 1}, {2, 1}, {1, 2}} {
 		s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{step.contact}})
 		o, _ := restored(t, snapshot(t, s.m)).Order(order)
-		equal(t, "serial", o.Serial, step.serial)
+		equal(t, "ticketVersion", o.TicketVersion, step.ticketVersion)
 		equal(t, "kind of sale", o.SaleKind, command.SoldByPayment)
 	}
 }

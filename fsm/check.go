@@ -181,8 +181,8 @@ func (c *checker) checkOrderMoney() {
 			continue // checkOrders reports the missing details record
 		}
 		details := c.state.detailsOf(o)
-		unrefunded := int(h.Count) - bits.OnesCount64(details.RefundedUnits)
-		c.require(details.RemainingFeeMinor >= 0 && details.RemainingFeeMinor <= details.RemainingMinor && bits.Len64(details.RefundedUnits) <= int(h.Count), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits, h.Count)
+		unrefunded := int(h.UnitCount) - bits.OnesCount64(details.RefundedUnits)
+		c.require(details.RemainingFeeMinor >= 0 && details.RemainingFeeMinor <= details.RemainingMinor && bits.Len64(details.RefundedUnits) <= int(h.UnitCount), RuleMoney, "%s has the value %d with fees %d, and refunded units %b of %d", h.ID.Order(), details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits, h.UnitCount)
 		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d", h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
@@ -199,7 +199,7 @@ func (c *checker) checkOrderMoney() {
 		case holdfast.OrderRefunded:
 			ok = unrefunded == 0 && (state == holdfast.PaymentCaptured || o.Payment == 0)
 		case holdfast.OrderCancelled:
-			ok = o.Payment == 0 && h.Count == 0 && details.RemainingMinor == 0
+			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0
 		}
 		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s", h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
 		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d", h.ID.Order(), o.State, h.Deadline)

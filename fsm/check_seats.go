@@ -91,13 +91,13 @@ func (c *checker) checkHolds() {
 // proves that no seat is in two holds.
 func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
-	c.require(ok && (h.Count > 0 || h.State == holdfast.HoldSold) && h.Count <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.Count)
-	if int(h.Prices) >= len(e.priceLists) {
-		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.Prices, len(e.priceLists))
+	c.require(ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax, RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
+	if int(h.PriceList) >= len(e.priceLists) {
+		c.require(false, RuleHold, "%s has price list %d of %d", h.ID, h.PriceList, len(e.priceLists))
 		return
 	}
-	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.First
-	for range h.Count {
+	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.FirstUnit
+	for range h.UnitCount {
 		if int(unit) >= e.units.Len() || slices.Contains(seen, unit) {
 			c.require(false, RuleOwner, "%s has the invalid next unit %d after %v", h.ID, unit, seen)
 			return
@@ -105,7 +105,7 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 		seen = append(seen, unit)
 		unitState, holder := e.units.State(unit), e.units.Owner(unit)
 		c.require(unitState == state && holder == slot, RuleOwner, "%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
-		amount += e.unitPrice(h.Prices, unit)
+		amount += e.unitPrice(h.PriceList, unit)
 		unit = e.units.Next(unit)
 	}
 	c.require(unit == NoSeat, RuleOwner, "%s has the extra unit %d after %v", h.ID, unit, seen)
@@ -117,7 +117,7 @@ func (c *checker) checkUnits() {
 	unitsInHolds := make([]uint32, len(c.state.events)) // for each event, the total number of seats in its holds
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(unitsInHolds) {
-			unitsInHolds[h.Event] += uint32(h.Count)
+			unitsInHolds[h.Event] += uint32(h.UnitCount)
 		}
 	}
 	for _, e := range c.state.events {

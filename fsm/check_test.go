@@ -26,11 +26,11 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			e.units.Transition(1, holdfast.Held, holdfast.Sold, slots[open])
 		}},
 		"a seat is in two chains": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
-			m.state.holds.Edit(slots[paying]).First = 1
+			m.state.holds.Edit(slots[paying]).FirstUnit = 1
 		}},
 		"a chain has a cycle": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
 			e.units.Link([]holdfast.SeatIndex{1, 2, 1})
-			m.state.holds.Edit(slots[open]).Count = 3
+			m.state.holds.Edit(slots[open]).UnitCount = 3
 		}},
 		"a held seat is in no hold": {RuleOwner, func(m *Machine, e *event, slots []uint32) {
 			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
@@ -68,7 +68,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			m.state.orders.Edit(m.state.holds.At(slots[sold]).Order).Kind = 9
 		}},
 		"a hold's total differs from its seat prices": {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Amount++ }},
-		"a hold has an unknown price list":            {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Prices = 9 }},
+		"a hold has an unknown price list":            {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).PriceList = 9 }},
 		"a hold has an unknown state":                 {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).State = 9 }},
 		"a hold in payment has no attempt":            {RuleHold, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[paying]).Attempt = 0 }},
 		"a hold and its buyer belong to different events": {RuleHold, func(m *Machine, e *event, slots []uint32) {

@@ -172,7 +172,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
-		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: quote, Attempt: c.Attempt, Event: e.index, Prices: h.Prices, SeatCount: h.Count,
+		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: quote, Attempt: c.Attempt, Event: e.index, PriceList: h.PriceList, SeatCount: h.UnitCount,
 		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
 	}
 	if h.State != holdfast.HoldSold {

@@ -352,14 +352,14 @@ func (m *Machine) prefetch(cmds [][]byte) {
 		}
 	}
 	for _, slot := range reads.holdSlots {
-		reads.sink += uint64(m.state.holds.At(slot).First)
+		reads.sink += uint64(m.state.holds.At(slot).FirstUnit)
 	}
 	for _, slot := range reads.holdSlots {
 		h := m.state.holds.At(slot)
-		if h.First == NoSeat { // nothing to prefetch: all seats of this order were returned
+		if h.FirstUnit == NoSeat { // nothing to prefetch: all seats of this order were returned
 			continue
 		}
-		reads.sink += m.state.events[h.Event].units.Prefetch(h.First)
+		reads.sink += m.state.events[h.Event].units.Prefetch(h.FirstUnit)
 		reads.sink += uint64(m.state.buyers.At(h.Buyer).Tickets)
 		if h.State == holdfast.HoldPaying {
 			reads.sink += uint64(m.orderCounts.get(h.Buyer))

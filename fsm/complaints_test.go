@@ -12,7 +12,6 @@ import (
 )
 
 // Tests for the most common complaints about other ticketing systems, as far as the rules of a shard can prevent them.
-// The number after TestPain identifies the complaint.
 
 // queue is a test shard whose event has a waiting room. Each visitor joins with a separate JoinBatch command.
 type queue struct {
@@ -83,7 +82,7 @@ func (q *queue) entryView(i int) QueueEntryView {
 	return v
 }
 
-func TestPain08_LeavingDoesNotBlockTheQueue(t *testing.T) {
+func TestLeavingDoesNotBlockTheQueue(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 5000, Ceiling: 3}, 40)
 	for i := range 30 { // 30 of 40 people give up: half leave the queue, half just disappear
 		if i%2 == 0 {
@@ -101,7 +100,7 @@ func TestPain08_LeavingDoesNotBlockTheQueue(t *testing.T) {
 	q.redeem(holdfast.OK, 1)
 }
 
-func TestPain08_EveryEntryIsCountedOnce(t *testing.T) {
+func TestEveryEntryIsCountedOnce(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 3000, IdleMs: 10_000}, 60)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 20})
 	q.redeem(holdfast.OK, 0)
@@ -118,7 +117,7 @@ func TestPain08_EveryEntryIsCountedOnce(t *testing.T) {
 		[]uint32{v.Counts[holdfast.EntrySessionExpired], v.Counts[holdfast.EntryLeft], v.Counts[holdfast.EntryRequeued]}, 2, 1, 1)
 }
 
-func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
+func TestATwiceJoinedKeyHasOneSession(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Leaf(theEvent, queueKey(0))})
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
@@ -130,10 +129,10 @@ func TestPain08_ATwiceJoinedKeyHasOneSession(t *testing.T) {
 	equal(t, "sessions", q.queueView().Sessions, 1)
 }
 
-// TestPain08_OneKeyIsOneVisitor: visitors rejoin, before and after the draw, through frontends that do not know their
+// TestOneKeyIsOneVisitor: visitors rejoin, before and after the draw, through frontends that do not know their
 // first entry. Extra entries must give them neither an earlier turn nor a second session, and leaving with one entry
 // ends all of them.
-func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
+func TestOneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		q := newUnopenedQueue(t, command.QueueRules{
@@ -197,7 +196,7 @@ func TestPain08_OneKeyIsOneVisitor(t *testing.T) {
 	}
 }
 
-func TestPain09_AnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
+func TestAnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 2)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 9})
 	q.redeem(holdfast.OK, 0)
@@ -213,7 +212,7 @@ func TestPain09_AnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 	equal(t, "position after the hold expired", q.entryView(0).Position, 2)
 }
 
-func TestPain10_YourOwnHoldDoesNotBlockYou(t *testing.T) {
+func TestYourOwnHoldDoesNotBlockYou(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
@@ -227,7 +226,7 @@ func TestPain10_YourOwnHoldDoesNotBlockYou(t *testing.T) {
 	q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 }
 
-func TestPain12_WaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
+func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q := newQueue(t, command.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
@@ -254,7 +253,7 @@ func TestPain12_WaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	equal(t, "people on the waitlist", q.queueView().Waitlist, 1)
 }
 
-func TestPain12_NothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
+func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 3)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	q.redeem(holdfast.OK, 0)
@@ -268,7 +267,7 @@ func TestPain12_NothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	equal(t, "when it goes on", q.entryView(2).State, holdfast.EntryOffered)
 }
 
-func TestPain13_FreezingStockCostsTheTurn(t *testing.T) {
+func TestFreezingStockCostsTheTurn(t *testing.T) {
 	q := newQueue(t, command.QueueRules{CallMs: 30_000}, 3)
 	frozen := 0
 	for range 20 { // a bot holds seats until they expire, then tries again immediately
@@ -287,7 +286,7 @@ func TestPain13_FreezingStockCostsTheTurn(t *testing.T) {
 	}
 }
 
-func TestPain13_ManyTabsAreOneBuyer(t *testing.T) {
+func TestManyTabsAreOneBuyer(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 1)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 1})
 	for range 5 {
@@ -298,7 +297,7 @@ func TestPain13_ManyTabsAreOneBuyer(t *testing.T) {
 	q.must(holdfast.BuyerHasHold, holdBy(queueKey(0), 2))
 }
 
-func TestPain13_PollingForReturnsGetsNothing(t *testing.T) {
+func TestPollingForReturnsGetsNothing(t *testing.T) {
 	q := newQueue(t, command.QueueRules{}, 3)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 3})
 	q.redeem(holdfast.OK, 0)

@@ -75,8 +75,8 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 		buyerSlot = m.addBuyer(e, c.Buyer)
 	}
 	slot := m.addHold(holdRecord{
-		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, Prices: priceListIndex,
-		Count: uint8(tickets), State: holdfast.HoldHeld,
+		ID: id, Deadline: deadline, Amount: amount, Buyer: buyerSlot, Event: e.index, PriceList: priceListIndex,
+		UnitCount: uint8(tickets), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units) // sets Count to the number of units, which includes extras
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
@@ -150,7 +150,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 
 	m.transferPriceTypes(e)
 	m.applyCodePriceType(e, codeSlot, m.accessCodeOf(slot))
-	amount := e.totalPrice(h.Prices, m.picker.Units)
+	amount := e.totalPrice(h.PriceList, m.picker.Units)
 	oldTickets, newTickets := e.ticketCount(h), e.units.TicketsAmong(m.picker.Units)
 
 	for _, unit := range m.holdUnits {
@@ -335,15 +335,15 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 		e.units.SetPriceType(s.Seat, s.Type)
 	}
 	m.holdUnits = e.unitsOf(h, m.holdUnits[:0])
-	m.state.holds.Edit(slot).Amount = e.totalPrice(h.Prices, m.holdUnits)
+	m.state.holds.Edit(slot).Amount = e.totalPrice(h.PriceList, m.holdUnits)
 	return holdfast.OK
 }
 
 // withinTypeLimits reports whether the hold would stay within each price type's per-order limit after the change.
 func (e *event) withinTypeLimits(h *holdRecord, changes []command.SeatPriceType) bool {
 	var counts [command.PriceTypesMax]uint8
-	unit := h.First
-	for range h.Count {
+	unit := h.FirstUnit
+	for range h.UnitCount {
 		priceType := e.units.PriceType(unit)
 		if at := slices.IndexFunc(changes, func(s command.SeatPriceType) bool { return s.Seat == unit }); at >= 0 {
 			priceType = changes[at].Type
@@ -407,7 +407,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 			units[index] = c.To[i]
 		}
 	}
-	lists, listIndex, ok := e.priceListForReseat(h.Prices, units, paidPrices)
+	lists, listIndex, ok := e.priceListForReseat(h.PriceList, units, paidPrices)
 	if !ok {
 		return holdfast.MoveMixesPrices
 	}
@@ -426,7 +426,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		e.units.SetPriceType(unit, paidPrices[slices.Index(units, unit)].Type)
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
-	e.priceLists, m.state.holds.Edit(slot).Prices = lists, listIndex
+	e.priceLists, m.state.holds.Edit(slot).PriceList = lists, listIndex
 	m.notify(h.Order, holdfast.NotificationMoved)
 	return holdfast.OK
 }

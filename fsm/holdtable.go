@@ -95,14 +95,14 @@ func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex)
 	}
 	e.units.Link(units)
 	h := m.state.holds.Edit(slot)
-	h.First, h.Count = units[0], uint8(len(units))
+	h.FirstUnit, h.UnitCount = units[0], uint8(len(units))
 }
 
 // transitionUnits changes the state of all units of a hold.
 func (m *Machine) transitionUnits(e *event, slot uint32, from, to holdfast.SeatState) {
 	h := m.state.holds.At(slot)
-	unit := h.First
-	for range h.Count {
+	unit := h.FirstUnit
+	for range h.UnitCount {
 		next := e.units.Next(unit)
 		m.transitionUnit(e, unit, from, to, slot)
 		unit = next
@@ -123,8 +123,8 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 
 // unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.
 func (e *event) unitsOf(h *holdRecord, to []holdfast.SeatIndex) []holdfast.SeatIndex {
-	unit := h.First
-	for range h.Count {
+	unit := h.FirstUnit
+	for range h.UnitCount {
 		to = append(to, unit)
 		unit = e.units.Next(unit)
 	}
@@ -250,9 +250,9 @@ func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 
 // seatPrices returns the price of each unit of a hold or order.
 func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
-	unit := h.First
-	for range h.Count {
-		all = append(all, command.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.Prices, unit)})
+	unit := h.FirstUnit
+	for range h.UnitCount {
+		all = append(all, command.SeatPrice{Type: e.units.PriceType(unit), AmountMinor: e.unitPrice(h.PriceList, unit)})
 		unit = e.units.Next(unit)
 	}
 	return all
@@ -281,11 +281,11 @@ func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount
 // rules version 2, they applied to every unit.
 func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int) {
 	if rulesVersion < 2 {
-		return int(h.Count)
+		return int(h.UnitCount)
 	}
-	unit := h.First
-	for range h.Count {
-		if e.unitPrice(h.Prices, unit) > 0 && !e.units.IsExtra(unit) {
+	unit := h.FirstUnit
+	for range h.UnitCount {
+		if e.unitPrice(h.PriceList, unit) > 0 && !e.units.IsExtra(unit) {
 			count++
 		}
 		unit = e.units.Next(unit)

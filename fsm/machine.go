@@ -382,7 +382,9 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 
 // ticketCount returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
 // towards purchase limits. A hold's units are a linked list, which starts at h.First.
-func (e *event) ticketCount(h *holdRecord) uint32 { return e.units.TicketsInHold(h.First, h.Count) }
+func (e *event) ticketCount(h *holdRecord) uint32 {
+	return e.units.TicketsInHold(h.FirstUnit, h.UnitCount)
+}
 
 // isAccessible reports whether an allocation is the one for wheelchair spaces and companion seats.
 func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {

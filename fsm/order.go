@@ -29,7 +29,7 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 func (m *Machine) markUnpaid(payment uint32) {
 	p := m.state.payments.Edit(payment)
 	order := p.Order
-	p.Order, p.Owed, p.Kept = 0, 0, 0
+	p.Order, p.Owed, p.RetainedFees = 0, 0, 0
 	m.requireBalance(payment)
 
 	o := m.state.orders.Edit(order)
@@ -84,7 +84,7 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) 
 		}
 		// Move the unit's bit in RefundedUnits to the unit's new index.
 		refundedMask |= details.RefundedUnits >> index & 1 << len(kept)
-		amount += e.unitPrice(h.Prices, unit)
+		amount += e.unitPrice(h.PriceList, unit)
 		kept = append(kept, unit)
 	}
 	for _, unit := range released {
@@ -92,10 +92,10 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) 
 	}
 	details.RefundedUnits = refundedMask
 	changed := m.state.holds.Edit(slot)
-	changed.Count, changed.Amount, changed.First = uint8(len(kept)), amount, NoSeat
+	changed.UnitCount, changed.Amount, changed.FirstUnit = uint8(len(kept)), amount, NoSeat
 	if len(kept) > 0 {
 		e.units.Link(kept)
-		changed.First = kept[0]
+		changed.FirstUnit = kept[0]
 	}
 	m.state.buyers.Edit(h.Buyer).Tickets -= e.units.TicketsAmong(released)
 }
@@ -175,7 +175,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 	unrefundedPrice := int64(0) // total price of the units that are not refunded
 	for index, unit := range m.holdUnits {
 		if details.RefundedUnits>>index&1 == 0 {
-			unrefundedPrice += e.unitPrice(h.Prices, unit)
+			unrefundedPrice += e.unitPrice(h.PriceList, unit)
 		}
 	}
 	unitsLeft, owed, keptFees := m.unrefundedUnits(o), int64(0), int64(0)
@@ -184,7 +184,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 		if chosen>>index&1 == 0 || details.RefundedUnits>>index&1 != 0 {
 			continue
 		}
-		price := e.unitPrice(h.Prices, unit)
+		price := e.unitPrice(h.PriceList, unit)
 		amount, fee := details.RemainingMinor, details.RemainingFeeMinor
 		if unitsLeft > 1 {
 			amount = roundedShare(details.RemainingMinor-details.RemainingFeeMinor, price, unrefundedPrice, currency.ChargeStep)
@@ -202,7 +202,7 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 	}
 	if o.Payment != 0 {
 		p := m.state.payments.Edit(o.Payment)
-		p.Owed, p.Kept = p.Owed+owed, p.Kept+keptFees
+		p.Owed, p.RetainedFees = p.Owed+owed, p.RetainedFees+keptFees
 	}
 	return owed
 }
@@ -268,8 +268,8 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	}
 	if p.Effect != 0 && m.rulesVersion >= 1 {
 		x := m.state.effects.At(p.Effect)
-		// The provider has answered a refund if it reported it as pending at the bank (LatestMs is set) or as failed.
-		answered := x.Kind == holdfast.EffectRefund && (x.LatestMs != 0 || x.State == holdfast.EffectDeadLettered)
+		// The provider has answered a refund if it reported it as pending at the bank (DeadlineMs is set) or as failed.
+		answered := x.Kind == holdfast.EffectRefund && (x.DeadlineMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
 			p = m.state.payments.Edit(payment)
 			p.Effect, p.EarlierRefunds = 0, p.EarlierRefunds+x.Amount
@@ -323,7 +323,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 
 // deductFromPayment records money that went back to the buyer without a request from holdfast, such as a chargeback. It
 // deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
-// not yet sent to the provider. Any remainder is recorded as Overdrawn.
+// not yet sent to the provider. Any remainder is recorded as ChargebackLoss.
 func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 	p := m.state.payments.Edit(payment)
 	take := func(from *int64, limit int64) {
@@ -335,21 +335,21 @@ func (m *Machine) deductFromPayment(payment uint32, amount int64) {
 		take(&details.RemainingMinor, details.RemainingMinor)
 		details.RemainingFeeMinor = min(details.RemainingFeeMinor, details.RemainingMinor)
 	}
-	take(&p.Kept, p.Kept)
+	take(&p.RetainedFees, p.RetainedFees)
 	sentToProvider := p.EarlierRefunds
 	if p.Effect != 0 {
 		sentToProvider += m.state.effects.At(p.Effect).Amount
 	}
 	take(&p.Owed, p.Owed-sentToProvider)
-	p.Overdrawn += amount
+	p.ChargebackLoss += amount
 }
 
 // reopenRefund handles a refund that was reported as completed and later failed.
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
-	chargedBack := min(amount, p.Overdrawn) // a chargeback has already returned this part to the buyer
+	chargedBack := min(amount, p.ChargebackLoss) // a chargeback has already returned this part to the buyer
 	stillOwed := amount - chargedBack
-	p.Refunded, p.Overdrawn, p.Owed = p.Refunded-amount, p.Overdrawn-chargedBack, p.Owed+stillOwed
+	p.Refunded, p.ChargebackLoss, p.Owed = p.Refunded-amount, p.ChargebackLoss-chargedBack, p.Owed+stillOwed
 	if stillOwed == 0 {
 		return
 	}
@@ -400,7 +400,7 @@ func (m *Machine) recordManualRefund(order uint32, amount int64, reference strin
 
 // unrefundedUnits returns the number of units that are not refunded.
 func (m *Machine) unrefundedUnits(o *orderRecord) int {
-	n := int(m.state.holds.At(o.Hold).Count)
+	n := int(m.state.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
 		n -= bits.OnesCount64(m.state.orderDetails.At(o.Details).RefundedUnits)
 	}

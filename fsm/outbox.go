@@ -21,10 +21,10 @@ import (
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
-	effect := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: kind, Urgent: urgent, State: holdfast.EffectPending}
+	effect := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: kind, BlocksSeats: urgent, State: holdfast.EffectPending}
 	switch kind {
 	case holdfast.EffectCapture:
-		effect.Amount, effect.LatestMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
+		effect.Amount, effect.DeadlineMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
 	case holdfast.EffectRefund:
 		effect.Amount = p.Owed - p.EarlierRefunds
 	}
@@ -44,7 +44,7 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 		return
 	}
 	m.unscheduleEffect(slot)
-	m.state.effects.Edit(slot).LatestMs = m.state.wallMs + max(captureBeforeMs-m.state.wallMs, 0)/7*6
+	m.state.effects.Edit(slot).DeadlineMs = m.state.wallMs + max(captureBeforeMs-m.state.wallMs, 0)/7*6
 	m.scheduleEffect(slot)
 }
 
@@ -143,10 +143,10 @@ func effectPriority(effect *effectRecord) container.Priority {
 	switch {
 	case effect.Kind == holdfast.EffectCheckStatus:
 		priority.Class = 0
-	case effect.Urgent:
+	case effect.BlocksSeats:
 		priority.Class = 1
 	case effect.Kind == holdfast.EffectCapture:
-		priority.Class, priority.At = 2, uint64(effect.LatestMs)
+		priority.Class, priority.At = 2, uint64(effect.DeadlineMs)
 	default:
 		priority.Class = uint8(effect.Kind)
 	}
@@ -176,17 +176,17 @@ func (m *Machine) pollEffect(slot uint32, code string) {
 		m.retryLater(slot, code)
 		return
 	}
-	if effect.LatestMs == 0 {
-		effect.LatestMs = m.state.wallMs + pollingMsMax
+	if effect.DeadlineMs == 0 {
+		effect.DeadlineMs = m.state.wallMs + pollingMsMax
 	}
 	effect.Tries = 0
 	m.recordTry(slot, code)
-	if m.state.wallMs >= effect.LatestMs {
+	if m.state.wallMs >= effect.DeadlineMs {
 		m.deadLetter(slot)
 		return
 	}
 	m.unscheduleEffect(slot)
-	pendingMicros := (m.state.wallMs - (effect.LatestMs - pollingMsMax)) * 1000
+	pendingMicros := (m.state.wallMs - (effect.DeadlineMs - pollingMsMax)) * 1000
 	effect.State = holdfast.EffectPending
 	effect.NotBefore = m.state.clock + holdfast.Clock(min(max(pendingMicros, backoffMicros), backoffMicrosMax))
 	m.scheduleEffect(slot)
@@ -209,7 +209,7 @@ func (m *Machine) deadLetter(slot uint32) {
 	effect := m.state.effects.Edit(slot)
 	effect.State = holdfast.EffectDeadLettered
 	if effect.Payment == 0 {
-		effect.LatestMs = m.state.wallMs
+		effect.DeadlineMs = m.state.wallMs
 	}
 	m.scheduleEffect(slot)
 }
@@ -221,7 +221,7 @@ func (m *Machine) requeueEffect(slot uint32) {
 	effect.State, effect.Tries, effect.NotBefore = holdfast.EffectPending, 0, m.state.clock
 	if effect.Kind == holdfast.EffectRefund || effect.Kind == holdfast.EffectVoid {
 		// Clear the polling deadline, so that pollEffect starts a new period of pollingMsMax.
-		effect.LatestMs = 0
+		effect.DeadlineMs = 0
 	}
 	m.scheduleEffect(slot)
 }

@@ -73,7 +73,7 @@ func (m *Machine) currentPayment(h *holdRecord) uint32 {
 
 // addPayment stores and indexes a new payment, and returns its slot.
 func (m *Machine) addPayment(p paymentRecord) uint32 {
-	p.RestoreEpoch, p.BegunMs = m.state.restoreEpoch, m.state.wallMs
+	p.RestoreEpoch, p.StartedMs = m.state.restoreEpoch, m.state.wallMs
 	slot := m.state.payments.Add(p)
 	m.indexPayment(slot)
 	return slot
@@ -160,12 +160,12 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 		netSales = s.detailsOf(o).RemainingMinor
 	}
 	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured || p.State == holdfast.PaymentReturned
-	for _, part := range [...]int64{netSales, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn} {
+	for _, part := range [...]int64{netSales, p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss} {
 		if part < 0 || part > 0 && !mayHaveAmounts {
 			return false
 		}
 	}
-	return p.capturedOrCapturing()+p.Overdrawn == netSales+p.Kept+p.Owed+p.Refunded+p.ChargedBack
+	return p.capturedOrCapturing()+p.ChargebackLoss == netSales+p.RetainedFees+p.Owed+p.Refunded+p.ChargedBack
 }
 
 // requireBalance panics if the payment's ledger does not add up. Call it after each change to the amounts.
@@ -305,7 +305,7 @@ func (m *Machine) sweepEffects(commandCount int) {
 			m.state.effectSweepCursor = 1
 		}
 		if slot := m.state.effectSweepCursor; effects.Has(slot) {
-			if x := effects.At(slot); x.Payment == 0 && x.State == holdfast.EffectDeadLettered && x.LatestMs+retentionMs <= m.state.wallMs {
+			if x := effects.At(slot); x.Payment == 0 && x.State == holdfast.EffectDeadLettered && x.DeadlineMs+retentionMs <= m.state.wallMs {
 				m.dropEffect(slot)
 			}
 		}

@@ -92,7 +92,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		}
 	case 12: // refund a random order, so that the event does not stay sold out
 		for _, o := range s.m.state.orders.All() {
-			if h := s.m.state.holds.At(o.Hold); h.Count > 0 && r.IntN(3) == 0 {
+			if h := s.m.state.holds.At(o.Hold); h.UnitCount > 0 && r.IntN(3) == 0 {
 				return &command.Refund{Order: h.ID.Order(), Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 			}
 		}
@@ -161,7 +161,7 @@ func (r *randomQueuePayments) after(s *shard, cmds []command.Command, results []
 			r.was[kind+" is made"]++
 		case before.State != h.State:
 			r.was[kind+" is "+h.State.String()]++
-		case h.State == holdfast.HoldSold && before.Count > h.Count && s.m.state.orders.At(h.Order).State != holdfast.OrderCancelled:
+		case h.State == holdfast.HoldSold && before.UnitCount > h.UnitCount && s.m.state.orders.At(h.Order).State != holdfast.OrderCancelled:
 			r.was["seats of "+kind+" are refunded and go back"]++
 		}
 	}

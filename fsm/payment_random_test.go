@@ -98,7 +98,7 @@ func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
 		if c.Refunded.AmountMinor = r.upTo(c.RecordedMinor); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
-			c.Refunded.AmountMinor = c.RecordedMinor + r.upTo(p.Ledger.NetSales+p.Ledger.Kept)
+			c.Refunded.AmountMinor = c.RecordedMinor + r.upTo(p.Ledger.NetSales+p.Ledger.RetainedFees)
 		}
 	}
 	return c
@@ -261,7 +261,7 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 		}
 		ledger := s.m.Ledger(theEvent)
 		states["refunds by other means"] += len(s.m.state.manualRefunds)
-		if ledger.Captured+ledger.Capturing+ledger.Overdrawn != ledger.NetSales+ledger.Kept+ledger.Owed+ledger.Refunded+ledger.ChargedBack {
+		if ledger.Captured+ledger.Capturing+ledger.ChargebackLoss != ledger.NetSales+ledger.RetainedFees+ledger.Owed+ledger.Refunded+ledger.ChargedBack {
 			t.Errorf("seed %d: the event's ledger does not balance: %+v", seed, ledger)
 		}
 	}

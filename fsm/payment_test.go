@@ -40,7 +40,7 @@ func TestCapturesFollowTheirAuthorisations(t *testing.T) {
 		if x.Kind == holdfast.EffectCapture {
 			order = append(order, x.Payment)
 		}
-		if left := x.LatestMs - s.m.state.wallMs; x.Payment == "pi_5" && (left > 5*day || left < 4*day) {
+		if left := x.DeadlineMs - s.m.state.wallMs; x.Payment == "pi_5" && (left > 5*day || left < 4*day) {
 			t.Errorf("an authorisation for five days is captured within %d ms", left)
 		}
 		return true
@@ -280,7 +280,9 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a dead-lettered effect is due": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).State = holdfast.EffectDeadLettered
 		}},
-		"effects are due out of order": {RuleOutbox, func(m *Machine, at marks) { m.state.effects.Edit(m.state.payments.At(at.stray).Effect).Urgent = true }},
+		"effects are due out of order": {RuleOutbox, func(m *Machine, at marks) {
+			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).BlocksSeats = true
+		}},
 		"a due effect has a later start time": {RuleOutbox, func(m *Machine, at marks) {
 			m.state.effects.Edit(m.state.payments.At(at.stray).Effect).NotBefore = m.Clock() + 9
 		}},
@@ -317,7 +319,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 func TestUnbalancedLedgerStopsTheMachine(t *testing.T) {
 	s := newCheckout(t)
 	r := s.order(1, "pi_1")
-	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).Kept++
+	s.m.state.payments.Edit(s.m.findAttempt(r.Hold, 1)).RetainedFees++
 	defer func() {
 		if e, ok := recover().(*invariant.Error); !ok || !strings.Contains(e.Message, "does not add up") {
 			t.Errorf("no assertion failed: %v", e)
@@ -537,7 +539,7 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 			s.must(holdfast.OK, &command.Refund{Order: held.Hold.Order(), Reason: holdfast.RefundReason(1 + r.IntN(2)), ReturnSeats: r.IntN(2) == 0, Seats: []holdfast.SeatIndex{seat}})
 		}
 		p, _ := s.m.Payment("pi_1")
-		if l := p.Ledger; l.NetSales != 0 || l.Owed+l.Kept != q.Total.AmountMinor || l.Kept > q.Total.AmountMinor-l.Owed {
+		if l := p.Ledger; l.NetSales != 0 || l.Owed+l.RetainedFees != q.Total.AmountMinor || l.RetainedFees > q.Total.AmountMinor-l.Owed {
 			t.Fatalf("seed %d: ledger %+v, captured %d", seed, l, q.Total.AmountMinor)
 		}
 	}

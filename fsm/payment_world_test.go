@@ -464,7 +464,7 @@ func (x *explorer) key() string {
 		fmt.Fprintf(&b, "due %x;", id[12:])
 	}
 	for _, h := range s.holds.All() {
-		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.Count)
+		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.UnitCount)
 	}
 	for _, o := range s.orders.All() {
 		fmt.Fprintf(&b, "order %d %d %d %d;", o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).RefundedUnits, o.Payment)
@@ -472,7 +472,7 @@ func (x *explorer) key() string {
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
 			p := s.payments.At(slot)
-			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn, p.RefBytes)
+			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
 		}
 	}
 	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;", s.events[0].units.State(0), x.s.intents, x.s.secondBuyerHeld, x.s.refund, x.s.refundBounced, x.s.dispute)
@@ -541,7 +541,7 @@ func (x *explorer) checkFinalState(at int) {
 		worth := int64(0)
 		if slot := x.m.findAttempt(x.hold, holdfast.Attempt(a)); a > 0 && slot != 0 {
 			l := x.m.state.ledgerOf(x.m.state.payments.At(slot))
-			worth = l.NetSales + l.Kept - l.Overdrawn
+			worth = l.NetSales + l.RetainedFees - l.ChargebackLoss
 		}
 		if net != worth {
 			x.fault(at, "attempt %d: the net payment is %d, but its order is worth %d", a, net, worth)

@@ -24,14 +24,14 @@ type EffectView struct {
 	RestoreEpoch holdfast.RestoreEpoch
 	Payment      string // the payment's ID at the provider; empty until known
 	Capture      holdfast.CaptureMethod
-	BegunMs      int64          // wall clock at the start of the attempt
+	StartedMs    int64          // wall clock at the start of the attempt
 	Refunded     int64          // total of the payment's other refunds, in minor units
 	Amount       holdfast.Money // amount to capture or refund; for a status check or void, the payment's total
 	Contact      holdfast.ContactID
 	NotBefore    holdfast.Clock
-	LatestMs     int64 // for captures: the wall-clock deadline
+	DeadlineMs   int64 // for captures: the wall-clock deadline
 	Tries        int
-	Urgent       bool // true if seats cannot be resold until this task is done
+	BlocksSeats  bool // true if seats cannot be resold until this task is done
 	Mode         holdfast.PaymentMode
 	Account      string
 	Code         string // error code of the last try
@@ -48,7 +48,7 @@ type PaymentView struct {
 	Capture      holdfast.CaptureMethod
 	Amount       holdfast.Money // the quoted total or, for an unmatched payment, the reported amount
 	Order        holdfast.OrderID
-	BegunMs      int64 // when the attempt began, in Unix milliseconds
+	StartedMs    int64 // when the attempt began, in Unix milliseconds
 	Unmatched    bool  // the payment belongs to no known attempt
 	Dispute      holdfast.DisputeState
 	Effect       holdfast.EffectID // the payment's unfinished outbox task, or 0
@@ -59,18 +59,18 @@ type PaymentView struct {
 // Ledger breaks payments down by status, in minor units. This equation holds for each payment and for an event's totals
 // (I8 in docs/invariants.md):
 //
-//	Captured + Capturing + Overdrawn = NetSales + Kept + Owed + Refunded + ChargedBack
+//	Captured + Capturing + ChargebackLoss = NetSales + RetainedFees + Owed + Refunded + ChargedBack
 type Ledger struct {
-	Captured    int64
-	Capturing   int64 // amount of sales whose capture the provider has not confirmed yet
-	NetSales    int64 // value of paid orders that is not refunded
-	Kept        int64 // fees that the organizer kept when tickets were refunded
-	Owed        int64 // refunds that are granted but not yet completed
-	Refunded    int64
-	ChargedBack int64
-	Overdrawn   int64 // the organizer's loss when chargebacks exceed what is left of the payment
-	Unpaid      int64 // value of orders whose capture failed; not part of the equation
-	Outside     int64 // value of orders not paid through the provider, such as invoiced ones
+	Captured       int64
+	Capturing      int64 // amount of sales whose capture the provider has not confirmed yet
+	NetSales       int64 // value of paid orders that is not refunded
+	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
+	Owed           int64 // refunds that are granted but not yet completed
+	Refunded       int64
+	ChargedBack    int64
+	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
+	Unpaid         int64 // value of orders whose capture failed; not part of the equation
+	PaidElsewhere  int64 // value of orders not paid through the provider, such as invoiced ones
 
 	ManuallyRefunded int64 // part of Refunded: money that the organizer returned by other means
 }
@@ -218,7 +218,7 @@ func (s *state) effectView(slot uint32) EffectView {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
 	v := EffectView{ID: x.ID, Event: e.id, Kind: x.Kind, State: x.State, Reason: x.Reason, Amount: e.money(x.Amount), NotBefore: x.NotBefore,
-		LatestMs: x.LatestMs, Tries: int(x.Tries), Urgent: x.Urgent, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
+		DeadlineMs: x.DeadlineMs, Tries: int(x.Tries), BlocksSeats: x.BlocksSeats, Code: string(x.lastCode()), Mode: e.paymentRules.Mode, Account: e.paymentRules.Account}
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
@@ -227,7 +227,7 @@ func (s *state) effectView(slot uint32) EffectView {
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
 		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.Capture = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
-		v.BegunMs, v.Refunded = p.BegunMs, p.refundedByProvider()+p.EarlierRefunds
+		v.StartedMs, v.Refunded = p.StartedMs, p.refundedByProvider()+p.EarlierRefunds
 		// v.Refunded must be the sum of all refunds except x. If x is not the payment's current outbox task (p.Effect),
 		// then p.EarlierRefunds includes x but not the current task. Correct for both.
 		if p.Effect != slot {
@@ -247,7 +247,7 @@ func (s *state) paymentView(slot uint32) PaymentView {
 	p := s.payments.At(slot)
 	e := s.events[p.Event]
 	v := PaymentView{Hold: p.Hold, Event: e.id, Attempt: p.Attempt, RestoreEpoch: p.RestoreEpoch, Payment: string(p.ref()), State: p.State, Capture: p.Capture,
-		Amount: e.money(p.Quote.TotalMinor), BegunMs: p.BegunMs, Unmatched: p.Unmatched, Dispute: p.Dispute, Ledger: s.ledgerOf(p)}
+		Amount: e.money(p.Quote.TotalMinor), StartedMs: p.StartedMs, Unmatched: p.Unmatched, Dispute: p.Dispute, Ledger: s.ledgerOf(p)}
 	if p.Order != 0 {
 		v.Order = p.Hold.Order()
 	}
@@ -259,7 +259,7 @@ func (s *state) paymentView(slot uint32) PaymentView {
 }
 
 func (s *state) ledgerOf(p *paymentRecord) Ledger {
-	l := Ledger{Captured: p.Captured, Kept: p.Kept, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, Overdrawn: p.Overdrawn, ManuallyRefunded: p.ManuallyRefunded}
+	l := Ledger{Captured: p.Captured, RetainedFees: p.RetainedFees, Owed: p.Owed, Refunded: p.Refunded, ChargedBack: p.ChargedBack, ChargebackLoss: p.ChargebackLoss, ManuallyRefunded: p.ManuallyRefunded}
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		l.NetSales = s.detailsOf(s.orders.At(p.Order)).RemainingMinor
@@ -273,8 +273,8 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 			continue
 		}
 		l := s.ledgerOf(p)
-		sum.Captured, sum.Capturing, sum.NetSales, sum.Kept = sum.Captured+l.Captured, sum.Capturing+l.Capturing, sum.NetSales+l.NetSales, sum.Kept+l.Kept
-		sum.Owed, sum.Refunded, sum.ChargedBack, sum.Overdrawn = sum.Owed+l.Owed, sum.Refunded+l.Refunded, sum.ChargedBack+l.ChargedBack, sum.Overdrawn+l.Overdrawn
+		sum.Captured, sum.Capturing, sum.NetSales, sum.RetainedFees = sum.Captured+l.Captured, sum.Capturing+l.Capturing, sum.NetSales+l.NetSales, sum.RetainedFees+l.RetainedFees
+		sum.Owed, sum.Refunded, sum.ChargedBack, sum.ChargebackLoss = sum.Owed+l.Owed, sum.Refunded+l.Refunded, sum.ChargedBack+l.ChargedBack, sum.ChargebackLoss+l.ChargebackLoss
 		sum.ManuallyRefunded += l.ManuallyRefunded
 	}
 	for _, o := range s.orders.All() {
@@ -283,7 +283,7 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 		case o.State == holdfast.OrderUnpaid:
 			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
-			sum.Outside += s.detailsOf(o).RemainingMinor
+			sum.PaidElsewhere += s.detailsOf(o).RemainingMinor
 		}
 	}
 	return sum
@@ -294,7 +294,7 @@ func (s *state) eventLedger(event holdfast.EventID) (sum Ledger) {
 func (s *state) countProblems(e *event, problems *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
 	for slot, p := range s.payments.All() {
-		switch age := s.wallMs - p.BegunMs; {
+		switch age := s.wallMs - p.StartedMs; {
 		case p.Event != e.index:
 		case p.Dispute == holdfast.DisputeOpened:
 			problems.Disputes.Add(s.paymentView(slot).Order)
@@ -455,5 +455,5 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 
 // isPendingAtBank reports whether the provider has accepted a refund that the bank has not completed.
 func (x *effectRecord) isPendingAtBank() bool {
-	return x.Kind == holdfast.EffectRefund && x.LatestMs != 0
+	return x.Kind == holdfast.EffectRefund && x.DeadlineMs != 0
 }

@@ -239,7 +239,7 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 		q := m.state.events[h.Event].queue
 		q.idleSessions--
 		q.admission.totals.Held++
-		q.admission.totals.Units += uint64(h.Count)
+		q.admission.totals.Units += uint64(h.UnitCount)
 	}
 }
 

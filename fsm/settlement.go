@@ -116,7 +116,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	price := int64(0)
 	for i, unit := range seats {
-		price += e.priceLists[p.Prices][int(e.units.Tier(unit))*e.priceTypeCount+int(types[i])]
+		price += e.priceLists[p.PriceList][int(e.units.Tier(unit))*e.priceTypeCount+int(types[i])]
 	}
 	// Do not sell if the price no longer matches, which happens when seats have moved to another tier.
 	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
@@ -149,8 +149,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	}
 	// An order is made from a hold, so recreate the hold. It is sold at once, so any future deadline will do.
 	slot := m.addHold(holdRecord{
-		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.Prices, seats), Buyer: buyerSlot, Event: e.index, Prices: p.Prices,
-		Attempt: p.Attempt, Count: p.SeatCount, State: holdfast.HoldHeld,
+		ID: p.Hold, Deadline: m.state.clock + 1, Amount: e.totalPrice(p.PriceList, seats), Buyer: buyerSlot, Event: e.index, PriceList: p.PriceList,
+		Attempt: p.Attempt, UnitCount: p.SeatCount, State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, seats)
 	m.state.buyers.Edit(buyerSlot).Tickets += tickets
@@ -376,7 +376,7 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 		m.markPaymentFailed(effect.Payment)
 	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0:
 		m.handleCaptureBeforeVoid(effect.Payment, c.Amount.AmountMinor)
-	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).Overdrawn > 0:
+	case effect.Kind == holdfast.EffectRefund && m.state.payments.At(effect.Payment).ChargebackLoss > 0:
 		m.settleByChargeback(slot)
 	default:
 		m.recordTry(slot, c.ErrorCode)
@@ -402,8 +402,8 @@ func (m *Machine) endGraceEarly(payment uint32) {
 func (m *Machine) settleByChargeback(slot uint32) {
 	payment := m.state.effects.At(slot).Payment
 	p := m.state.payments.Edit(payment)
-	covered := min(m.state.effects.At(slot).Amount, p.Overdrawn)
-	p.Owed, p.Overdrawn = p.Owed-covered, p.Overdrawn-covered
+	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
+	p.Owed, p.ChargebackLoss = p.Owed-covered, p.ChargebackLoss-covered
 	m.dropEffect(slot)
 	m.enqueueRefund(payment)
 	m.closeReturnedPayment(payment)

@@ -326,15 +326,15 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 	if _, known := unitStateFor(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
 		return false
 	}
-	e, unit := s.events[h.Event], h.First
-	for range h.Count {
+	e, unit := s.events[h.Event], h.FirstUnit
+	for range h.UnitCount {
 		if int(unit) >= e.units.Len() || e.units.Owner(unit) != slot {
 			return false
 		}
 		unit = e.units.Next(unit)
 	}
 	sold := h.State == holdfast.HoldSold
-	return (h.Count > 0 || sold) && h.Count <= holdfast.UnitsPerHoldMax && unit == NoSeat && int(h.Prices) < len(e.priceLists) &&
+	return (h.UnitCount > 0 || sold) && h.UnitCount <= holdfast.UnitsPerHoldMax && unit == NoSeat && int(h.PriceList) < len(e.priceLists) &&
 		(h.Newer == 0 || s.holds.Has(h.Newer)) && (h.Older == 0 || s.holds.Has(h.Older)) &&
 		sold == s.orders.Has(h.Order) && (sold || h.Order == 0) && s.validDeadline(h)
 }

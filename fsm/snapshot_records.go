@@ -97,14 +97,14 @@ func (h *holdRecord) write(f *frame.Writer) {
 	f.U64(uint64(h.Deadline))
 	f.U64(uint64(h.Amount))
 	f.U32(h.Buyer)
-	f.U32(uint32(h.First))
+	f.U32(uint32(h.FirstUnit))
 	f.U32(h.Order)
 	f.U32(h.Newer)
 	f.U32(h.Older)
 	f.U32(uint32(h.Attempt))
 	f.U16(h.Event)
-	f.U16(h.Prices)
-	f.U8(h.Count)
+	f.U16(h.PriceList)
+	f.U8(h.UnitCount)
 	f.U8(uint8(h.State))
 	f.Bool(h.Extended)
 }
@@ -114,14 +114,14 @@ func (h *holdRecord) read(f *frame.Reader) {
 	h.Deadline = holdfast.Clock(f.U64())
 	h.Amount = int64(f.U64())
 	h.Buyer = f.U32()
-	h.First = holdfast.SeatIndex(f.U32())
+	h.FirstUnit = holdfast.SeatIndex(f.U32())
 	h.Order = f.U32()
 	h.Newer = f.U32()
 	h.Older = f.U32()
 	h.Attempt = holdfast.Attempt(f.U32())
 	h.Event = f.U16()
-	h.Prices = f.U16()
-	h.Count = f.U8()
+	h.PriceList = f.U16()
+	h.UnitCount = f.U8()
 	h.State = holdfast.HoldState(f.U8())
 	h.Extended = f.Bool()
 }
@@ -224,7 +224,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.Bytes(p.Promo[:])
 	f.Bytes(p.Contact[:])
 	writeQuote(f, &p.Quote)
-	for _, v := range [...]int64{p.Captured, p.Kept, p.Owed, p.Refunded, p.ChargedBack, p.Overdrawn, p.BegunMs, p.EndedMs} {
+	for _, v := range [...]int64{p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
 	}
 	f.U32(p.Order)
@@ -233,7 +233,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.U32(uint32(p.Attempt))
 	f.U32(uint32(p.RestoreEpoch))
 	f.U16(p.Event)
-	f.U16(p.Prices)
+	f.U16(p.PriceList)
 	f.U8(p.SeatCount)
 	f.U8(uint8(p.State))
 	f.U8(uint8(p.Capture))
@@ -247,11 +247,11 @@ func (p *paymentRecord) write(f *frame.Writer) {
 func (p *paymentRecord) read(f *frame.Reader) {
 	p.Hold, p.Buyer, p.Promo, p.Contact = f.ID(), f.ID(), f.ID(), f.ID()
 	p.Quote = readQuote(f)
-	for _, v := range [...]*int64{&p.Captured, &p.Kept, &p.Owed, &p.Refunded, &p.ChargedBack, &p.Overdrawn, &p.BegunMs, &p.EndedMs} {
+	for _, v := range [...]*int64{&p.Captured, &p.RetainedFees, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
 	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(f.U32()), holdfast.RestoreEpoch(f.U32())
-	p.Event, p.Prices, p.SeatCount = f.U16(), f.U16(), f.U8()
+	p.Event, p.PriceList, p.SeatCount = f.U16(), f.U16(), f.U8()
 	p.State, p.Capture, p.Dispute = holdfast.PaymentState(f.U8()), holdfast.CaptureMethod(f.U8()), holdfast.DisputeState(f.U8())
 	p.Unmatched, p.CountsPromo = f.Bool(), f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)
@@ -270,7 +270,7 @@ func readRef(f *frame.Reader, ref *[holdfast.PaymentRefBytesMax]byte) (n uint8) 
 func (x *effectRecord) write(f *frame.Writer) {
 	f.U64(uint64(x.ID))
 	f.U64(uint64(x.NotBefore))
-	f.U64(uint64(x.LatestMs))
+	f.U64(uint64(x.DeadlineMs))
 	f.U64(uint64(x.Amount))
 	f.U32(x.Payment)
 	f.U32(x.Order)
@@ -279,7 +279,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.U8(uint8(x.Kind))
 	f.U8(uint8(x.State))
 	f.U8(uint8(x.Reason))
-	f.Bool(x.Urgent)
+	f.Bool(x.BlocksSeats)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
 	if x.Reason == holdfast.NotificationOffered {
@@ -288,9 +288,9 @@ func (x *effectRecord) write(f *frame.Writer) {
 }
 
 func (x *effectRecord) read(f *frame.Reader) {
-	x.ID, x.NotBefore, x.LatestMs, x.Amount = holdfast.EffectID(f.U64()), holdfast.Clock(f.U64()), int64(f.U64()), int64(f.U64())
+	x.ID, x.NotBefore, x.DeadlineMs, x.Amount = holdfast.EffectID(f.U64()), holdfast.Clock(f.U64()), int64(f.U64()), int64(f.U64())
 	x.Payment, x.Order, x.Tries, x.Event = f.U32(), f.U32(), f.U16(), f.U16()
-	x.Kind, x.State, x.Reason, x.Urgent = holdfast.EffectKind(f.U8()), holdfast.EffectState(f.U8()), holdfast.NotificationReason(f.U8()), f.Bool()
+	x.Kind, x.State, x.Reason, x.BlocksSeats = holdfast.EffectKind(f.U8()), holdfast.EffectState(f.U8()), holdfast.NotificationReason(f.U8()), f.Bool()
 	if x.CodeBytes = f.U8(); x.CodeBytes > errorCodeBytesMax {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
@@ -403,7 +403,7 @@ func (s *state) validatePayments() error {
 	chunks := 0
 	for slot, p := range s.payments.All() {
 		if int(p.Event) >= len(s.events) || p.Order != 0 && !s.orders.Has(p.Order) || p.Effect != 0 && !s.effects.Has(p.Effect) ||
-			int(p.Prices) >= len(s.events[p.Event].priceLists) || p.SeatCount > holdfast.UnitsPerHoldMax ||
+			int(p.PriceList) >= len(s.events[p.Event].priceLists) || p.SeatCount > holdfast.UnitsPerHoldMax ||
 			p.Capture < holdfast.CaptureManual || p.Capture > holdfast.CaptureAutomatic {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}

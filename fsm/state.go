@@ -110,19 +110,19 @@ type holdRecord struct {
 	Deadline holdfast.Clock
 	Amount   int64 // sum of the prices of the hold's units, before fees and discounts
 
-	Buyer   uint32             // the buyer's slot in state.buyers
-	First   holdfast.SeatIndex // head of the linked list of units (see event.units.Next), or NoSeat
-	Order   uint32             // slot in state.orders; 0 until the hold is sold
-	Newer   uint32             // slot of the next newer hold in the buyer's linked list of unsold holds
-	Older   uint32             // slot of the next older hold in that list
-	Attempt holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
+	Buyer     uint32             // the buyer's slot in state.buyers
+	FirstUnit holdfast.SeatIndex // head of the linked list of units (see event.units.Next), or NoSeat
+	Order     uint32             // slot in state.orders; 0 until the hold is sold
+	Newer     uint32             // slot of the next newer hold in the buyer's linked list of unsold holds
+	Older     uint32             // slot of the next older hold in that list
+	Attempt   holdfast.Attempt   // number of the latest payment attempt; 0 if there was none
 
-	Event    uint16 // index in state.events
-	Prices   uint16 // index in event.priceLists of the prices that applied when the hold was made
-	Count    uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
-	State    holdfast.HoldState
-	Extended bool // the buyer has used the one extension that a hold allows
-	UsesCode bool // whether the hold uses an access code; derived from state.accessCodes
+	Event     uint16 // index in state.events
+	PriceList uint16 // index in event.priceLists of the prices that applied when the hold was made
+	UnitCount uint8  // number of units, at most UnitsPerHoldMax; 0 for an order that has returned all its seats
+	State     holdfast.HoldState
+	Extended  bool // the buyer has used the one extension that a hold allows
+	UsesCode  bool // whether the hold uses an access code; derived from state.accessCodes
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
@@ -153,7 +153,7 @@ type orderDetails struct {
 	Promo             holdfast.PromoCode // hash of the promotion code, or zero
 	Contact           holdfast.ContactID // keyed hash of the buyer's email address, or zero
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Links and ticket codes
-	// contain it, so those sent to the old address become invalid. The API calls it the order's serial.
+	// contain it, so those sent to the old address become invalid.
 	TicketVersion uint16
 
 	// The last two fields are used only by orders without a payment record, such as invoiced ones.
@@ -362,12 +362,12 @@ type paymentRecord struct {
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
 	// The payment's ledger. The type Ledger has the equation that these amounts must satisfy.
-	Captured    int64
-	Kept        int64 // fees that the organizer kept when tickets were refunded
-	Owed        int64 // refunds that are granted but not yet completed
-	Refunded    int64
-	ChargedBack int64
-	Overdrawn   int64 // the organizer's loss when chargebacks exceed what is left of the payment
+	Captured       int64
+	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
+	Owed           int64 // refunds that are granted but not yet completed
+	Refunded       int64
+	ChargedBack    int64
+	ChargebackLoss int64 // the organizer's loss when chargebacks exceed what is left of the payment
 
 	// The next three amounts are derived, and are not stored in snapshots. A payment can have several refunds in the
 	// outbox: the current one (see Effect), and earlier ones that are pending at the bank or have failed.
@@ -375,8 +375,8 @@ type paymentRecord struct {
 	FailedRefunds    int64 // part of Owed: refunds that failed permanently
 	ManuallyRefunded int64 // part of Refunded: what the organizer paid back outside the provider
 
-	BegunMs int64 // wall clock at the start of the payment
-	EndedMs int64 // wall-clock time at which the payment ended, or 0
+	StartedMs int64 // wall clock at the start of the payment
+	EndedMs   int64 // wall-clock time at which the payment ended, or 0
 
 	Order  uint32 // slot in state.orders; 0: the payment has no order
 	Effect uint32 // slot in state.effects of the payment's current effect; 0: none
@@ -387,7 +387,7 @@ type paymentRecord struct {
 	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
 
 	Event       uint16 // index in state.events
-	Prices      uint16 // index in event.priceLists
+	PriceList   uint16 // index in event.priceLists
 	SeatCount   uint8  // number of units
 	State       holdfast.PaymentState
 	Capture     holdfast.CaptureMethod
@@ -404,22 +404,22 @@ type paymentRecord struct {
 type effectRecord struct {
 	ID        holdfast.EffectID
 	NotBefore holdfast.Clock // earliest time of the next try
-	// LatestMs is a wall-clock time whose meaning depends on Kind. For a capture, it is the deadline. For a refund or
+	// DeadlineMs is a wall-clock time whose meaning depends on Kind. For a capture, it is the deadline. For a refund or
 	// void that is pending at the provider, it is when polling stops. For an email or webhook, it is when delivery was
 	// given up.
-	LatestMs  int64
-	Amount    int64  // amount to capture or refund
-	Payment   uint32 // slot in state.payments; 0 for an email or webhook
-	Order     uint32 // slot in state.orders; 0: there is no order
-	Tries     uint16
-	Event     uint16 // index in state.events
-	Kind      holdfast.EffectKind
-	State     holdfast.EffectState
-	Reason    holdfast.NotificationReason // what an email or webhook is about
-	Urgent    bool                        // whether seats stay unavailable to other buyers until this task is done
-	CodeBytes uint8                       // length of Code
-	_         [3]uint8
-	Code      [errorCodeBytesMax]byte // error code of the last try
+	DeadlineMs  int64
+	Amount      int64  // amount to capture or refund
+	Payment     uint32 // slot in state.payments; 0 for an email or webhook
+	Order       uint32 // slot in state.orders; 0: there is no order
+	Tries       uint16
+	Event       uint16 // index in state.events
+	Kind        holdfast.EffectKind
+	State       holdfast.EffectState
+	Reason      holdfast.NotificationReason // what an email or webhook is about
+	BlocksSeats bool                        // whether seats stay unavailable to other buyers until this task is done
+	CodeBytes   uint8                       // length of Code
+	_           [3]uint8
+	Code        [errorCodeBytesMax]byte // error code of the last try
 
 	Offer holdfast.HoldID // the hold offered to a waitlisted buyer; set only for NotificationOffered
 }

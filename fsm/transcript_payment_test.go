@@ -337,8 +337,8 @@ func (s *paymentTranscript) showState() (lines []string) {
 		for _, part := range []struct {
 			name   string
 			amount int64
-		}{{"captured", l.Captured}, {"to capture", l.Capturing}, {"live", l.NetSales}, {"kept", l.Kept}, {"owed", l.Owed}, {"refunded", l.Refunded},
-			{"charged back", l.ChargedBack}, {"overdrawn", l.Overdrawn}} {
+		}{{"captured", l.Captured}, {"to capture", l.Capturing}, {"live", l.NetSales}, {"kept", l.RetainedFees}, {"owed", l.Owed}, {"refunded", l.Refunded},
+			{"charged back", l.ChargedBack}, {"overdrawn", l.ChargebackLoss}} {
 			if part.amount != 0 {
 				line += fmt.Sprintf(", %s %d", part.name, part.amount)
 			}
@@ -371,7 +371,7 @@ func aboutEffect(e EffectView) string {
 	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
 		about += fmt.Sprintf(" %d", e.Amount.AmountMinor)
 	}
-	if e.Urgent {
+	if e.BlocksSeats {
 		about += ", urgent"
 	}
 	if e.Code != "" {

@@ -13,7 +13,7 @@ import (
 )
 
 // This file has the read-only queries of a machine's state. Callers may keep the results, but must not modify
-// EventView.Spec or EventView.Grown, which are shared.
+// EventView.Spec or EventView.GrowthSteps, which are shared.
 
 // Stats counts a machine's records.
 type Stats struct {
@@ -34,7 +34,7 @@ type EventView struct {
 	Version     uint32 // version of Spec
 	Revision    holdfast.Revision
 	Spec        *command.EventSpec // shared with the machine; must not be modified
-	Grown       []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
+	GrowthSteps []command.Growth   // order in which units were added, for command.NewLayout; must not be modified
 	Total       seating.Counts     // number of units in each state
 	Sections    []seating.Counts   // unit counts per section, indexed like Spec.Sections
 	Tiers       []seating.Counts   // unit counts per tier, indexed like Spec.Tiers
@@ -84,7 +84,7 @@ type OrderView struct {
 	FailedRefunds []FailedRefundView
 	ManualRefunds []ManualRefundView
 	EventVersion  uint32 // version of the event's spec
-	Serial        uint16 // ticket version: increases when the email address is changed, to invalidate old tickets
+	TicketVersion uint16 // ticket version: increases when the email address is changed, to invalidate old tickets
 }
 
 // Valid reports whether the order's tickets are valid for admission.
@@ -162,7 +162,7 @@ func (m *Machine) eventView(e *event) EventView {
 
 func (e *event) view() EventView {
 	return EventView{
-		ID: e.id, Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: e.spec, Grown: e.units.GrowthSteps(),
+		ID: e.id, Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: e.spec, GrowthSteps: e.units.GrowthSteps(),
 		Total: e.units.Total(), Sections: e.units.BySection(), Tiers: e.units.ByTier(), Allocations: e.units.BySpecAllocation(),
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlist: len(e.waitlist),
 	}
@@ -213,7 +213,7 @@ func (s *state) orderView(slot uint32) OrderView {
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
 		State: o.State, LineItems: details.Quote.LineItems(), Promo: details.Promo, Contact: details.Contact, Deadline: h.Deadline, Remaining: details.RemainingMinor,
-		EventVersion: e.version, Serial: details.TicketVersion,
+		EventVersion: e.version, TicketVersion: details.TicketVersion,
 	}
 	for index, unit := range v.Seats {
 		if details.RefundedUnits>>index&1 != 0 {
@@ -280,16 +280,16 @@ type QueueView struct {
 	Paused  bool
 	Message string // the organizer's message to waiting visitors
 
-	Commitment [32]byte // public hash of the draw's secret
-	OpenedMs   int64    // wall clock of the OpenQueue command; 0: not yet
-	FrozenMs   int64    // wall clock of the cut-off for taking part in the draw; 0: not yet
-	DrawnMs    int64    // wall clock of the draw; 0: not yet
-	Cohort     uint32   // number of visitors in the draw; 0 before the cut-off
-	Chain      [32]byte // hash chain over the participants: see package draw
-	Round      uint64   // round of the public randomness beacon that the draw uses; 0 if none
-	FallbackAt int64    // when the draw may proceed without that round, in Unix milliseconds; 0: never
-	Fallback   bool     // the draw was made without the beacon round, which was late
-	Seed       [32]byte // random seed that determines the order; zero before the draw
+	Commitment         [32]byte // public hash of the draw's secret
+	OpenedMs           int64    // wall clock of the OpenQueue command; 0: not yet
+	FrozenMs           int64    // wall clock of the cut-off for taking part in the draw; 0: not yet
+	DrawnMs            int64    // wall clock of the draw; 0: not yet
+	DrawSize           uint32   // number of visitors in the draw; 0 before the cut-off
+	Chain              [32]byte // hash chain over the participants: see package draw
+	BeaconRound        uint64   // round of the public randomness beacon that the draw uses; 0 if none
+	FallbackAtMs       int64    // when the draw may proceed without that round, in Unix milliseconds; 0: never
+	DrawnWithoutBeacon bool     // the draw was made without the beacon round, which was late
+	Seed               [32]byte // random seed that determines the order; zero before the draw
 
 	Issued      uint32                                // number of queue entries issued so far
 	JoinBatches uint32                                // number of accepted JoinBatch commands, at most JoinBatchesMax
@@ -311,14 +311,14 @@ type QueueView struct {
 
 	// The remaining fields feed the leader's admission controller: the values that it last submitted (see
 	// command.AdvanceQueue), and recent averages.
-	Target            uint32
-	BusyPermille      uint16
-	ProviderPerMinute uint32
-	LimitedBy         holdfast.LimitedBy
-	ShowPermille      uint32 // share of visitors who entered the shop on their turn
-	UnitsPerHoldMilli uint32 // average number of tickets per order, times 1,000
-	PayPermille       uint32 // share of holds that were sold
-	SessionMeanMs     uint32 // average length of a session
+	Target             uint32
+	BusyPermille       uint16
+	ProviderPerMinute  uint32
+	LimitedBy          holdfast.LimitedBy
+	ShowUpPermille     uint32 // share of visitors who entered the shop on their turn
+	UnitsPerHoldMilli  uint32 // average number of tickets per order, times 1,000
+	ConversionPermille uint32 // share of holds that were sold
+	SessionMeanMs      uint32 // average length of a session
 }
 
 // QueuedEvent is an event that is configured to have a waiting room.
@@ -341,16 +341,16 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 
 // VisitorView is the current state of a buyer in the queue.
 type VisitorView struct {
-	Buyer    holdfast.BuyerID
-	Number   holdfast.QueueNumber // rank in order of arrival
-	State    holdfast.QueueEntryState
-	Position holdfast.QueuePosition // rank in order of admission
-	Session  holdfast.Clock         // when the session expires if the buyer does nothing; 0 without a session
-	Latest   holdfast.Clock         // when the session ends despite any activity, unless the buyer has a hold
-	Holds    []holdfast.HoldID      // holds that are not sold, the newest first
-	Units    uint32                 // number of tickets that the buyer holds, is paying for, or has bought
-	Waitlist bool                   // whether the buyer is on the waitlist
-	Rank     uint32                 // number of waitlist entries ahead
+	Buyer        holdfast.BuyerID
+	Number       holdfast.QueueNumber // rank in order of arrival
+	State        holdfast.QueueEntryState
+	Position     holdfast.QueuePosition // rank in order of admission
+	Session      holdfast.Clock         // when the session expires if the buyer does nothing; 0 without a session
+	SessionLimit holdfast.Clock         // when the session ends despite any activity, unless the buyer has a hold
+	Holds        []holdfast.HoldID      // holds that are not sold, the newest first
+	Units        uint32                 // number of tickets that the buyer holds, is paying for, or has bought
+	Waitlist     bool                   // whether the buyer is on the waitlist
+	Rank         uint32                 // number of waitlist entries ahead
 }
 
 // Queue returns an event's queue. Its state is QueueUnopened until it opens. ok is false if the event has no queue.
@@ -371,12 +371,12 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	v.State, v.Paused, v.Message = q.state, q.paused, e.activity.Message
 	v.Commitment, v.OpenedMs, v.FrozenMs, v.DrawnMs = q.commitment, q.openedMs, q.cutOffMs, q.drawnMs
 	if q.pastCutOff {
-		v.Cohort, v.Chain = q.drawSize, q.batchChain
-		if v.Round = draw.RoundFor(&rules.Beacon, q.cutOffMs); v.Round != 0 {
-			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
+		v.DrawSize, v.Chain = q.drawSize, q.batchChain
+		if v.BeaconRound = draw.RoundFor(&rules.Beacon, q.cutOffMs); v.BeaconRound != 0 {
+			v.FallbackAtMs = rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs)
 		}
 	}
-	v.Fallback, v.Seed = q.drawnWithoutBeacon, q.seed
+	v.DrawnWithoutBeacon, v.Seed = q.drawnWithoutBeacon, q.seed
 	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.entryCount, uint32(q.batches.Len()), q.calledUpTo, q.tail
 	v.Sessions, v.Browsing, v.Called = q.entriesByState[holdfast.EntryAdmitted], q.idleSessions, q.expectedArrivals(clock, rules.CallMs)
 	v.Counts = q.countEntries(v.Called)
@@ -386,7 +386,7 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	v.Totals, v.CalledRecently = admission.totals, q.recentlyCalled(clock, rules.CallMs)
 	v.Target, v.BusyPermille, v.ProviderPerMinute = admission.target, admission.busyPermille, admission.providerPerMinute
 	v.LimitedBy = admission.limitedBy
-	v.ShowPermille, v.UnitsPerHoldMilli, v.PayPermille, v.SessionMeanMs = admission.showUpRate.scale(1000), admission.ticketsPerOrder.scale(1000), admission.conversionRate.scale(1000), admission.sessionMeanMs
+	v.ShowUpPermille, v.UnitsPerHoldMilli, v.ConversionPermille, v.SessionMeanMs = admission.showUpRate.scale(1000), admission.ticketsPerOrder.scale(1000), admission.conversionRate.scale(1000), admission.sessionMeanMs
 	return v
 }
 
@@ -433,7 +433,7 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (VisitorV
 	if queued {
 		var until holdfast.Clock
 		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
-			v.Session, v.Latest = until, b.SessionEnds
+			v.Session, v.SessionLimit = until, b.SessionEnds
 		}
 	}
 	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
@@ -462,8 +462,8 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *command.Layout, dayOf fu
 			Refunded: o.Refunded, LineItems: o.LineItems, RemainingMinor: o.Remaining}, dayOf(o.SoldAtMs))
 	}
 	ledger := s.eventLedger(id)
-	tally.Balance = sales.Balance{KeptMinor: ledger.Kept, PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
-		OutsideMinor: ledger.Outside, CapturingMinor: ledger.Capturing, OverdrawnMinor: ledger.Overdrawn,
+	tally.Balance = sales.Balance{KeptMinor: ledger.RetainedFees, PendingMinor: ledger.Owed, ByHandMinor: ledger.ManuallyRefunded,
+		OutsideMinor: ledger.PaidElsewhere, CapturingMinor: ledger.Capturing, OverdrawnMinor: ledger.ChargebackLoss,
 		ProviderMinor: ledger.Captured - (ledger.Refunded - ledger.ManuallyRefunded) - ledger.ChargedBack}
 	s.countProblems(e, &tally.Problems)
 	return tally

@@ -218,11 +218,11 @@ func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	} else {
 		durationMs = e.mailedOfferMs(m.state.wallMs)
 		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Reason: holdfast.NotificationOffered, Offer: id, Event: e.index,
-			Urgent: true, State: holdfast.EffectPending})
+			BlocksSeats: true, State: holdfast.EffectPending})
 	}
 	slot := m.addHold(holdRecord{
 		ID: id, Deadline: m.state.clock + clockFromMs(durationMs), Amount: e.totalPrice(listIndex, m.picker.Units),
-		Buyer: buyerSlot, Event: e.index, Prices: listIndex, Count: uint8(count), State: holdfast.HoldHeld,
+		Buyer: buyerSlot, Event: e.index, PriceList: listIndex, UnitCount: uint8(count), State: holdfast.HoldHeld,
 	})
 	m.assignUnits(e, slot, m.picker.Units)
 	m.state.buyers.Edit(buyerSlot).Tickets += count

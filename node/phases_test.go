@@ -155,7 +155,7 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()
 	for i := range c.people {
 		p := &c.people[i]
-		if p.at = draw.Position(v.Seed, v.Cohort, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {
+		if p.at = draw.Position(v.Seed, v.DrawSize, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {
 			continue
 		}
 		if p.step == 0 {

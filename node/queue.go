@@ -98,7 +98,7 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, util
 	case queue.State == holdfast.QueueFrozen: // the cut-off has passed, so the draw is due
 		// A draw can include a value from a public randomness beacon, such as drand. A frontend fetches that value and
 		// submits the draw. The leader draws without the value only if it does not arrive in time.
-		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < queue.FallbackAt {
+		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < queue.FallbackAtMs {
 			return nil
 		}
 		return &command.Draw{}

@@ -127,7 +127,7 @@ func (c *crowd) live(seconds int) (v fsm.QueueView) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			if p.at = draw.Position(v.Seed, v.Cohort, p.number, p.key); p.shows && p.at < v.CalledUpTo && !time.Now().Before(p.next) {
+			if p.at = draw.Position(v.Seed, v.DrawSize, p.number, p.key); p.shows && p.at < v.CalledUpTo && !time.Now().Before(p.next) {
 				c.act(p)
 			}
 		}
@@ -211,8 +211,8 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 		cr.join(80)
 		until(3*time.Minute + 50*time.Millisecond)
 		v, _ := cr.queueView()
-		if v.State < holdfast.QueueFrozen || v.Cohort != 80 {
-			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.Cohort)
+		if v.State < holdfast.QueueFrozen || v.DrawSize != 80 {
+			t.Errorf("just after the cut-off the queue is %s with %d entries", v.State, v.DrawSize)
 		}
 		until(3*time.Minute + 2*time.Second)
 		state("soon after the cut-off", holdfast.QueueDrawn, true, holdfast.SaleDraft)
@@ -340,12 +340,12 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		// Wait past the time of the draw. No frontend submits the randomness beacon's value, so the queue must stay
 		// frozen.
 		time.Sleep(15 * time.Second)
-		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.Round == 0 {
-			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.Round)
+		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.BeaconRound == 0 {
+			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)
 		}
 		time.Sleep(20 * time.Second)
-		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.Fallback || v.DrawnMs < v.FallbackAt {
-			t.Errorf("after the fallback was due: %s at %d, and the fallback was due at %d", v.State, v.DrawnMs, v.FallbackAt)
+		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon || v.DrawnMs < v.FallbackAtMs {
+			t.Errorf("after the fallback was due: %s at %d, and the fallback was due at %d", v.State, v.DrawnMs, v.FallbackAtMs)
 		}
 	})
 }

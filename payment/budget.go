@@ -28,8 +28,8 @@ var classNames = [NumPriorityClasses]string{"create", "fetch", "cancel", "captur
 
 func (c PriorityClass) String() string { return classNames[c] }
 
-// requestsPerCall is the number of HTTP reads and writes that one successful operation of each class needs. A refund counts a read
-// too, because it may first have to list the payment's earlier refunds.
+// requestsPerCall is the number of HTTP reads and writes that one successful operation of each class needs. A refund
+// counts a read too, because it may first have to list the payment's earlier refunds.
 var requestsPerCall = [NumPriorityClasses]struct{ reads, writes uint64 }{
 	PriorityCreate: {0, 1}, PriorityFetch: {1, 0}, PriorityUrgentVoid: {0, 1}, PriorityCapture: {0, 1}, PriorityVoid: {0, 1}, PriorityRefund: {1, 1}, PriorityReconcile: {1, 0},
 }

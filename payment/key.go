@@ -20,8 +20,8 @@ type Key struct {
 	Attempt      holdfast.Attempt
 }
 
-// ClusterNameBytesMax is the maximum length of a cluster's name in a key. Stripe allows 255 characters for an idempotency
-// key; the rest of the key needs fewer than 130, including the suffix for the operation.
+// ClusterNameBytesMax is the maximum length of a cluster's name in a key. Stripe allows 255 characters for an
+// idempotency key; the rest of the key needs fewer than 130, including the suffix for the operation.
 const ClusterNameBytesMax = 64
 
 // IsZero reports whether k is the zero Key.

@@ -38,7 +38,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 			work.Go(func() { s.watchBriefly(c, event, rounds*(i+1)) })
 		}
 		for _, to := range []string{"n1", "n2", "n3"} {
-			if err := c.Transfer(t.Context(), event.Shard, to); err != nil {
+			if err := c.TransferLeadership(t.Context(), event.Shard, to); err != nil {
 				t.Error(err)
 			}
 		}

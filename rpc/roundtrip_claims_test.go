@@ -130,7 +130,7 @@ func testPayments(t *testing.T, w *wire) {
 	}
 	claims(t, w, (*client.Client).Refund, func(q client.RefundRequest) command.Command {
 		return &command.Refund{Header: head(q.CommandID, q.Event), Order: q.Order, Reason: q.Reason,
-			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ByHand}
+			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference}
 	}, func(_ client.RefundRequest, d decided) client.Refunded {
 		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
 	})

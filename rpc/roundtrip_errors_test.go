@@ -112,7 +112,7 @@ func testApply(t *testing.T, w *wire) {
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b, ok := q.(*api.Batch)
 			if !ok {
-				return single(&api.Event{Version: in.Was, Spec: in.Spec.Append(nil), Grown: []uint32{0, 10}}), nil
+				return single(&api.Event{Version: in.Was, Spec: in.Spec.Append(nil), GrowthSteps: []uint32{0, 10}}), nil
 			}
 			step := steps[0]
 			steps = steps[1:]

@@ -96,7 +96,7 @@ func testWorkers(t *testing.T, w *wire) {
 			}
 			return got, err
 		}, func(f lease) leased {
-			want := leased{Query: outbox.LeaseRequest{Worker: f.Q.Worker, Sequence: f.Q.Number, Account: f.Q.Account,
+			want := leased{Query: outbox.LeaseRequest{Worker: f.Q.Worker, Sequence: f.Q.Sequence, Account: f.Q.Account,
 				Mode: f.Q.Mode, NewLeasesMax: f.Q.Max, InProgress: f.Q.InProgress}, Wait: f.Q.Wait,
 				Lease: client.Lease{ClusterIdentity: client.ClusterIdentity{Cluster: f.Given.Cluster,
 					RestoreEpoch: f.Given.RestoreEpoch}, Effects: effectsOf(f.Q.Shard, f.Given.Effects),
@@ -124,7 +124,7 @@ func testWorkers(t *testing.T, w *wire) {
 			return granted{outbox.PermitRequest{Account: f.Q.Account, Limits: payment.RateLimits{ReadsPerSecond: f.Q.ReadsPerSecond,
 				WritesPerSecond: f.Q.WritesPerSecond, Burst: f.Q.Burst},
 				Want: payment.Permits{f.Q.Want[0], f.Q.Want[1]}, Unused: payment.Permits{f.Q.Unused[0], f.Q.Unused[1]},
-				RateLimited: f.Q.Limited},
+				RateLimited: f.Q.RateLimited},
 				client.Grant{Permits: f.Given.Permits[:], ValidFor: f.Given.ValidFor, RetryAfter: f.Given.RetryAfter}}
 		})
 }

@@ -236,7 +236,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 			again, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
 			must(p, err)
 			defer again.Release()
-			b.Wall = time.UnixMilli(again.WallMs())
+			b.WallClock = time.UnixMilli(again.WallMs())
 			for v := range view.Payments(p.event.ID) {
 				b.Payments = append(b.Payments, paymentOf(p.event, v))
 			}
@@ -359,7 +359,7 @@ func (p *shop) persons() {
 // members exercises the client's membership and status calls.
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
-	must(p, c.Transfer(ctx, p.event.Shard, "n1"))
+	must(p, c.TransferLeadership(ctx, p.event.Shard, "n1"))
 	must(p, c.ChangeMember(ctx, client.Promote, p.s.nodes[0].Status().ID))
 	must(p, c.FinalizeUpgrade(ctx))
 	must(p, c.Drain(ctx, "n1", true))

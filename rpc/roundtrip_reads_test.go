@@ -46,7 +46,7 @@ func allCountsOf(all []seating.Counts) (counts []client.Counts) {
 }
 
 func eventOf(shard holdfast.ShardID, e convert.EventView, at holdfast.LogPosition) client.Event {
-	layout, _ := command.NewLayout(e.Spec, e.Grown)
+	layout, _ := command.NewLayout(e.Spec, e.GrowthSteps)
 	return client.Event{EventRef: client.EventRef{Name: e.Spec.Name, ID: e.ID, Shard: shard}, Sale: e.Sale, Waitlisted: e.Waitlist,
 		Version: e.Version, Revision: e.Revision, Spec: *e.Spec, Layout: layout, Total: countsOf(e.Total),
 		Sections: allCountsOf(e.Sections), Tiers: allCountsOf(e.Tiers), Allocations: allCountsOf(e.Allocations), Prices: e.Prices,
@@ -58,17 +58,17 @@ func summaryOf(l *fsm.QueueView) *client.QueueSummary {
 		return nil
 	}
 	return &client.QueueSummary{State: l.State, Paused: l.Paused, Message: l.Message, Joined: l.Issued, CalledUpTo: l.CalledUpTo, Tail: l.Tail,
-		DrawnEntries: l.Cohort, Commitment: l.Commitment, Chain: l.Chain, Seed: l.Seed, FrozenMs: l.FrozenMs,
-		DrawnMs: l.DrawnMs, Round: l.Round, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called,
+		DrawnEntries: l.DrawSize, Commitment: l.Commitment, Chain: l.Chain, Seed: l.Seed, FrozenMs: l.FrozenMs,
+		DrawnMs: l.DrawnMs, BeaconRound: l.BeaconRound, Sessions: l.Sessions, Browsing: l.Browsing, Called: l.Called,
 		Ceiling: l.Ceiling, Waitlisted: l.Waitlist, Units: countsOf(l.Units), LimitedBy: l.LimitedBy}
 }
 
 func queueOf(event client.EventRef, l *fsm.QueueView, at holdfast.LogPosition) client.Queue {
 	return client.Queue{Event: event, QueueSummary: *summaryOf(l), Counts: l.Counts, JoinBatches: l.JoinBatches,
-		OpenedMs: l.OpenedMs, FallbackAtMs: l.FallbackAt, Fallback: l.Fallback, Rate: l.Rate, Target: l.Target,
+		OpenedMs: l.OpenedMs, FallbackAtMs: l.FallbackAtMs, DrawnWithoutBeacon: l.DrawnWithoutBeacon, Rate: l.Rate, Target: l.Target,
 		Busy: float64(l.BusyPermille) / 1000, ProviderPerMinute: l.ProviderPerMinute,
-		ShowUp: float64(l.ShowPermille) / 1000, UnitsPerHold: float64(l.UnitsPerHoldMilli) / 1000,
-		PaidShare: float64(l.PayPermille) / 1000, SessionMean: time.Duration(l.SessionMeanMs) * time.Millisecond,
+		ShowUp: float64(l.ShowUpPermille) / 1000, UnitsPerHold: float64(l.UnitsPerHoldMilli) / 1000,
+		PaidShare: float64(l.ConversionPermille) / 1000, SessionMean: time.Duration(l.SessionMeanMs) * time.Millisecond,
 		LogPosition: logPositionOf(at)}
 }
 
@@ -85,8 +85,8 @@ func queueEntryOf(event client.EventRef, p fsm.QueueEntryView, at holdfast.LogPo
 
 func visitorOf(event client.EventRef, v fsm.VisitorView, at holdfast.LogPosition) client.Visitor {
 	return client.Visitor{Event: event, Buyer: v.Buyer, Number: v.Number, State: v.State, Position: v.Position,
-		Session: v.Session, Latest: v.Latest, SessionRemaining: until(at, v.Session),
-		LatestRemaining: until(at, v.Latest), Holds: v.Holds, Units: int(v.Units), Waitlisted: v.Waitlist, WaitlistRank: v.Rank,
+		Session: v.Session, SessionLimit: v.SessionLimit, SessionRemaining: until(at, v.Session),
+		SessionLimitRemaining: until(at, v.SessionLimit), Holds: v.Holds, Units: int(v.Units), Waitlisted: v.Waitlist, WaitlistRank: v.Rank,
 		LogPosition: logPositionOf(at)}
 }
 
@@ -105,7 +105,7 @@ func orderOf(event client.EventRef, o fsm.OrderView, at holdfast.LogPosition) cl
 	for _, r := range o.ManualRefunds {
 		manual = append(manual, client.ManualRefund{At: wallOf(r.AtMs), AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 	}
-	return client.Order{ID: o.ID, EventVersion: o.EventVersion, Serial: o.Serial, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
+	return client.Order{ID: o.ID, EventVersion: o.EventVersion, TicketVersion: o.TicketVersion, Event: event, FailedRefunds: failed, ManualRefunds: manual, Buyer: o.Buyer, Seats: o.Seats, Prices: o.Prices, Amount: o.Amount, SaleKind: o.SaleKind,
 		Payment: o.Payment, Attempt: o.Attempt, SoldAt: time.UnixMilli(o.SoldAtMs), State: o.State, LineItems: o.LineItems,
 		Refunded: o.Refunded, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed,
 		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed, RemainingMinor: o.Remaining,
@@ -119,8 +119,8 @@ func effectOf(shard holdfast.ShardID, e fsm.EffectView) client.Effect {
 	}
 	return client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shard}, Kind: e.Kind, Hold: e.Hold,
 		Attempt: e.Attempt, Payment: e.Payment, Amount: moved, Total: e.Amount, CaptureMethod: e.Capture,
-		StartedAt: wallOf(e.BegunMs), RestoreEpoch: e.RestoreEpoch, RefundedMinor: e.Refunded, NotBefore: e.NotBefore,
-		Latest: wallOf(e.LatestMs), BlocksSeats: e.Urgent, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: e.Tries,
+		StartedAt: wallOf(e.StartedMs), RestoreEpoch: e.RestoreEpoch, RefundedMinor: e.Refunded, NotBefore: e.NotBefore,
+		Deadline: wallOf(e.DeadlineMs), BlocksSeats: e.BlocksSeats, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: e.Tries,
 		Code: e.Code, Reason: e.Reason}
 }
 
@@ -143,14 +143,14 @@ func paymentOf(event client.EventRef, p fsm.PaymentView) client.Payment {
 	return client.Payment{Hold: p.Hold, Event: event, Attempt: p.Attempt, Ref: p.Payment, State: p.State,
 		CaptureMethod: p.Capture, Amount: p.Amount, CapturedMinor: p.Ledger.Captured, OwedMinor: p.Ledger.Owed,
 		RefundedMinor: p.Ledger.Refunded, ManuallyRefundedMinor: p.Ledger.ManuallyRefunded, ChargedBackMinor: p.Ledger.ChargedBack, Dispute: p.Dispute,
-		StartedAt: wallOf(p.BegunMs), Ordered: p.Order != holdfast.OrderID{}, UnmatchedPayment: p.Unmatched, RestoreEpoch: p.RestoreEpoch,
+		StartedAt: wallOf(p.StartedMs), HasOrder: p.Order != holdfast.OrderID{}, UnmatchedPayment: p.Unmatched, RestoreEpoch: p.RestoreEpoch,
 		Effect: p.Effect, EffectDeadLettered: p.DeadLettered}
 }
 
 func ledgerOf(currency holdfast.Currency, l fsm.Ledger) client.Ledger {
-	return client.Ledger{Currency: currency, Captured: l.Captured, Capturing: l.Capturing, NetSales: l.NetSales, Kept: l.Kept,
-		Owed: l.Owed, Refunded: l.Refunded, ChargedBack: l.ChargedBack, Overdrawn: l.Overdrawn, Unpaid: l.Unpaid,
-		Outside: l.Outside}
+	return client.Ledger{Currency: currency, Captured: l.Captured, Capturing: l.Capturing, NetSales: l.NetSales, RetainedFees: l.RetainedFees,
+		Owed: l.Owed, Refunded: l.Refunded, ChargedBack: l.ChargedBack, ChargebackLoss: l.ChargebackLoss, Unpaid: l.Unpaid,
+		PaidElsewhere: l.PaidElsewhere}
 }
 
 func lineItemsOf(lines []*api.LineItem) (all []command.LineItem) {
@@ -405,7 +405,7 @@ func testPaymentReads(t *testing.T, w *wire) {
 	}, func(f book) client.EventPayments {
 		return client.EventPayments{ClusterIdentity: client.ClusterIdentity{Cluster: f.Page.Cluster,
 			RestoreEpoch: holdfast.RestoreEpoch(f.Page.RestoreEpoch)}, Event: f.Event,
-			Wall: wallOf(f.Page.WallMs), Suspended: f.Page.Suspended, Ledger: ledgerOf(f.Currency, f.Ledger),
+			WallClock: wallOf(f.Page.WallMs), Suspended: f.Page.Suspended, Ledger: ledgerOf(f.Currency, f.Ledger),
 			Payments: []client.Payment{paymentOf(f.Event, paid(f))}, LogPosition: logPositionOf(f.At)}
 	})
 	type quote struct {

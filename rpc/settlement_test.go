@@ -40,7 +40,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) client.Lease {
 			t.Helper()
 			number++
-			l, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: worker, Number: number, Account: "acct_1", Mode: holdfast.ModeTest,
+			l, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
 				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
 			must(t, err)
 			return l
@@ -49,7 +49,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		// A worker that is already waiting in LeaseEffects gets the capture task as soon as a sale creates it.
 		waiting := make(chan client.Lease, 1)
 		go func() {
-			l, _ := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "a", Number: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+			l, _ := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
 			waiting <- l
 		}()
@@ -84,7 +84,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		number++
 		// Each request lists the tasks that the worker is still running. This one lists none, so worker b gives up all
 		// its tasks.
-		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Number: number}); err != nil {
+		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
 			t.Fatal(err)
 		}
 

@@ -304,7 +304,7 @@ func (d *alertDrill) machineFaults() {
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
 				// Some transfers may fail; the loop repeats until the alert fires.
-				_ = c.Transfer(d.Context(), 0, p.name)
+				_ = c.TransferLeadership(d.Context(), 0, p.name)
 			}
 			return d.firing("LeaderChangesOften")
 		})

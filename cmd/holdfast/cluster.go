@@ -110,7 +110,7 @@ leading, stop it. Shard 0 is the event directory.`,
 				return err
 			}
 			began := time.Now()
-			if err := c.Transfer(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
+			if err := c.TransferLeadership(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
 				return err
 			}
 			return a.Print(transferOutput{Shard: holdfast.ShardID(shard), Leader: to, TookMs: time.Since(began).Milliseconds()})

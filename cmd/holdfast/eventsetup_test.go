@@ -26,7 +26,7 @@ func (s *shell) applies(file string, want int, text string) {
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
-	if _, err := c.LeaseEffects(s.t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Number: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := c.LeaseEffects(s.t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
 		s.t.Fatal(err)
 	}
 }

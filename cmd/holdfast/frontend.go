@@ -353,8 +353,8 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 func (f *frontendFlags) effectHandlers(c *client.Client, sender mail.Sender) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
 	orders := ordersummary.NewOrderReader(c)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: c, Vault: f.Persons, Sender: sender, Locale: f.Locale, Logger: f.Logger,
-		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string {
-			return f.PublicURL + f.Secret.OrderPath(event, order, serial)
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
+			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
 		OfferLink: func(event client.EventRef, offer holdfast.HoldID) string {
 			return f.PublicURL + f.Secret.OfferPath(event, offer)

@@ -309,8 +309,8 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 // The functions below handle unpaid orders: orders whose payment was authorized but could not be captured. The buyer
 // can pay again on the order's page until a deadline, after which the seats are released.
 
-// HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment attempts
-// belong to holds.
+// HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment
+// attempts belong to holds.
 func (s *Service) HoldOfUnpaidOrder(ctx context.Context, event *eventcache.Event, o client.Order) (client.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
 		return client.Hold{}, &client.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}

@@ -70,8 +70,8 @@ func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret st
 	return p.ClientSecret.Reveal(), nil
 }
 
-// createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a repeated
-// call returns the same payment.
+// createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a
+// repeated call returns the same payment.
 func (s *DirectPayments) createAtProvider(ctx context.Context, a Attempt) (payment.Payment, client.ClusterIdentity, error) {
 	quote, err := s.quoteOf(ctx, a)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // This file validates buyers' answers to the organizer's checkout questions. The shard cannot do that, because it only
 // sees the answers encrypted.
 
-// AnswerFieldPrefix is put before an AnswerKey to form the field name used in forms and errors, such as "answers.terms".
+// AnswerFieldPrefix is put before an AnswerKey to form the field name used in forms and errors, such as
+// "answers.terms".
 const AnswerFieldPrefix = "answers."
 
 // AnswerKey returns the key under which a request carries the answer to a checkout question. For a per-order question

@@ -36,7 +36,7 @@ type Config struct {
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // reports whether the frontend is stopping
 
-	OrderPath func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string // path of the buyer's order page
+	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string // path of the buyer's order page
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.

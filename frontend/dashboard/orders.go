@@ -125,7 +125,7 @@ func (d *Dashboard) orderPage(req *request) error {
 	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
 		CanResolveRefund: req.hasRole(refundManagers), LineTexts: ordersummary.LineItemTexts}
 	if page.CanEdit {
-		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.Serial)
+		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
 	}
 	return req.render("order", page)
 }
@@ -191,7 +191,7 @@ func reseat(req *request, id holdfast.OrderID) (string, error) {
 
 func refundSeats(req *request, id holdfast.OrderID) (message string, err error) {
 	refund := client.RefundRequest{Event: req.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
-		ReturnSeats: req.PostFormValue("resell") != "", ByHand: strings.TrimSpace(req.PostFormValue("reference"))}
+		ReturnSeats: req.PostFormValue("resell") != "", ManualReference: strings.TrimSpace(req.PostFormValue("reference"))}
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer
 	}
@@ -199,7 +199,7 @@ func refundSeats(req *request, id holdfast.OrderID) (message string, err error) 
 	// cancellation. That form has no seats.
 	if req.PostFormValue("owed") == "" {
 		refund.Seats, err = req.formSeats()
-	} else if refund.ByHand == "" {
+	} else if refund.ManualReference == "" {
 		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
 	}
 	if err == nil {

@@ -66,7 +66,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
-	if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Number: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
 	}
 	if got := problems(); got != "" {

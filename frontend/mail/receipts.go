@@ -21,7 +21,7 @@ type ReceiptsConfig struct {
 	Vault        *person.Vault
 	Sender       Sender
 	// OrderLink returns the link to an order. The link gives access to the tickets.
-	OrderLink func(event holdfast.EventID, order holdfast.OrderID, serial uint16) string
+	OrderLink func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
 	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
 	// mailed.
 	OfferLink func(event client.EventRef, offer holdfast.HoldID) string
@@ -104,7 +104,7 @@ func (r *Receipts) readMessageData(ctx context.Context, notification ordersummar
 	if err != nil || data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled && notification.Reason != holdfast.NotificationRefunded {
 		return nil, err
 	}
-	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketSerial)}, nil
+	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion)}, nil
 }
 
 // messageID returns an id that is stable across retries of a receipt, even after an upgrade.

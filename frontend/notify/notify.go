@@ -63,7 +63,7 @@ func New(o Options) (*Webhooks, error) {
 		return nil, err
 	}
 	if o.Orders == nil {
-		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "book", Message: "required"}
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "orders", Message: "required"}
 	}
 	for _, e := range endpoints {
 		if e.IncludePersonalData && (o.PersonalData == nil || o.Vault == nil) {

@@ -113,8 +113,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 	if got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats)); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)
 	}
-	if o.Serial != 1 {
-		t.Errorf("the serial is %d after one change of the address", o.Serial)
+	if o.TicketVersion != 1 {
+		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
 	}
 	finds(t, d, orders[:1], d.Vault.ContactID(d.Event.ID, "jg@example.org"))
 }
@@ -136,11 +136,11 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		// Simulate an order whose address hash (contact) was made with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
 			Amount: h.Amount, Contact: holdfast.ContactID{1}})).ID
-		send := func(name, mail string, serial uint16) {
+		send := func(name, mail string, ticketVersion uint16) {
 			t.Helper()
 			must(0, d.ChangeBuyer(ctx, id, name, mail))
-			if o := must(d.Order(ctx, id)); o.Serial != serial || o.Person.Language != "de" {
-				t.Errorf("%s, %s: serial %d, want %d; language %s", e.Name, mail, o.Serial, serial, o.Person.Language)
+			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
+				t.Errorf("%s, %s: ticketVersion %d, want %d; language %s", e.Name, mail, o.TicketVersion, ticketVersion, o.Person.Language)
 			}
 		}
 		send("", "a@example.org", 0)

@@ -29,7 +29,7 @@ type Summary struct {
 	Spec           *command.EventSpec
 	EventVersion   uint32
 	Order          holdfast.OrderID
-	TicketSerial   uint16 // incremented each time the tickets are reissued
+	TicketVersion  uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
 	PaidExternally bool // paid outside the payment provider, for example by invoice
@@ -177,7 +177,7 @@ func New(o client.Order, spec command.EventSpec, layout *command.Layout) Summary
 		return holdfast.Money{AmountMinor: minor, Currency: o.Amount.Currency}
 	}
 	s := Summary{Event: o.Event.ID, EventName: spec.Name, Title: cmp.Or(spec.Title, spec.Name), Spec: &spec,
-		Order: o.ID, TicketSerial: o.Serial, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
+		Order: o.ID, TicketVersion: o.TicketVersion, State: o.State, Disputed: o.Disputed, SoldAt: o.SoldAt,
 		Total: o.Amount, Captured: money(o.CapturedMinor), RefundPending: money(o.OwedMinor), Refunded: money(o.RefundedMinor), LogIndex: o.LogPosition.Index}
 	s.PaidExternally = o.Amount.AmountMinor > 0 && (o.SaleKind == command.SoldByInvoice || !spec.PaymentRules.Enabled())
 	for i, unit := range o.Seats {

@@ -110,11 +110,11 @@ func (h *HoldLimiter) MayPay(addr netip.Addr) (wait time.Duration, ok bool) {
 
 // Attempt is an attempt to pay for a hold.
 type Attempt struct {
-	Event  holdfast.EventID
-	Hold   holdfast.HoldID
-	Number holdfast.Attempt // counts the hold's attempts, from 1
-	Again  bool             // the hold is already an order, whose first payment could not be captured
-	Until  time.Time        // after this time, the attempt can no longer succeed
+	Event          holdfast.EventID
+	Hold           holdfast.HoldID
+	Number         holdfast.Attempt // counts the hold's attempts, from 1
+	ForUnpaidOrder bool             // the hold is already an order, whose first payment could not be captured
+	Deadline       time.Time        // after this time, the attempt can no longer succeed
 }
 
 // PaymentBegun records that an attempt has begun. If it replaces an earlier attempt, that one counts as failed.
@@ -133,7 +133,7 @@ func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 		}
 		tracked.attempt, tracked.failureCounted = a.Number, false
 	}
-	tracked.isRepayment, tracked.deadline = a.Again, a.Until
+	tracked.isRepayment, tracked.deadline = a.ForUnpaidOrder, a.Deadline
 }
 
 // Overdue returns the holds whose payment deadline has passed without a known result, each with its event. The buyer

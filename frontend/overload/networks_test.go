@@ -117,12 +117,12 @@ func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
 			t.Errorf("from 2 to 4 seats %d are taken", taken)
 		}
 		h.Confirm(1, addr, id, 4, 2, now.Add(time.Minute))
-		h.PaymentBegun(addr, Attempt{Event: 1, Hold: id, Number: 1, Until: now.Add(time.Minute)}, now)
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: id, Number: 1, Deadline: now.Add(time.Minute)}, now)
 		if _, ok := h.Take(1, addr, holdfast.HoldID{99}, 1, 16, 0, now); ok {
 			t.Error("the seats do not count while they are paid for")
 		}
 		now = now.Add(2 * time.Minute)
-		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Until: now.Add(time.Hour)}, now)
+		h.PaymentBegun(addr, Attempt{Event: 1, Hold: holdfast.HoldID{9}, Number: 1, Deadline: now.Add(time.Hour)}, now)
 		if overdue := h.Overdue(now); len(overdue) != 1 || overdue[id] != 1 {
 			t.Errorf("overdue: %v", overdue)
 		}

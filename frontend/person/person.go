@@ -31,10 +31,10 @@ type Person struct {
 	// Language is the tag of the language in which the person ordered, such as de; may be empty.
 	Language string
 	Answers  Answers
-	// TicketSerialMin records that Mail was corrected. A correction increments the order's serial number, which revokes
-	// the ticket links sent to the old address. This field is the serial that the order must reach; while the order's
-	// is lower, the links are not revoked yet.
-	TicketSerialMin uint16
+	// TicketVersionMin records that Mail was corrected. A correction increments the order's ticket version, which
+	// revokes the ticket links sent to the old address. This field is the ticket version that the order must reach;
+	// while the order's is lower, the links are not revoked yet.
+	TicketVersionMin uint16
 }
 
 // redacted is printed instead of personal data.
@@ -135,15 +135,15 @@ func invalidField(field, format string, args ...any) error {
 const (
 	plaintextVersion = 1
 	padBytes         = 128
-	// TicketSerialMin is appended to the language as a private-use subtag, as in "de-x-s2", so that older builds can
+	// TicketVersionMin is appended to the language as a private-use subtag, as in "de-x-s2", so that older builds can
 	// still read the record after a rollback.
-	serialSubtag      = "-x-s"
-	serialSubtagBytes = len(serialSubtag + "65535")
+	ticketVersionSubtag = "-x-s"
+	serialSubtagBytes   = len(ticketVersionSubtag + "65535")
 )
 
 func (p Person) pack() []byte {
-	if p.TicketSerialMin != 0 {
-		p.Language += serialSubtag + strconv.Itoa(int(p.TicketSerialMin))
+	if p.TicketVersionMin != 0 {
+		p.Language += ticketVersionSubtag + strconv.Itoa(int(p.TicketVersionMin))
 	}
 	b := []byte{plaintextVersion}
 	for _, text := range []string{p.Mail, p.Name, p.Language, p.Answers.packed} {
@@ -174,9 +174,9 @@ func unpack(b []byte) (p Person, err error) {
 	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
 		return Person{}, errMalformed
 	}
-	language, serial, _ := strings.Cut(p.Language, serialSubtag)
-	if n, err := strconv.ParseUint(serial, 10, 16); err == nil {
-		p.Language, p.TicketSerialMin = language, uint16(n)
+	language, ticketVersion, _ := strings.Cut(p.Language, ticketVersionSubtag)
+	if n, err := strconv.ParseUint(ticketVersion, 10, 16); err == nil {
+		p.Language, p.TicketVersionMin = language, uint16(n)
 	}
 	return p, nil
 }

@@ -50,7 +50,7 @@ func salesTable(s *client.Sales) sheet.Table {
 	currency := string(s.Event.Spec.Currency)
 	add := func(by string, groups ...sales.Group) {
 		for i, g := range groups {
-			row := []any{by, g.Name, g.Kept(), currency}
+			row := []any{by, g.Name, g.NetSold(), currency}
 			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
 				row[0] = "extra"
 			}

@@ -128,8 +128,8 @@ func refundedByProvider(recorded *client.Payment) int64 {
 	return recorded.RefundedMinor - recorded.ManuallyRefundedMinor
 }
 
-// isFullyRefunded reports whether the buyer has been fully refunded, through the provider or manually. Once that is so, a
-// mismatch in the payment's records no longer needs repair.
+// isFullyRefunded reports whether the buyer has been fully refunded, through the provider or manually. Once that is so,
+// a mismatch in the payment's records no longer needs repair.
 func isFullyRefunded(recorded *client.Payment, p *payment.Payment) bool {
 	left := int64(0)
 	if p != nil {

@@ -24,7 +24,7 @@ func TestRefundsEndDifferences(t *testing.T) {
 		{AmountDiffers, at(payment.StatusCaptured, 90, 90, 0)},
 		{CapturedDiffers, at(payment.StatusCaptured, 100, 60, 0)},
 	} {
-		known := client.Payment{Ref: "pi_1", State: holdfast.PaymentCaptured, Amount: eur(100), CapturedMinor: 100, Ordered: true}
+		known := client.Payment{Ref: "pi_1", State: holdfast.PaymentCaptured, Amount: eur(100), CapturedMinor: 100, HasOrder: true}
 		if got := compareStates(&known, c.p); got != c.kind {
 			t.Errorf("the difference is %q, want %q", got, c.kind)
 		}

@@ -65,8 +65,8 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect client.Effect, at
 	case result.Pending:
 		return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Order != nil, result.Failed, result.Unmatched:
-		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt has
-		// sent the command for that, which also completes the effect.
+		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt
+		// has sent the command for that, which also completes the effect.
 		return nil
 	}
 	// checkAttempt sent a command, but the shard refused it, so the effect is still pending.

@@ -60,8 +60,8 @@ func (limiter *RateLimiter) Close() {
 	limiter.goroutines.Wait()
 }
 
-// requestsPerSecondDefault is the default rate limit for calls to the provider, in requests per second. It applies to reads and
-// writes separately. Stripe allows 100 for a live account.
+// requestsPerSecondDefault is the default rate limit for calls to the provider, in requests per second. It applies to
+// reads and writes separately. Stripe allows 100 for a live account.
 const requestsPerSecondDefault = 80
 
 func withDefaults(l payment.RateLimits) payment.RateLimits {
@@ -129,7 +129,7 @@ func (limiter *RateLimiter) run() {
 		for class, n := range waiting {
 			wanted[class] += min(n, 1) * limiter.prefetchMax()
 		}
-		grant, err := limiter.requestPermits(client.GrantRequest{Want: wanted[:], Limited: throttled})
+		grant, err := limiter.requestPermits(client.GrantRequest{Want: wanted[:], RateLimited: throttled})
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {

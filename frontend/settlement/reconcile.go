@@ -121,7 +121,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 			records.byRef[payment.Ref(p.Ref)] = p
 		}
 		records.byHold[p.Hold] = append(records.byHold[p.Hold], p)
-		hasOrder[p.Hold] = hasOrder[p.Hold] || p.Ordered
+		hasOrder[p.Hold] = hasOrder[p.Hold] || p.HasOrder
 	}
 	for o, err := range w.cfg.Client.Orders(ctx, event) {
 		if err != nil {

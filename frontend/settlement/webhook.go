@@ -14,9 +14,9 @@ import (
 // from the provider. The frontend responds with success only after the shard has committed the result. If anything
 // fails before that, the provider sends the webhook again.
 
-// HandleWebhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this cluster.
-// If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider should
-// send it again.
+// HandleWebhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this
+// cluster. If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider
+// should send it again.
 func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	webhook, err := w.cfg.Provider.ParseWebhook(body, signature)
 	switch kind := payment.KindOf(err); {

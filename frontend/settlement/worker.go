@@ -195,8 +195,8 @@ func (w *Worker) RateLimits() payment.RateLimits { return w.cfg.RateLimits }
 // Close releases the worker's resources. Call it after Run has returned.
 func (w *Worker) Close() { w.limiter.Close() }
 
-// externalService groups the kinds of effects that depend on one external service. Each group is leased separately and has its
-// own concurrency limit, so that, for example, a hanging mail server cannot delay captures.
+// externalService groups the kinds of effects that depend on one external service. Each group is leased separately and
+// has its own concurrency limit, so that, for example, a hanging mail server cannot delay captures.
 type externalService struct {
 	workerName string // worker name sent in this service's lease requests
 	kinds      []holdfast.EffectKind
@@ -341,8 +341,8 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 	}
 }
 
-// leasesPerShardMax returns how many effects of one shard the worker may lease at once. It is at most four seconds' worth
-// of provider calls, so that leases do not expire while effects wait for the rate limit.
+// leasesPerShardMax returns how many effects of one shard the worker may lease at once. It is at most four seconds'
+// worth of provider calls, so that leases do not expire while effects wait for the rate limit.
 func (w *Worker) leasesPerShardMax() int {
 	startableSoon := int(min(w.cfg.RateLimits.ReadsPerSecond, w.cfg.RateLimits.WritesPerSecond)) * 4
 	return min(w.cfg.ConcurrentEffectsMax, max(startableSoon, 1))
@@ -370,7 +370,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service exte
 		}
 	}()
 	w.stats.LeaseRequests.Add(1)
-	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Number: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
+	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
 		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
@@ -386,7 +386,7 @@ var errEffectFinished = errors.New("an effect has finished")
 func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Number: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect

@@ -3,7 +3,7 @@
 // A code identifies one seat of one order. It is signed, so a scanner with the public key can detect forgeries offline.
 // The code cannot show whether the order has since been refunded; for that, a scanner has to ask the API. The shop
 // displays only the codes of valid tickets (see ordersummary.Summary.TicketsValid). When a ticket is reissued, for
-// example to a corrected email address, its serial number increases. A scanner that has seen the new number refuses the
+// example to a corrected email address, its version increases. A scanner that has seen the new version refuses the
 // old one.
 //
 // Codes contain no personal data.
@@ -24,16 +24,16 @@ import (
 
 // Ticket is the data encoded in a ticket's QR code.
 type Ticket struct {
-	Event  holdfast.EventID
-	Order  holdfast.OrderID
-	Seat   holdfast.SeatIndex
-	Serial uint16 // 0 at first; increases when the ticket is reissued
-	Extra  bool   // a voucher for an extra, such as parking: see ErrVoucher
+	Event   holdfast.EventID
+	Order   holdfast.OrderID
+	Seat    holdfast.SeatIndex
+	Version uint16 // 0 at first; increases when the ticket is reissued
+	Extra   bool   // a voucher for an extra, such as parking: see ErrVoucher
 }
 
 // A ticket code is "HFT" followed by the base32 encoding of a body and its Ed25519 signature. The body is:
 //
-//	version uint8 | key id [4] | event uint32 | order [16] | seat uint32 | serial uint16
+//	format uint8 | key id [4] | event uint32 | order [16] | seat uint32 | ticket version uint16
 //
 // Integers are little-endian. The version determines the signature algorithm, so that a forger cannot choose another.
 // Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
@@ -93,7 +93,7 @@ func (s *Signer) Code(t Ticket) string {
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Event))
 	b = append(b, t.Order[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Seat))
-	b = binary.LittleEndian.AppendUint16(b, t.Serial)
+	b = binary.LittleEndian.AppendUint16(b, t.Version)
 	b = append(b, ed25519.Sign(s.key, append([]byte(signingDomain), b...))...)
 	return codePrefix + encoding.EncodeToString(b)
 }
@@ -116,7 +116,7 @@ func (s *Signer) Codes(o ordersummary.Summary) ([]SeatCode, error) {
 	var all []SeatCode
 	for _, seat := range o.Seats {
 		if seat.Live {
-			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit, Serial: o.TicketSerial}
+			t := Ticket{Event: o.Event, Extra: seat.Extra, Order: o.Order, Seat: seat.Unit, Version: o.TicketVersion}
 			all = append(all, SeatCode{Ticket: t, Label: seat.Label, Code: s.Code(t)})
 		}
 	}
@@ -172,7 +172,7 @@ func (v *Verifier) Verify(code string) (Ticket, error) {
 		err = ErrVoucher
 	}
 	return Ticket{Extra: err != nil, Event: holdfast.EventID(binary.LittleEndian.Uint32(body[at:])), Order: holdfast.OrderID(body[at+4:]),
-		Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32(body[at+20:])), Serial: binary.LittleEndian.Uint16(body[at+24:])}, err
+		Seat: holdfast.SeatIndex(binary.LittleEndian.Uint32(body[at+20:])), Version: binary.LittleEndian.Uint16(body[at+24:])}, err
 }
 
 func decode(code string) ([]byte, error) {

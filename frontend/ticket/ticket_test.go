@@ -37,7 +37,7 @@ func newVerifier(t testing.TB, s *ticket.Signer) *ticket.Verifier {
 	return d
 }
 
-var example = ticket.Ticket{Event: 7, Order: holdfast.OrderID{1, 2, 3}, Seat: 4711, Serial: 2}
+var example = ticket.Ticket{Event: 7, Order: holdfast.OrderID{1, 2, 3}, Seat: 4711, Version: 2}
 
 // Buyers keep printed codes for months, so the code of a ticket must not change.
 func TestStoredCodeIsUnchanged(t *testing.T) {
@@ -59,7 +59,7 @@ func TestSignVerifyRoundTrip(t *testing.T) {
 	s := signer(t, 1)
 	d := newVerifier(t, s)
 	rapid.Check(t, func(t *rapid.T) {
-		want := ticket.Ticket{Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Seat: holdfast.SeatIndex(rapid.Uint32().Draw(t, "seat")), Serial: rapid.Uint16().Draw(t, "serial")}
+		want := ticket.Ticket{Event: holdfast.EventID(rapid.Uint32().Draw(t, "event")), Seat: holdfast.SeatIndex(rapid.Uint32().Draw(t, "seat")), Version: rapid.Uint16().Draw(t, "serial")}
 		copy(want.Order[:], rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "order"))
 		code := s.Code(want)
 		for _, typed := range []string{code, " " + strings.ToLower(code) + "\n"} {

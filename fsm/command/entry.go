@@ -30,7 +30,8 @@ const EntryFormat = 1
 //	1  BeginPayment never shortens a hold; totals below the provider's minimum are refused for every event; a refund
 //	   does not wait for an earlier refund that is still pending at the bank
 //	2  free seats have no fee, even if other seats of the order have a price
-//	3  a shard remembers the highest version that it has seen, and never goes back to an earlier one
+//	3  a shard remembers the highest version that it has seen, and never goes back to an earlier one; also several
+//	   smaller changes, each guarded by a test of rulesVersion in package fsm
 //
 // During a rolling upgrade, this number is called the cluster version: see package node/upgrade.
 const RulesVersion = 3

@@ -77,16 +77,16 @@ type SeatLocation struct {
 }
 
 // SeatLocation returns the section, row and position for a seat index, or false if there is no such seat.
-func (l *Layout) SeatLocation(unit holdfast.SeatIndex) (SeatLocation, bool) {
-	i, found := slices.BinarySearchFunc(l.ranges, unit, func(r indexRange, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
+func (l *Layout) SeatLocation(seat holdfast.SeatIndex) (SeatLocation, bool) {
+	i, found := slices.BinarySearchFunc(l.ranges, seat, func(r indexRange, u holdfast.SeatIndex) int { return int(r.first) - int(u) })
 	if !found {
 		i--
 	}
-	if i < 0 || uint32(unit-l.ranges[i].first) >= l.ranges[i].count {
+	if i < 0 || uint32(seat-l.ranges[i].first) >= l.ranges[i].count {
 		return SeatLocation{}, false
 	}
 	r := &l.ranges[i]
-	return SeatLocation{r.section, r.row, r.place + uint32(unit-r.first)}, true
+	return SeatLocation{r.section, r.row, r.place + uint32(seat-r.first)}, true
 }
 
 // Unit returns the seat index for a location, or false if there is no such seat.
@@ -101,8 +101,8 @@ func (l *Layout) Unit(p SeatLocation) (holdfast.SeatIndex, bool) {
 }
 
 // Tier returns the price tier of a seat, which must exist.
-func (l *Layout) Tier(unit holdfast.SeatIndex) holdfast.TierIndex {
-	p, _ := l.SeatLocation(unit)
+func (l *Layout) Tier(seat holdfast.SeatIndex) holdfast.TierIndex {
+	p, _ := l.SeatLocation(seat)
 	return l.spec.TierAt(p)
 }
 

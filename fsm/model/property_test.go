@@ -345,7 +345,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		got, ok := m.Event(id)
 		d.checkNumbers(t, e, got)
 		d.observeQueue(t, m, e)
-		got.Grown = nil // checkNumbers has verified this field, so leave it out of the comparison
+		got.GrowthSteps = nil // checkNumbers has verified this field, so leave it out of the comparison
 		hasQueue := m == d.singly && e.spec.Queue.Enabled
 		// Do not compare the event's revision for d.singly. A changing queue increments the revision once per log
 		// entry, and d.singly gets one entry per command, so its revision runs ahead of the model's.
@@ -369,7 +369,7 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 	}
 	all := m.Events()
 	for i := range all {
-		all[i].Grown = nil
+		all[i].GrowthSteps = nil
 		if m == d.singly && all[i].Spec.Queue.Enabled {
 			all[i].Revision = d.model.events[all[i].ID].revision
 		}
@@ -400,9 +400,9 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 }
 
 // checkNumbers checks that a client can compute the correct seat indexes from the event's spec and the list of seats
-// added later (view.Grown).
+// added later (view.GrowthSteps).
 func (d *driver) checkNumbers(t *rapid.T, e *modelEvent, view fsm.EventView) {
-	layout, err := command.NewLayout(view.Spec, view.Grown)
+	layout, err := command.NewLayout(view.Spec, view.GrowthSteps)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -202,12 +202,12 @@ func (s *transcript) showQueue() string {
 		b.WriteString(", paused")
 	}
 	if v.FrozenMs != 0 {
-		fmt.Fprintf(&b, ", %d in the draw", v.Cohort)
+		fmt.Fprintf(&b, ", %d in the draw", v.DrawSize)
 	}
-	if v.Round != 0 {
-		fmt.Fprintf(&b, ", round %d", v.Round)
+	if v.BeaconRound != 0 {
+		fmt.Fprintf(&b, ", round %d", v.BeaconRound)
 	}
-	if v.Fallback {
+	if v.DrawnWithoutBeacon {
 		b.WriteString(" was missing")
 	}
 	fmt.Fprintf(&b, "\n  called up to %d of %d; %d of %d sessions, %d without a hold; %d called visitors have not come\n", v.CalledUpTo, v.Tail, v.Sessions, v.Ceiling, v.Browsing, v.Called)

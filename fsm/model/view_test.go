@@ -89,12 +89,12 @@ func (m *model) queueView(e *modelEvent) fsm.QueueView {
 		return v
 	}
 	v.State, v.Paused, v.OpenedMs, v.FrozenMs, v.DrawnMs = q.state, q.paused, q.openedMs, q.frozenMs, q.drawnMs
-	v.Commitment, v.Fallback, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
+	v.Commitment, v.DrawnWithoutBeacon, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
 	if q.frozen {
-		v.Cohort, v.Chain = q.cohortSize, q.chain(e.id)
+		v.DrawSize, v.Chain = q.cohortSize, q.chain(e.id)
 		if rules.Beacon.Kind != holdfast.BeaconNone {
-			v.Round = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
-			v.FallbackAt = rules.Beacon.RoundTimeMs(v.Round) + int64(rules.FallbackMs)
+			v.BeaconRound = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
+			v.FallbackAtMs = rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs)
 		}
 	}
 	v.Issued, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
@@ -112,7 +112,7 @@ func (m *model) queueView(e *modelEvent) fsm.QueueView {
 	v.Totals, v.CalledRecently = fsm.QueueTotals(q.totals), m.recentlyCalled(e)
 	v.Target, v.BusyPermille, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.BusyPermille, q.lastAdvance.ProviderPerMinute
 	v.LimitedBy = q.lastAdvance.LimitedBy
-	v.ShowPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
-	v.PayPermille, v.SessionMeanMs = uint32(q.payRate*1000/65536), uint32(q.sessionMeanMs)
+	v.ShowUpPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
+	v.ConversionPermille, v.SessionMeanMs = uint32(q.payRate*1000/65536), uint32(q.sessionMeanMs)
 	return v
 }

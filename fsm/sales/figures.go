@@ -42,8 +42,8 @@ type Group struct {
 	TaxMinor     int64  `json:"tax_minor"`  // tax in RevenueMinor, whether added to prices or included in them
 }
 
-// Kept returns the number of sold units that are not refunded.
-func (g Group) Kept() int { return g.Sold - g.Refunded }
+// NetSold returns the number of sold units that are not refunded.
+func (g Group) NetSold() int { return g.Sold - g.Refunded }
 
 func (g *Group) add(other Group) {
 	g.Sold += other.Sold

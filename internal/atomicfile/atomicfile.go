@@ -58,7 +58,8 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	return syncFolder(parent)
 }
 
-// syncFolder writes a folder's list of names to disk. Windows and some network shares cannot do that, which is no error.
+// syncFolder writes a folder's list of names to disk. Windows and some network shares cannot do that, which is no
+// error.
 func syncFolder(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil

@@ -375,7 +375,7 @@ func (sim *simulation) checkFinalState() {
 	for _, stored := range sim.provider.payments {
 		net := stored.CapturedMinor - stored.RefundedMinor - stored.lostMinor
 		p, ok := m.Attempt(stored.Key.Hold, stored.Key.Attempt)
-		expected := p.Ledger.NetSales + p.Ledger.Kept - p.Ledger.Overdrawn
+		expected := p.Ledger.NetSales + p.Ledger.RetainedFees - p.Ledger.ChargebackLoss
 		switch {
 		case stored.Status == payment.StatusAuthorised:
 			sim.fail(CheckMoney, "%s is still authorised; the shard's payment is %s", stored.Ref, p.State)

@@ -205,8 +205,8 @@ func (wk *worker) awaitPermit(co *coroutine, class payment.PriorityClass) error 
 // clientEffect converts the state machine's view of an effect to a client.Effect.
 func clientEffect(e fsm.EffectView) client.Effect {
 	x := client.Effect{ID: e.ID, Event: client.EventRef{ID: e.Event, Shard: shardID}, Kind: e.Kind, Hold: e.Hold, Attempt: e.Attempt, Payment: e.Payment,
-		Amount: holdfast.Money{Currency: e.Amount.Currency}, Total: e.Amount, CaptureMethod: e.Capture, StartedAt: time.UnixMilli(e.BegunMs), RestoreEpoch: e.RestoreEpoch,
-		RefundedMinor: e.Refunded, NotBefore: e.NotBefore, BlocksSeats: e.Urgent, Tries: e.Tries, Code: e.Code}
+		Amount: holdfast.Money{Currency: e.Amount.Currency}, Total: e.Amount, CaptureMethod: e.Capture, StartedAt: time.UnixMilli(e.StartedMs), RestoreEpoch: e.RestoreEpoch,
+		RefundedMinor: e.Refunded, NotBefore: e.NotBefore, BlocksSeats: e.BlocksSeats, Tries: e.Tries, Code: e.Code}
 	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
 		x.Amount = e.Amount
 	}

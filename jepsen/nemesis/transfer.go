@@ -32,7 +32,7 @@ const transferTimeout = 2 * time.Second
 func transfer(target *Target, shard holdfast.ShardID, to int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
-	err := target.Cluster.Client().Transfer(ctx, shard, cluster.Name(to))
+	err := target.Cluster.Client().TransferLeadership(ctx, shard, cluster.Name(to))
 	switch holdfast.KindOf(err) {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil

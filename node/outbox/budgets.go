@@ -52,7 +52,8 @@ type PermitGrant struct {
 	RetryAfter time.Duration // retry delay if no permits were granted
 }
 
-// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent payment.PriorityClass.
+// Grant hands out as many of the wanted permits as the budget allows, starting with the most urgent
+// payment.PriorityClass.
 func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 	a := b.account(now, request.Account, request.Limits)
 	if a == nil {

@@ -83,8 +83,8 @@ func parseInt(text, param string) (int64, *apiError) {
 	return n, nil
 }
 
-// requestedIntent returns the payment intent whose id is in the URL path. A request from a browser must also include the
-// intent's client secret.
+// requestedIntent returns the payment intent whose id is in the URL path. A request from a browser must also include
+// the intent's client secret.
 func (s *Server) requestedIntent(r *request) (*intent, *apiError) {
 	in := s.data.intents[r.id]
 	secret := r.form.take("client_secret")

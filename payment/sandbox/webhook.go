@@ -24,8 +24,8 @@ type delivery struct {
 	firstDueMs int64 // when the first try was due, in Unix ms
 }
 
-// emitWebhook queues a webhook of the given kind for every endpoint, with the current state of object as its payload. The
-// caller must hold the server's lock.
+// emitWebhook queues a webhook of the given kind for every endpoint, with the current state of object as its payload.
+// The caller must hold the server's lock.
 func (s *Server) emitWebhook(kind string, object any) {
 	if len(s.endpoints) == 0 {
 		return

@@ -802,8 +802,8 @@ type Event struct {
 	Holds       uint32                 `protobuf:"varint,11,opt,name=holds,proto3" json:"holds,omitempty"`
 	Orders      uint32                 `protobuf:"varint,12,opt,name=orders,proto3" json:"orders,omitempty"`
 	// Sections that were enlarged later, as pairs of section and count. command.NewLayout needs them to number the units.
-	Grown []uint32      `protobuf:"varint,13,rep,packed,name=grown,proto3" json:"grown,omitempty"`
-	Queue *QueueSummary `protobuf:"bytes,14,opt,name=queue,proto3" json:"queue,omitempty"` // absent: the event has no queue
+	GrowthSteps []uint32      `protobuf:"varint,13,rep,packed,name=growth_steps,json=growthSteps,proto3" json:"growth_steps,omitempty"`
+	Queue       *QueueSummary `protobuf:"bytes,14,opt,name=queue,proto3" json:"queue,omitempty"` // absent: the event has no queue
 	// Accounts for which settlement workers have lately asked this member for work. Only the shard's leader knows them.
 	PaymentAccounts []*PaymentAccount `protobuf:"bytes,15,rep,name=payment_accounts,json=paymentAccounts,proto3" json:"payment_accounts,omitempty"`
 	Prices          []int64           `protobuf:"varint,24,rep,packed,name=prices,proto3" json:"prices,omitempty"` // for new holds, see command.EventSpec.PriceList
@@ -926,9 +926,9 @@ func (x *Event) GetOrders() uint32 {
 	return 0
 }
 
-func (x *Event) GetGrown() []uint32 {
+func (x *Event) GetGrowthSteps() []uint32 {
 	if x != nil {
-		return x.Grown
+		return x.GrowthSteps
 	}
 	return nil
 }
@@ -1338,7 +1338,7 @@ type Hold struct {
 	Extended    bool                   `protobuf:"varint,12,opt,name=extended,proto3" json:"extended,omitempty"`
 	// For a hold that has ended: the holdfast.Outcome hold_expired or hold_released. Only log_position and id are set
 	// then.
-	Over uint32 `protobuf:"varint,13,opt,name=over,proto3" json:"over,omitempty"`
+	EndReason uint32 `protobuf:"varint,13,opt,name=end_reason,json=endReason,proto3" json:"end_reason,omitempty"`
 	// For an open hold of an event with payment rules: its price without a promotion code, and whether it has personal data.
 	Quote         *QuoteResponse `protobuf:"bytes,80,opt,name=quote,proto3" json:"quote,omitempty"`
 	HasPerson     bool           `protobuf:"varint,81,opt,name=has_person,json=hasPerson,proto3" json:"has_person,omitempty"`
@@ -1461,9 +1461,9 @@ func (x *Hold) GetExtended() bool {
 	return false
 }
 
-func (x *Hold) GetOver() uint32 {
+func (x *Hold) GetEndReason() uint32 {
 	if x != nil {
-		return x.Over
+		return x.EndReason
 	}
 	return 0
 }
@@ -1639,7 +1639,7 @@ type Order struct {
 	RemainingMinor   int64                  `protobuf:"varint,60,opt,name=remaining_minor,json=remainingMinor,proto3" json:"remaining_minor,omitempty"` // the part of amount_minor that is neither refunded nor charged back
 	Prices           []*SeatPrice           `protobuf:"bytes,25,rep,name=prices,proto3" json:"prices,omitempty"`                                        // of the seats, in their order
 	EventVersion     uint32                 `protobuf:"varint,50,opt,name=event_version,json=eventVersion,proto3" json:"event_version,omitempty"`       // of the event's description
-	Serial           uint32                 `protobuf:"varint,61,opt,name=serial,proto3" json:"serial,omitempty"`                                       // number of changes of the address; part of the link and of the ticket codes
+	TicketVersion    uint32                 `protobuf:"varint,61,opt,name=ticket_version,json=ticketVersion,proto3" json:"ticket_version,omitempty"`    // number of changes of the address; part of the link and of the ticket codes
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1863,9 +1863,9 @@ func (x *Order) GetEventVersion() uint32 {
 	return 0
 }
 
-func (x *Order) GetSerial() uint32 {
+func (x *Order) GetTicketVersion() uint32 {
 	if x != nil {
-		return x.Serial
+		return x.TicketVersion
 	}
 	return 0
 }
@@ -2714,21 +2714,21 @@ type QueueSummary struct {
 	Joined        uint32                 `protobuf:"varint,3,opt,name=joined,proto3" json:"joined,omitempty"`                             // number of entries
 	CalledUpTo    uint32                 `protobuf:"varint,4,opt,name=called_up_to,json=calledUpTo,proto3" json:"called_up_to,omitempty"` // entries before this position have been called
 	Tail          uint32                 `protobuf:"varint,5,opt,name=tail,proto3" json:"tail,omitempty"`                                 // the position after the last entry
-	Cohort        uint32                 `protobuf:"varint,6,opt,name=cohort,proto3" json:"cohort,omitempty"`                             // number of entries in the draw
+	DrawSize      uint32                 `protobuf:"varint,6,opt,name=draw_size,json=drawSize,proto3" json:"draw_size,omitempty"`         // number of entries in the draw
 	Commitment    []byte                 `protobuf:"bytes,7,opt,name=commitment,proto3" json:"commitment,omitempty"`
 	Chain         []byte                 `protobuf:"bytes,8,opt,name=chain,proto3" json:"chain,omitempty"`                         // hash over all joins that take part in the draw, once the queue is frozen
 	Seed          []byte                 `protobuf:"bytes,9,opt,name=seed,proto3" json:"seed,omitempty"`                           // after the draw
 	FrozenMs      int64                  `protobuf:"varint,10,opt,name=frozen_ms,json=frozenMs,proto3" json:"frozen_ms,omitempty"` // wall clock
 	DrawnMs       int64                  `protobuf:"varint,11,opt,name=drawn_ms,json=drawnMs,proto3" json:"drawn_ms,omitempty"`
-	Round         uint64                 `protobuf:"varint,12,opt,name=round,proto3" json:"round,omitempty"`                          // the beacon round that the draw uses; 0: none
-	Sessions      uint32                 `protobuf:"varint,13,opt,name=sessions,proto3" json:"sessions,omitempty"`                    // visitors with a session
-	Browsing      uint32                 `protobuf:"varint,14,opt,name=browsing,proto3" json:"browsing,omitempty"`                    // sessions without a hold
-	Called        uint32                 `protobuf:"varint,15,opt,name=called,proto3" json:"called,omitempty"`                        // visitors who were called and have not come yet
-	Ceiling       uint32                 `protobuf:"varint,16,opt,name=ceiling,proto3" json:"ceiling,omitempty"`                      // maximum number of sessions
-	Waitlist      uint32                 `protobuf:"varint,17,opt,name=waitlist,proto3" json:"waitlist,omitempty"`                    // entries on the waitlist
-	Units         *Counts                `protobuf:"bytes,18,opt,name=units,proto3" json:"units,omitempty"`                           // of the public allocation
-	Message       string                 `protobuf:"bytes,60,opt,name=message,proto3" json:"message,omitempty"`                       // of the organizer to the visitors who wait
-	LimitedBy     uint32                 `protobuf:"varint,19,opt,name=limited_by,json=limitedBy,proto3" json:"limited_by,omitempty"` // holdfast.LimitedBy: the limit that decides how many visitors are called
+	BeaconRound   uint64                 `protobuf:"varint,12,opt,name=beacon_round,json=beaconRound,proto3" json:"beacon_round,omitempty"` // the beacon round that the draw uses; 0: none
+	Sessions      uint32                 `protobuf:"varint,13,opt,name=sessions,proto3" json:"sessions,omitempty"`                          // visitors with a session
+	Browsing      uint32                 `protobuf:"varint,14,opt,name=browsing,proto3" json:"browsing,omitempty"`                          // sessions without a hold
+	Called        uint32                 `protobuf:"varint,15,opt,name=called,proto3" json:"called,omitempty"`                              // visitors who were called and have not come yet
+	Ceiling       uint32                 `protobuf:"varint,16,opt,name=ceiling,proto3" json:"ceiling,omitempty"`                            // maximum number of sessions
+	Waitlist      uint32                 `protobuf:"varint,17,opt,name=waitlist,proto3" json:"waitlist,omitempty"`                          // entries on the waitlist
+	Units         *Counts                `protobuf:"bytes,18,opt,name=units,proto3" json:"units,omitempty"`                                 // of the public allocation
+	Message       string                 `protobuf:"bytes,60,opt,name=message,proto3" json:"message,omitempty"`                             // of the organizer to the visitors who wait
+	LimitedBy     uint32                 `protobuf:"varint,19,opt,name=limited_by,json=limitedBy,proto3" json:"limited_by,omitempty"`       // holdfast.LimitedBy: the limit that decides how many visitors are called
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2798,9 +2798,9 @@ func (x *QueueSummary) GetTail() uint32 {
 	return 0
 }
 
-func (x *QueueSummary) GetCohort() uint32 {
+func (x *QueueSummary) GetDrawSize() uint32 {
 	if x != nil {
-		return x.Cohort
+		return x.DrawSize
 	}
 	return 0
 }
@@ -2840,9 +2840,9 @@ func (x *QueueSummary) GetDrawnMs() int64 {
 	return 0
 }
 
-func (x *QueueSummary) GetRound() uint64 {
+func (x *QueueSummary) GetBeaconRound() uint64 {
 	if x != nil {
-		return x.Round
+		return x.BeaconRound
 	}
 	return 0
 }
@@ -2964,25 +2964,25 @@ func (x *GetQueueRequest) GetConsistency() Consistency {
 }
 
 type QueueState struct {
-	state        protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition  *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Summary      *QueueSummary          `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
-	Counts       []uint32               `protobuf:"varint,3,rep,packed,name=counts,proto3" json:"counts,omitempty"` // number of entries in each holdfast.QueueEntryState
-	JoinBatches  uint32                 `protobuf:"varint,4,opt,name=join_batches,json=joinBatches,proto3" json:"join_batches,omitempty"`
-	OpenedMs     int64                  `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`               // wall clock
-	FallbackAtMs int64                  `protobuf:"varint,6,opt,name=fallback_at_ms,json=fallbackAtMs,proto3" json:"fallback_at_ms,omitempty"` // wall clock; if the beacon is late, the draw happens without it from then on
-	Fallback     bool                   `protobuf:"varint,7,opt,name=fallback,proto3" json:"fallback,omitempty"`                               // the draw happened without the beacon
-	Rate         uint32                 `protobuf:"varint,8,opt,name=rate,proto3" json:"rate,omitempty"`                                       // maximum number of calls per second; 0: no limit
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	LogPosition        *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
+	Summary            *QueueSummary          `protobuf:"bytes,2,opt,name=summary,proto3" json:"summary,omitempty"`
+	Counts             []uint32               `protobuf:"varint,3,rep,packed,name=counts,proto3" json:"counts,omitempty"` // number of entries in each holdfast.QueueEntryState
+	JoinBatches        uint32                 `protobuf:"varint,4,opt,name=join_batches,json=joinBatches,proto3" json:"join_batches,omitempty"`
+	OpenedMs           int64                  `protobuf:"varint,5,opt,name=opened_ms,json=openedMs,proto3" json:"opened_ms,omitempty"`                                 // wall clock
+	FallbackAtMs       int64                  `protobuf:"varint,6,opt,name=fallback_at_ms,json=fallbackAtMs,proto3" json:"fallback_at_ms,omitempty"`                   // wall clock; if the beacon is late, the draw happens without it from then on
+	DrawnWithoutBeacon bool                   `protobuf:"varint,7,opt,name=drawn_without_beacon,json=drawnWithoutBeacon,proto3" json:"drawn_without_beacon,omitempty"` // the draw happened without the beacon
+	Rate               uint32                 `protobuf:"varint,8,opt,name=rate,proto3" json:"rate,omitempty"`                                                         // maximum number of calls per second; 0: no limit
 	// State of the leader's admission controller: see client.Queue.
-	Target            uint32 `protobuf:"varint,9,opt,name=target,proto3" json:"target,omitempty"`
-	BusyPermille      uint32 `protobuf:"varint,10,opt,name=busy_permille,json=busyPermille,proto3" json:"busy_permille,omitempty"`
-	ProviderPerMinute uint32 `protobuf:"varint,11,opt,name=provider_per_minute,json=providerPerMinute,proto3" json:"provider_per_minute,omitempty"`
-	ShowPermille      uint32 `protobuf:"varint,12,opt,name=show_permille,json=showPermille,proto3" json:"show_permille,omitempty"`
-	UnitsPerHoldMilli uint32 `protobuf:"varint,13,opt,name=units_per_hold_milli,json=unitsPerHoldMilli,proto3" json:"units_per_hold_milli,omitempty"`
-	PayPermille       uint32 `protobuf:"varint,14,opt,name=pay_permille,json=payPermille,proto3" json:"pay_permille,omitempty"`
-	SessionMeanMs     uint32 `protobuf:"varint,15,opt,name=session_mean_ms,json=sessionMeanMs,proto3" json:"session_mean_ms,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Target             uint32 `protobuf:"varint,9,opt,name=target,proto3" json:"target,omitempty"`
+	BusyPermille       uint32 `protobuf:"varint,10,opt,name=busy_permille,json=busyPermille,proto3" json:"busy_permille,omitempty"`
+	ProviderPerMinute  uint32 `protobuf:"varint,11,opt,name=provider_per_minute,json=providerPerMinute,proto3" json:"provider_per_minute,omitempty"`
+	ShowUpPermille     uint32 `protobuf:"varint,12,opt,name=show_up_permille,json=showUpPermille,proto3" json:"show_up_permille,omitempty"`
+	UnitsPerHoldMilli  uint32 `protobuf:"varint,13,opt,name=units_per_hold_milli,json=unitsPerHoldMilli,proto3" json:"units_per_hold_milli,omitempty"`
+	ConversionPermille uint32 `protobuf:"varint,14,opt,name=conversion_permille,json=conversionPermille,proto3" json:"conversion_permille,omitempty"`
+	SessionMeanMs      uint32 `protobuf:"varint,15,opt,name=session_mean_ms,json=sessionMeanMs,proto3" json:"session_mean_ms,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *QueueState) Reset() {
@@ -3057,9 +3057,9 @@ func (x *QueueState) GetFallbackAtMs() int64 {
 	return 0
 }
 
-func (x *QueueState) GetFallback() bool {
+func (x *QueueState) GetDrawnWithoutBeacon() bool {
 	if x != nil {
-		return x.Fallback
+		return x.DrawnWithoutBeacon
 	}
 	return false
 }
@@ -3092,9 +3092,9 @@ func (x *QueueState) GetProviderPerMinute() uint32 {
 	return 0
 }
 
-func (x *QueueState) GetShowPermille() uint32 {
+func (x *QueueState) GetShowUpPermille() uint32 {
 	if x != nil {
-		return x.ShowPermille
+		return x.ShowUpPermille
 	}
 	return 0
 }
@@ -3106,9 +3106,9 @@ func (x *QueueState) GetUnitsPerHoldMilli() uint32 {
 	return 0
 }
 
-func (x *QueueState) GetPayPermille() uint32 {
+func (x *QueueState) GetConversionPermille() uint32 {
 	if x != nil {
-		return x.PayPermille
+		return x.ConversionPermille
 	}
 	return 0
 }
@@ -3405,21 +3405,21 @@ func (x *VisitorRequest) GetBuyer() []byte {
 }
 
 type QueueVisitor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	LogPosition   *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
-	Number        uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	State         uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // holdfast.QueueEntryState
-	Position      uint32                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
-	SessionUs     uint64                 `protobuf:"varint,5,opt,name=session_us,json=sessionUs,proto3" json:"session_us,omitempty"` // hold clock; when it ends if the visitor does nothing; 0: no session, or a hold keeps it open
-	SessionMs     uint64                 `protobuf:"varint,6,opt,name=session_ms,json=sessionMs,proto3" json:"session_ms,omitempty"` // time left until then
-	LatestUs      uint64                 `protobuf:"varint,7,opt,name=latest_us,json=latestUs,proto3" json:"latest_us,omitempty"`    // hold clock; the session's final end
-	LatestMs      uint64                 `protobuf:"varint,8,opt,name=latest_ms,json=latestMs,proto3" json:"latest_ms,omitempty"`
-	Holds         [][]byte               `protobuf:"bytes,9,rep,name=holds,proto3" json:"holds,omitempty"`   // not yet sold, newest first
-	Units         uint32                 `protobuf:"varint,10,opt,name=units,proto3" json:"units,omitempty"` // number of units held, in payment and sold
-	Waitlist      bool                   `protobuf:"varint,11,opt,name=waitlist,proto3" json:"waitlist,omitempty"`
-	WaitlistRank  uint32                 `protobuf:"varint,50,opt,name=waitlist_rank,json=waitlistRank,proto3" json:"waitlist_rank,omitempty"` // entries before it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	LogPosition    *LogPosition           `protobuf:"bytes,1,opt,name=log_position,json=logPosition,proto3" json:"log_position,omitempty"`
+	Number         uint32                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	State          uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // holdfast.QueueEntryState
+	Position       uint32                 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
+	SessionUs      uint64                 `protobuf:"varint,5,opt,name=session_us,json=sessionUs,proto3" json:"session_us,omitempty"`                  // hold clock; when it ends if the visitor does nothing; 0: no session, or a hold keeps it open
+	SessionMs      uint64                 `protobuf:"varint,6,opt,name=session_ms,json=sessionMs,proto3" json:"session_ms,omitempty"`                  // time left until then
+	SessionLimitUs uint64                 `protobuf:"varint,7,opt,name=session_limit_us,json=sessionLimitUs,proto3" json:"session_limit_us,omitempty"` // hold clock; the session's final end
+	SessionLimitMs uint64                 `protobuf:"varint,8,opt,name=session_limit_ms,json=sessionLimitMs,proto3" json:"session_limit_ms,omitempty"`
+	Holds          [][]byte               `protobuf:"bytes,9,rep,name=holds,proto3" json:"holds,omitempty"`   // not yet sold, newest first
+	Units          uint32                 `protobuf:"varint,10,opt,name=units,proto3" json:"units,omitempty"` // number of units held, in payment and sold
+	Waitlist       bool                   `protobuf:"varint,11,opt,name=waitlist,proto3" json:"waitlist,omitempty"`
+	WaitlistRank   uint32                 `protobuf:"varint,50,opt,name=waitlist_rank,json=waitlistRank,proto3" json:"waitlist_rank,omitempty"` // entries before it
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QueueVisitor) Reset() {
@@ -3494,16 +3494,16 @@ func (x *QueueVisitor) GetSessionMs() uint64 {
 	return 0
 }
 
-func (x *QueueVisitor) GetLatestUs() uint64 {
+func (x *QueueVisitor) GetSessionLimitUs() uint64 {
 	if x != nil {
-		return x.LatestUs
+		return x.SessionLimitUs
 	}
 	return 0
 }
 
-func (x *QueueVisitor) GetLatestMs() uint64 {
+func (x *QueueVisitor) GetSessionLimitMs() uint64 {
 	if x != nil {
-		return x.LatestMs
+		return x.SessionLimitMs
 	}
 	return 0
 }
@@ -5289,14 +5289,14 @@ func (*TransferResponse) Descriptor() ([]byte, []int) {
 type LeaseRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	Worker        string                 `protobuf:"bytes,2,opt,name=worker,proto3" json:"worker,omitempty"`                // unique name of the worker
-	Kinds         uint32                 `protobuf:"varint,3,opt,name=kinds,proto3" json:"kinds,omitempty"`                 // the kinds that the worker can carry out: the bit 1 << kind for each holdfast.EffectKind
-	Max           uint32                 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`                     // maximum number of new effects; 0: only release
-	Have          []uint64               `protobuf:"varint,5,rep,packed,name=have,proto3" json:"have,omitempty"`            // the leased effects that the worker has not finished
-	WaitMs        uint32                 `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // how long to wait if no effect is due
-	Account       string                 `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`              // the provider account that the worker can access
-	Mode          uint32                 `protobuf:"varint,8,opt,name=mode,proto3" json:"mode,omitempty"`                   // holdfast.PaymentMode of that account
-	Number        uint64                 `protobuf:"varint,9,opt,name=number,proto3" json:"number,omitempty"`               // of the request; must increase, so that a late request cannot replace a newer one
+	Worker        string                 `protobuf:"bytes,2,opt,name=worker,proto3" json:"worker,omitempty"`                                   // unique name of the worker
+	Kinds         uint32                 `protobuf:"varint,3,opt,name=kinds,proto3" json:"kinds,omitempty"`                                    // the kinds that the worker can carry out: the bit 1 << kind for each holdfast.EffectKind
+	Max           uint32                 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`                                        // maximum number of new effects; 0: only release
+	InProgress    []uint64               `protobuf:"varint,5,rep,packed,name=in_progress,json=inProgress,proto3" json:"in_progress,omitempty"` // the leased effects that the worker has not finished
+	WaitMs        uint32                 `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                    // how long to wait if no effect is due
+	Account       string                 `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`                                 // the provider account that the worker can access
+	Mode          uint32                 `protobuf:"varint,8,opt,name=mode,proto3" json:"mode,omitempty"`                                      // holdfast.PaymentMode of that account
+	Number        uint64                 `protobuf:"varint,9,opt,name=number,proto3" json:"number,omitempty"`                                  // of the request; must increase, so that a late request cannot replace a newer one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5359,9 +5359,9 @@ func (x *LeaseRequest) GetMax() uint32 {
 	return 0
 }
 
-func (x *LeaseRequest) GetHave() []uint64 {
+func (x *LeaseRequest) GetInProgress() []uint64 {
 	if x != nil {
-		return x.Have
+		return x.InProgress
 	}
 	return nil
 }
@@ -5482,10 +5482,10 @@ type Effect struct {
 	Currency      string                 `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
 	TotalMinor    int64                  `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`        // the payment's amount
 	Method        uint32                 `protobuf:"varint,10,opt,name=method,proto3" json:"method,omitempty"`                                 // holdfast.CaptureMethod
-	BegunMs       int64                  `protobuf:"varint,11,opt,name=begun_ms,json=begunMs,proto3" json:"begun_ms,omitempty"`                // wall clock; when the payment attempt started
+	StartedMs     int64                  `protobuf:"varint,11,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`          // wall clock; when the payment attempt started
 	NotBeforeUs   uint64                 `protobuf:"varint,12,opt,name=not_before_us,json=notBeforeUs,proto3" json:"not_before_us,omitempty"`  // hold clock; earliest time of the next try
-	LatestMs      int64                  `protobuf:"varint,13,opt,name=latest_ms,json=latestMs,proto3" json:"latest_ms,omitempty"`             // wall clock; deadline; 0: none
-	Urgent        bool                   `protobuf:"varint,14,opt,name=urgent,proto3" json:"urgent,omitempty"`                                 // seats stay unavailable until it is done
+	DeadlineMs    int64                  `protobuf:"varint,13,opt,name=deadline_ms,json=deadlineMs,proto3" json:"deadline_ms,omitempty"`       // wall clock; deadline; 0: none
+	BlocksSeats   bool                   `protobuf:"varint,14,opt,name=blocks_seats,json=blocksSeats,proto3" json:"blocks_seats,omitempty"`    // seats stay unavailable until it is done
 	DeadLettered  bool                   `protobuf:"varint,15,opt,name=dead_lettered,json=deadLettered,proto3" json:"dead_lettered,omitempty"` // no worker tries it until an operator requests it
 	Tries         uint32                 `protobuf:"varint,16,opt,name=tries,proto3" json:"tries,omitempty"`
 	Code          string                 `protobuf:"bytes,17,opt,name=code,proto3" json:"code,omitempty"`                                         // the error code of the last try
@@ -5596,9 +5596,9 @@ func (x *Effect) GetMethod() uint32 {
 	return 0
 }
 
-func (x *Effect) GetBegunMs() int64 {
+func (x *Effect) GetStartedMs() int64 {
 	if x != nil {
-		return x.BegunMs
+		return x.StartedMs
 	}
 	return 0
 }
@@ -5610,16 +5610,16 @@ func (x *Effect) GetNotBeforeUs() uint64 {
 	return 0
 }
 
-func (x *Effect) GetLatestMs() int64 {
+func (x *Effect) GetDeadlineMs() int64 {
 	if x != nil {
-		return x.LatestMs
+		return x.DeadlineMs
 	}
 	return 0
 }
 
-func (x *Effect) GetUrgent() bool {
+func (x *Effect) GetBlocksSeats() bool {
 	if x != nil {
-		return x.Urgent
+		return x.BlocksSeats
 	}
 	return false
 }
@@ -5672,9 +5672,9 @@ type GrantRequest struct {
 	ReadsPerSecond  uint32                 `protobuf:"varint,2,opt,name=reads_per_second,json=readsPerSecond,proto3" json:"reads_per_second,omitempty"` // the account's rate limits at the provider
 	WritesPerSecond uint32                 `protobuf:"varint,3,opt,name=writes_per_second,json=writesPerSecond,proto3" json:"writes_per_second,omitempty"`
 	BurstMs         uint32                 `protobuf:"varint,4,opt,name=burst_ms,json=burstMs,proto3" json:"burst_ms,omitempty"`
-	Want            []uint32               `protobuf:"varint,5,rep,packed,name=want,proto3" json:"want,omitempty"` // number of calls for each payment.Class
-	Back            []uint32               `protobuf:"varint,6,rep,packed,name=back,proto3" json:"back,omitempty"` // permits that were granted earlier and not used
-	Limited         bool                   `protobuf:"varint,7,opt,name=limited,proto3" json:"limited,omitempty"`  // the provider has rejected a request because of its rate limit
+	Want            []uint32               `protobuf:"varint,5,rep,packed,name=want,proto3" json:"want,omitempty"`     // number of calls for each payment.PriorityClass
+	Unused          []uint32               `protobuf:"varint,6,rep,packed,name=unused,proto3" json:"unused,omitempty"` // permits that were granted earlier and not used
+	Limited         bool                   `protobuf:"varint,7,opt,name=limited,proto3" json:"limited,omitempty"`      // the provider has rejected a request because of its rate limit
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -5744,9 +5744,9 @@ func (x *GrantRequest) GetWant() []uint32 {
 	return nil
 }
 
-func (x *GrantRequest) GetBack() []uint32 {
+func (x *GrantRequest) GetUnused() []uint32 {
 	if x != nil {
-		return x.Back
+		return x.Unused
 	}
 	return nil
 }
@@ -5761,8 +5761,8 @@ func (x *GrantRequest) GetLimited() bool {
 type GrantResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Granted       []uint32               `protobuf:"varint,1,rep,packed,name=granted,proto3" json:"granted,omitempty"`
-	ValidMs       uint32                 `protobuf:"varint,2,opt,name=valid_ms,json=validMs,proto3" json:"valid_ms,omitempty"` // how long the permits are valid
-	AgainMs       uint32                 `protobuf:"varint,3,opt,name=again_ms,json=againMs,proto3" json:"again_ms,omitempty"` // if none was granted: how long to wait before asking again
+	ValidMs       uint32                 `protobuf:"varint,2,opt,name=valid_ms,json=validMs,proto3" json:"valid_ms,omitempty"`                  // how long the permits are valid
+	RetryAfterMs  uint32                 `protobuf:"varint,3,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"` // if none was granted: how long to wait before asking again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5811,9 +5811,9 @@ func (x *GrantResponse) GetValidMs() uint32 {
 	return 0
 }
 
-func (x *GrantResponse) GetAgainMs() uint32 {
+func (x *GrantResponse) GetRetryAfterMs() uint32 {
 	if x != nil {
-		return x.AgainMs
+		return x.RetryAfterMs
 	}
 	return 0
 }
@@ -5950,13 +5950,13 @@ func (x *EffectsResponse) GetNext() uint64 {
 type EventProgress struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Orders         int64                  `protobuf:"varint,1,opt,name=orders,proto3" json:"orders,omitempty"`
-	Waiting        int64                  `protobuf:"varint,2,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Unprocessed    int64                  `protobuf:"varint,2,opt,name=unprocessed,proto3" json:"unprocessed,omitempty"`
 	Refunded       int64                  `protobuf:"varint,3,opt,name=refunded,proto3" json:"refunded,omitempty"`
 	RefundsPending int64                  `protobuf:"varint,4,opt,name=refunds_pending,json=refundsPending,proto3" json:"refunds_pending,omitempty"`
 	RefundsAtBank  int64                  `protobuf:"varint,5,opt,name=refunds_at_bank,json=refundsAtBank,proto3" json:"refunds_at_bank,omitempty"`
 	RefundsFailed  int64                  `protobuf:"varint,6,opt,name=refunds_failed,json=refundsFailed,proto3" json:"refunds_failed,omitempty"`
 	Disputed       int64                  `protobuf:"varint,7,opt,name=disputed,proto3" json:"disputed,omitempty"`
-	Outside        int64                  `protobuf:"varint,8,opt,name=outside,proto3" json:"outside,omitempty"`
+	PaidElsewhere  int64                  `protobuf:"varint,8,opt,name=paid_elsewhere,json=paidElsewhere,proto3" json:"paid_elsewhere,omitempty"`
 	MailsPending   int64                  `protobuf:"varint,9,opt,name=mails_pending,json=mailsPending,proto3" json:"mails_pending,omitempty"`
 	MailsFailed    int64                  `protobuf:"varint,10,opt,name=mails_failed,json=mailsFailed,proto3" json:"mails_failed,omitempty"`
 	RefundedMinor  int64                  `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
@@ -6001,9 +6001,9 @@ func (x *EventProgress) GetOrders() int64 {
 	return 0
 }
 
-func (x *EventProgress) GetWaiting() int64 {
+func (x *EventProgress) GetUnprocessed() int64 {
 	if x != nil {
-		return x.Waiting
+		return x.Unprocessed
 	}
 	return 0
 }
@@ -6043,9 +6043,9 @@ func (x *EventProgress) GetDisputed() int64 {
 	return 0
 }
 
-func (x *EventProgress) GetOutside() int64 {
+func (x *EventProgress) GetPaidElsewhere() int64 {
 	if x != nil {
-		return x.Outside
+		return x.PaidElsewhere
 	}
 	return 0
 }
@@ -6239,7 +6239,7 @@ type Payment struct {
 	RefundedMinor         int64                  `protobuf:"varint,11,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
 	ChargedBackMinor      int64                  `protobuf:"varint,12,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
 	Dispute               uint32                 `protobuf:"varint,13,opt,name=dispute,proto3" json:"dispute,omitempty"`                                                            // holdfast.DisputeState; 0: none
-	BegunMs               int64                  `protobuf:"varint,14,opt,name=begun_ms,json=begunMs,proto3" json:"begun_ms,omitempty"`                                             // wall clock
+	StartedMs             int64                  `protobuf:"varint,14,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`                                       // wall clock
 	Ordered               bool                   `protobuf:"varint,15,opt,name=ordered,proto3" json:"ordered,omitempty"`                                                            // it pays for an order
 	Effect                uint64                 `protobuf:"varint,16,opt,name=effect,proto3" json:"effect,omitempty"`                                                              // number of the pending effect for this payment; 0: none
 	DeadLettered          bool                   `protobuf:"varint,17,opt,name=dead_lettered,json=deadLettered,proto3" json:"dead_lettered,omitempty"`                              // that effect is dead-lettered
@@ -6371,9 +6371,9 @@ func (x *Payment) GetDispute() uint32 {
 	return 0
 }
 
-func (x *Payment) GetBegunMs() int64 {
+func (x *Payment) GetStartedMs() int64 {
 	if x != nil {
-		return x.BegunMs
+		return x.StartedMs
 	}
 	return 0
 }
@@ -6420,23 +6420,23 @@ func (x *Payment) GetManuallyRefundedMinor() int64 {
 	return 0
 }
 
-// Ledger is the sums of an event's payments: captured + capturing + overdrawn = live + kept + owed + refunded + charged
+// Ledger is the sums of an event's payments: captured + capturing + chargeback_loss = net_sales + retained_fees + owed + refunded + charged
 // back.
 type Ledger struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Currency         string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
-	CapturedMinor    int64                  `protobuf:"varint,2,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
-	CapturingMinor   int64                  `protobuf:"varint,3,opt,name=capturing_minor,json=capturingMinor,proto3" json:"capturing_minor,omitempty"` // for sold orders, capture not confirmed yet
-	LiveMinor        int64                  `protobuf:"varint,4,opt,name=live_minor,json=liveMinor,proto3" json:"live_minor,omitempty"`                // line items of paid orders that were not refunded
-	KeptMinor        int64                  `protobuf:"varint,5,opt,name=kept_minor,json=keptMinor,proto3" json:"kept_minor,omitempty"`                // fees that refunds did not include
-	OwedMinor        int64                  `protobuf:"varint,6,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`                // refunds that are not completed yet
-	RefundedMinor    int64                  `protobuf:"varint,7,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	ChargedBackMinor int64                  `protobuf:"varint,8,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
-	OverdrawnMinor   int64                  `protobuf:"varint,9,opt,name=overdrawn_minor,json=overdrawnMinor,proto3" json:"overdrawn_minor,omitempty"` // chargebacks beyond what was left of the payment
-	UnpaidMinor      int64                  `protobuf:"varint,10,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`         // orders whose capture failed; not part of the equation
-	OutsideMinor     int64                  `protobuf:"varint,11,opt,name=outside_minor,json=outsideMinor,proto3" json:"outside_minor,omitempty"`      // orders sold by invoice, or without payment rules
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Currency            string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
+	CapturedMinor       int64                  `protobuf:"varint,2,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
+	CapturingMinor      int64                  `protobuf:"varint,3,opt,name=capturing_minor,json=capturingMinor,proto3" json:"capturing_minor,omitempty"`            // for sold orders, capture not confirmed yet
+	NetSalesMinor       int64                  `protobuf:"varint,4,opt,name=net_sales_minor,json=netSalesMinor,proto3" json:"net_sales_minor,omitempty"`             // line items of paid orders that were not refunded
+	RetainedFeesMinor   int64                  `protobuf:"varint,5,opt,name=retained_fees_minor,json=retainedFeesMinor,proto3" json:"retained_fees_minor,omitempty"` // fees that refunds did not include
+	OwedMinor           int64                  `protobuf:"varint,6,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`                           // refunds that are not completed yet
+	RefundedMinor       int64                  `protobuf:"varint,7,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
+	ChargedBackMinor    int64                  `protobuf:"varint,8,opt,name=charged_back_minor,json=chargedBackMinor,proto3" json:"charged_back_minor,omitempty"`
+	ChargebackLossMinor int64                  `protobuf:"varint,9,opt,name=chargeback_loss_minor,json=chargebackLossMinor,proto3" json:"chargeback_loss_minor,omitempty"` // chargebacks beyond what was left of the payment
+	UnpaidMinor         int64                  `protobuf:"varint,10,opt,name=unpaid_minor,json=unpaidMinor,proto3" json:"unpaid_minor,omitempty"`                          // orders whose capture failed; not part of the equation
+	PaidElsewhereMinor  int64                  `protobuf:"varint,11,opt,name=paid_elsewhere_minor,json=paidElsewhereMinor,proto3" json:"paid_elsewhere_minor,omitempty"`   // orders sold by invoice, or without payment rules
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Ledger) Reset() {
@@ -6490,16 +6490,16 @@ func (x *Ledger) GetCapturingMinor() int64 {
 	return 0
 }
 
-func (x *Ledger) GetLiveMinor() int64 {
+func (x *Ledger) GetNetSalesMinor() int64 {
 	if x != nil {
-		return x.LiveMinor
+		return x.NetSalesMinor
 	}
 	return 0
 }
 
-func (x *Ledger) GetKeptMinor() int64 {
+func (x *Ledger) GetRetainedFeesMinor() int64 {
 	if x != nil {
-		return x.KeptMinor
+		return x.RetainedFeesMinor
 	}
 	return 0
 }
@@ -6525,9 +6525,9 @@ func (x *Ledger) GetChargedBackMinor() int64 {
 	return 0
 }
 
-func (x *Ledger) GetOverdrawnMinor() int64 {
+func (x *Ledger) GetChargebackLossMinor() int64 {
 	if x != nil {
-		return x.OverdrawnMinor
+		return x.ChargebackLossMinor
 	}
 	return 0
 }
@@ -6539,9 +6539,9 @@ func (x *Ledger) GetUnpaidMinor() int64 {
 	return 0
 }
 
-func (x *Ledger) GetOutsideMinor() int64 {
+func (x *Ledger) GetPaidElsewhereMinor() int64 {
 	if x != nil {
-		return x.OutsideMinor
+		return x.PaidElsewhereMinor
 	}
 	return 0
 }
@@ -6857,7 +6857,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fGetEventRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xe1\x04\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xee\x04\n" +
 	"\x05Event\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\rR\x02id\x12\x12\n" +
@@ -6871,8 +6871,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\vallocations\x18\n" +
 	" \x03(\v2\x13.holdfast.v1.CountsR\vallocations\x12\x14\n" +
 	"\x05holds\x18\v \x01(\rR\x05holds\x12\x16\n" +
-	"\x06orders\x18\f \x01(\rR\x06orders\x12\x14\n" +
-	"\x05grown\x18\r \x03(\rR\x05grown\x12/\n" +
+	"\x06orders\x18\f \x01(\rR\x06orders\x12!\n" +
+	"\fgrowth_steps\x18\r \x03(\rR\vgrowthSteps\x12/\n" +
 	"\x05queue\x18\x0e \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\x12F\n" +
 	"\x10payment_accounts\x18\x0f \x03(\v2\x1b.holdfast.v1.PaymentAccountR\x0fpaymentAccounts\x12\x16\n" +
 	"\x06prices\x18\x18 \x03(\x03R\x06prices\x12\x1a\n" +
@@ -6900,7 +6900,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04hold\x18\x02 \x01(\fR\x04hold\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\xf9\x03\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\x84\x04\n" +
 	"\x04Hold\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6915,8 +6915,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"\fremaining_ms\x18\n" +
 	" \x01(\x04R\vremainingMs\x12\x18\n" +
 	"\aattempt\x18\v \x01(\rR\aattempt\x12\x1a\n" +
-	"\bextended\x18\f \x01(\bR\bextended\x12\x12\n" +
-	"\x04over\x18\r \x01(\rR\x04over\x120\n" +
+	"\bextended\x18\f \x01(\bR\bextended\x12\x1d\n" +
+	"\n" +
+	"end_reason\x18\r \x01(\rR\tendReason\x120\n" +
 	"\x05quote\x18P \x01(\v2\x1a.holdfast.v1.QuoteResponseR\x05quote\x12\x1d\n" +
 	"\n" +
 	"has_person\x18Q \x01(\bR\thasPerson\x12.\n" +
@@ -6928,7 +6929,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05order\x18\x02 \x01(\fR\x05order\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05event\x18\x04 \x01(\rR\x05event\"\xce\a\n" +
+	"\x05event\x18\x04 \x01(\rR\x05event\"\xdd\a\n" +
 	"\x05Order\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -6961,8 +6962,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0emanual_refunds\x18\x18 \x03(\v2\x19.holdfast.v1.ManualRefundR\rmanualRefunds\x12'\n" +
 	"\x0fremaining_minor\x18< \x01(\x03R\x0eremainingMinor\x12.\n" +
 	"\x06prices\x18\x19 \x03(\v2\x16.holdfast.v1.SeatPriceR\x06prices\x12#\n" +
-	"\revent_version\x182 \x01(\rR\feventVersion\x12\x16\n" +
-	"\x06serial\x18= \x01(\rR\x06serial\"]\n" +
+	"\revent_version\x182 \x01(\rR\feventVersion\x12%\n" +
+	"\x0eticket_version\x18= \x01(\rR\rticketVersion\"]\n" +
 	"\fFailedRefund\x12\x16\n" +
 	"\x06effect\x18\x01 \x01(\x04R\x06effect\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x12\n" +
@@ -7028,15 +7029,15 @@ const file_holdfast_proto_rawDesc = "" +
 	"\vseat_states\x18\x06 \x01(\fR\n" +
 	"seatStates\x12\x12\n" +
 	"\x04sale\x18\a \x01(\rR\x04sale\x12/\n" +
-	"\x05queue\x18\b \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\"\xa4\x04\n" +
+	"\x05queue\x18\b \x01(\v2\x19.holdfast.v1.QueueSummaryR\x05queue\"\xb6\x04\n" +
 	"\fQueueSummary\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\rR\x05state\x12\x16\n" +
 	"\x06paused\x18\x02 \x01(\bR\x06paused\x12\x16\n" +
 	"\x06joined\x18\x03 \x01(\rR\x06joined\x12 \n" +
 	"\fcalled_up_to\x18\x04 \x01(\rR\n" +
 	"calledUpTo\x12\x12\n" +
-	"\x04tail\x18\x05 \x01(\rR\x04tail\x12\x16\n" +
-	"\x06cohort\x18\x06 \x01(\rR\x06cohort\x12\x1e\n" +
+	"\x04tail\x18\x05 \x01(\rR\x04tail\x12\x1b\n" +
+	"\tdraw_size\x18\x06 \x01(\rR\bdrawSize\x12\x1e\n" +
 	"\n" +
 	"commitment\x18\a \x01(\fR\n" +
 	"commitment\x12\x14\n" +
@@ -7044,8 +7045,8 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x04seed\x18\t \x01(\fR\x04seed\x12\x1b\n" +
 	"\tfrozen_ms\x18\n" +
 	" \x01(\x03R\bfrozenMs\x12\x19\n" +
-	"\bdrawn_ms\x18\v \x01(\x03R\adrawnMs\x12\x14\n" +
-	"\x05round\x18\f \x01(\x04R\x05round\x12\x1a\n" +
+	"\bdrawn_ms\x18\v \x01(\x03R\adrawnMs\x12!\n" +
+	"\fbeacon_round\x18\f \x01(\x04R\vbeaconRound\x12\x1a\n" +
 	"\bsessions\x18\r \x01(\rR\bsessions\x12\x1a\n" +
 	"\bbrowsing\x18\x0e \x01(\rR\bbrowsing\x12\x16\n" +
 	"\x06called\x18\x0f \x01(\rR\x06called\x12\x18\n" +
@@ -7058,7 +7059,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fGetQueueRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xba\x04\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\"\xe3\x04\n" +
 	"\n" +
 	"QueueState\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x123\n" +
@@ -7066,16 +7067,16 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x06counts\x18\x03 \x03(\rR\x06counts\x12!\n" +
 	"\fjoin_batches\x18\x04 \x01(\rR\vjoinBatches\x12\x1b\n" +
 	"\topened_ms\x18\x05 \x01(\x03R\bopenedMs\x12$\n" +
-	"\x0efallback_at_ms\x18\x06 \x01(\x03R\ffallbackAtMs\x12\x1a\n" +
-	"\bfallback\x18\a \x01(\bR\bfallback\x12\x12\n" +
+	"\x0efallback_at_ms\x18\x06 \x01(\x03R\ffallbackAtMs\x120\n" +
+	"\x14drawn_without_beacon\x18\a \x01(\bR\x12drawnWithoutBeacon\x12\x12\n" +
 	"\x04rate\x18\b \x01(\rR\x04rate\x12\x16\n" +
 	"\x06target\x18\t \x01(\rR\x06target\x12#\n" +
 	"\rbusy_permille\x18\n" +
 	" \x01(\rR\fbusyPermille\x12.\n" +
-	"\x13provider_per_minute\x18\v \x01(\rR\x11providerPerMinute\x12#\n" +
-	"\rshow_permille\x18\f \x01(\rR\fshowPermille\x12/\n" +
-	"\x14units_per_hold_milli\x18\r \x01(\rR\x11unitsPerHoldMilli\x12!\n" +
-	"\fpay_permille\x18\x0e \x01(\rR\vpayPermille\x12&\n" +
+	"\x13provider_per_minute\x18\v \x01(\rR\x11providerPerMinute\x12(\n" +
+	"\x10show_up_permille\x18\f \x01(\rR\x0eshowUpPermille\x12/\n" +
+	"\x14units_per_hold_milli\x18\r \x01(\rR\x11unitsPerHoldMilli\x12/\n" +
+	"\x13conversion_permille\x18\x0e \x01(\rR\x12conversionPermille\x12&\n" +
 	"\x0fsession_mean_ms\x18\x0f \x01(\rR\rsessionMeanMs\"\xb9\x01\n" +
 	"\x11QueueEntryRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
@@ -7104,7 +7105,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12:\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x18.holdfast.v1.ConsistencyR\vconsistency\x12\x14\n" +
-	"\x05buyer\x18\x04 \x01(\fR\x05buyer\"\xfa\x02\n" +
+	"\x05buyer\x18\x04 \x01(\fR\x05buyer\"\x94\x03\n" +
 	"\fQueueVisitor\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x14\n" +
@@ -7113,9 +7114,9 @@ const file_holdfast_proto_rawDesc = "" +
 	"\n" +
 	"session_us\x18\x05 \x01(\x04R\tsessionUs\x12\x1d\n" +
 	"\n" +
-	"session_ms\x18\x06 \x01(\x04R\tsessionMs\x12\x1b\n" +
-	"\tlatest_us\x18\a \x01(\x04R\blatestUs\x12\x1b\n" +
-	"\tlatest_ms\x18\b \x01(\x04R\blatestMs\x12\x14\n" +
+	"session_ms\x18\x06 \x01(\x04R\tsessionMs\x12(\n" +
+	"\x10session_limit_us\x18\a \x01(\x04R\x0esessionLimitUs\x12(\n" +
+	"\x10session_limit_ms\x18\b \x01(\x04R\x0esessionLimitMs\x12\x14\n" +
 	"\x05holds\x18\t \x03(\fR\x05holds\x12\x14\n" +
 	"\x05units\x18\n" +
 	" \x01(\rR\x05units\x12\x1a\n" +
@@ -7244,13 +7245,14 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fTransferRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\"\x12\n" +
-	"\x10TransferResponse\"\xd7\x01\n" +
+	"\x10TransferResponse\"\xe4\x01\n" +
 	"\fLeaseRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x16\n" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05kinds\x18\x03 \x01(\rR\x05kinds\x12\x10\n" +
-	"\x03max\x18\x04 \x01(\rR\x03max\x12\x12\n" +
-	"\x04have\x18\x05 \x03(\x04R\x04have\x12\x17\n" +
+	"\x03max\x18\x04 \x01(\rR\x03max\x12\x1f\n" +
+	"\vin_progress\x18\x05 \x03(\x04R\n" +
+	"inProgress\x12\x17\n" +
 	"\await_ms\x18\x06 \x01(\rR\x06waitMs\x12\x18\n" +
 	"\aaccount\x18\a \x01(\tR\aaccount\x12\x12\n" +
 	"\x04mode\x18\b \x01(\rR\x04mode\x12\x16\n" +
@@ -7260,7 +7262,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\aeffects\x18\x02 \x03(\v2\x13.holdfast.v1.EffectR\aeffects\x12\x19\n" +
 	"\blease_ms\x18\x03 \x01(\rR\aleaseMs\x12\x18\n" +
 	"\acluster\x18\x04 \x01(\tR\acluster\x12#\n" +
-	"\rrestore_epoch\x18\x05 \x01(\x04R\frestoreEpoch\"\xa9\x04\n" +
+	"\rrestore_epoch\x18\x05 \x01(\x04R\frestoreEpoch\"\xbc\x04\n" +
 	"\x06Effect\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12\x12\n" +
@@ -7273,29 +7275,31 @@ const file_holdfast_proto_rawDesc = "" +
 	"\vtotal_minor\x18\t \x01(\x03R\n" +
 	"totalMinor\x12\x16\n" +
 	"\x06method\x18\n" +
-	" \x01(\rR\x06method\x12\x19\n" +
-	"\bbegun_ms\x18\v \x01(\x03R\abegunMs\x12\"\n" +
-	"\rnot_before_us\x18\f \x01(\x04R\vnotBeforeUs\x12\x1b\n" +
-	"\tlatest_ms\x18\r \x01(\x03R\blatestMs\x12\x16\n" +
-	"\x06urgent\x18\x0e \x01(\bR\x06urgent\x12#\n" +
+	" \x01(\rR\x06method\x12\x1d\n" +
+	"\n" +
+	"started_ms\x18\v \x01(\x03R\tstartedMs\x12\"\n" +
+	"\rnot_before_us\x18\f \x01(\x04R\vnotBeforeUs\x12\x1f\n" +
+	"\vdeadline_ms\x18\r \x01(\x03R\n" +
+	"deadlineMs\x12!\n" +
+	"\fblocks_seats\x18\x0e \x01(\bR\vblocksSeats\x12#\n" +
 	"\rdead_lettered\x18\x0f \x01(\bR\fdeadLettered\x12\x14\n" +
 	"\x05tries\x18\x10 \x01(\rR\x05tries\x12\x12\n" +
 	"\x04code\x18\x11 \x01(\tR\x04code\x12\x16\n" +
 	"\x06reason\x18\x12 \x01(\rR\x06reason\x12#\n" +
 	"\rrestore_epoch\x18\x13 \x01(\x04R\frestoreEpoch\x12%\n" +
-	"\x0erefunded_minor\x18\x14 \x01(\x03R\rrefundedMinor\"\xdb\x01\n" +
+	"\x0erefunded_minor\x18\x14 \x01(\x03R\rrefundedMinor\"\xdf\x01\n" +
 	"\fGrantRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12(\n" +
 	"\x10reads_per_second\x18\x02 \x01(\rR\x0ereadsPerSecond\x12*\n" +
 	"\x11writes_per_second\x18\x03 \x01(\rR\x0fwritesPerSecond\x12\x19\n" +
 	"\bburst_ms\x18\x04 \x01(\rR\aburstMs\x12\x12\n" +
-	"\x04want\x18\x05 \x03(\rR\x04want\x12\x12\n" +
-	"\x04back\x18\x06 \x03(\rR\x04back\x12\x18\n" +
-	"\alimited\x18\a \x01(\bR\alimited\"_\n" +
+	"\x04want\x18\x05 \x03(\rR\x04want\x12\x16\n" +
+	"\x06unused\x18\x06 \x03(\rR\x06unused\x12\x18\n" +
+	"\alimited\x18\a \x01(\bR\alimited\"j\n" +
 	"\rGrantResponse\x12\x18\n" +
 	"\agranted\x18\x01 \x03(\rR\agranted\x12\x19\n" +
-	"\bvalid_ms\x18\x02 \x01(\rR\avalidMs\x12\x19\n" +
-	"\bagain_ms\x18\x03 \x01(\rR\aagainMs\"\x88\x01\n" +
+	"\bvalid_ms\x18\x02 \x01(\rR\avalidMs\x12$\n" +
+	"\x0eretry_after_ms\x18\x03 \x01(\rR\fretryAfterMs\"\x88\x01\n" +
 	"\x0eEffectsRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x10\n" +
@@ -7304,16 +7308,16 @@ const file_holdfast_proto_rawDesc = "" +
 	"\x0fEffectsResponse\x12;\n" +
 	"\flog_position\x18\x01 \x01(\v2\x18.holdfast.v1.LogPositionR\vlogPosition\x12-\n" +
 	"\aeffects\x18\x02 \x03(\v2\x13.holdfast.v1.EffectR\aeffects\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\x04R\x04next\"\xfa\x02\n" +
+	"\x04next\x18\x03 \x01(\x04R\x04next\"\x8f\x03\n" +
 	"\rEventProgress\x12\x16\n" +
-	"\x06orders\x18\x01 \x01(\x03R\x06orders\x12\x18\n" +
-	"\awaiting\x18\x02 \x01(\x03R\awaiting\x12\x1a\n" +
+	"\x06orders\x18\x01 \x01(\x03R\x06orders\x12 \n" +
+	"\vunprocessed\x18\x02 \x01(\x03R\vunprocessed\x12\x1a\n" +
 	"\brefunded\x18\x03 \x01(\x03R\brefunded\x12'\n" +
 	"\x0frefunds_pending\x18\x04 \x01(\x03R\x0erefundsPending\x12&\n" +
 	"\x0frefunds_at_bank\x18\x05 \x01(\x03R\rrefundsAtBank\x12%\n" +
 	"\x0erefunds_failed\x18\x06 \x01(\x03R\rrefundsFailed\x12\x1a\n" +
-	"\bdisputed\x18\a \x01(\x03R\bdisputed\x12\x18\n" +
-	"\aoutside\x18\b \x01(\x03R\aoutside\x12#\n" +
+	"\bdisputed\x18\a \x01(\x03R\bdisputed\x12%\n" +
+	"\x0epaid_elsewhere\x18\b \x01(\x03R\rpaidElsewhere\x12#\n" +
 	"\rmails_pending\x18\t \x01(\x03R\fmailsPending\x12!\n" +
 	"\fmails_failed\x18\n" +
 	" \x01(\x03R\vmailsFailed\x12%\n" +
@@ -7329,7 +7333,7 @@ const file_holdfast_proto_rawDesc = "" +
 	"\rrestore_epoch\x18\x04 \x01(\x04R\frestoreEpoch\x12\x1c\n" +
 	"\tsuspended\x18\x05 \x01(\bR\tsuspended\x12+\n" +
 	"\x06ledger\x18\x06 \x01(\v2\x13.holdfast.v1.LedgerR\x06ledger\x120\n" +
-	"\bpayments\x18\a \x03(\v2\x14.holdfast.v1.PaymentR\bpayments\"\xf6\x04\n" +
+	"\bpayments\x18\a \x03(\v2\x14.holdfast.v1.PaymentR\bpayments\"\xfa\x04\n" +
 	"\aPayment\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\fR\x04hold\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12\x18\n" +
@@ -7345,30 +7349,29 @@ const file_holdfast_proto_rawDesc = "" +
 	" \x01(\x03R\towedMinor\x12%\n" +
 	"\x0erefunded_minor\x18\v \x01(\x03R\rrefundedMinor\x12,\n" +
 	"\x12charged_back_minor\x18\f \x01(\x03R\x10chargedBackMinor\x12\x18\n" +
-	"\adispute\x18\r \x01(\rR\adispute\x12\x19\n" +
-	"\bbegun_ms\x18\x0e \x01(\x03R\abegunMs\x12\x18\n" +
+	"\adispute\x18\r \x01(\rR\adispute\x12\x1d\n" +
+	"\n" +
+	"started_ms\x18\x0e \x01(\x03R\tstartedMs\x12\x18\n" +
 	"\aordered\x18\x0f \x01(\bR\aordered\x12\x16\n" +
 	"\x06effect\x18\x10 \x01(\x04R\x06effect\x12#\n" +
 	"\rdead_lettered\x18\x11 \x01(\bR\fdeadLettered\x12\x1c\n" +
 	"\tunmatched\x18\x12 \x01(\bR\tunmatched\x12#\n" +
 	"\rrestore_epoch\x18\x13 \x01(\x04R\frestoreEpoch\x126\n" +
-	"\x17manually_refunded_minor\x18\x14 \x01(\x03R\x15manuallyRefundedMinor\"\x97\x03\n" +
+	"\x17manually_refunded_minor\x18\x14 \x01(\x03R\x15manuallyRefundedMinor\"\xc9\x03\n" +
 	"\x06Ledger\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12%\n" +
 	"\x0ecaptured_minor\x18\x02 \x01(\x03R\rcapturedMinor\x12'\n" +
-	"\x0fcapturing_minor\x18\x03 \x01(\x03R\x0ecapturingMinor\x12\x1d\n" +
-	"\n" +
-	"live_minor\x18\x04 \x01(\x03R\tliveMinor\x12\x1d\n" +
-	"\n" +
-	"kept_minor\x18\x05 \x01(\x03R\tkeptMinor\x12\x1d\n" +
+	"\x0fcapturing_minor\x18\x03 \x01(\x03R\x0ecapturingMinor\x12&\n" +
+	"\x0fnet_sales_minor\x18\x04 \x01(\x03R\rnetSalesMinor\x12.\n" +
+	"\x13retained_fees_minor\x18\x05 \x01(\x03R\x11retainedFeesMinor\x12\x1d\n" +
 	"\n" +
 	"owed_minor\x18\x06 \x01(\x03R\towedMinor\x12%\n" +
 	"\x0erefunded_minor\x18\a \x01(\x03R\rrefundedMinor\x12,\n" +
-	"\x12charged_back_minor\x18\b \x01(\x03R\x10chargedBackMinor\x12'\n" +
-	"\x0foverdrawn_minor\x18\t \x01(\x03R\x0eoverdrawnMinor\x12!\n" +
+	"\x12charged_back_minor\x18\b \x01(\x03R\x10chargedBackMinor\x122\n" +
+	"\x15chargeback_loss_minor\x18\t \x01(\x03R\x13chargebackLossMinor\x12!\n" +
 	"\funpaid_minor\x18\n" +
-	" \x01(\x03R\vunpaidMinor\x12#\n" +
-	"\routside_minor\x18\v \x01(\x03R\foutsideMinor\"\xa0\x01\n" +
+	" \x01(\x03R\vunpaidMinor\x120\n" +
+	"\x14paid_elsewhere_minor\x18\v \x01(\x03R\x12paidElsewhereMinor\"\xa0\x01\n" +
 	"\fQuoteRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\rR\x05event\x12\x12\n" +

@@ -32,8 +32,8 @@ func QueueSummary(v *fsm.QueueView) *api.QueueSummary {
 	if v == nil {
 		return nil
 	}
-	s := &api.QueueSummary{State: uint32(v.State), Paused: v.Paused, Joined: v.Issued, CalledUpTo: uint32(v.CalledUpTo), Tail: uint32(v.Tail), Cohort: v.Cohort,
-		FrozenMs: v.FrozenMs, DrawnMs: v.DrawnMs, Round: v.Round, Sessions: v.Sessions, Browsing: v.Browsing, Called: v.Called, Ceiling: v.Ceiling,
+	s := &api.QueueSummary{State: uint32(v.State), Paused: v.Paused, Joined: v.Issued, CalledUpTo: uint32(v.CalledUpTo), Tail: uint32(v.Tail), DrawSize: v.DrawSize,
+		FrozenMs: v.FrozenMs, DrawnMs: v.DrawnMs, BeaconRound: v.BeaconRound, Sessions: v.Sessions, Browsing: v.Browsing, Called: v.Called, Ceiling: v.Ceiling,
 		Waitlist: v.Waitlist, Units: counts(v.Units), LimitedBy: uint32(v.LimitedBy), Message: v.Message}
 	for _, h := range []struct {
 		from [32]byte
@@ -57,9 +57,9 @@ func QueueState(m *fsm.Machine, id holdfast.EventID) (*api.QueueState, error) {
 
 // Queue converts the full state of a queue to its API message, leaving LogPosition unset.
 func Queue(v *fsm.QueueView) *api.QueueState {
-	return &api.QueueState{Summary: QueueSummary(v), Counts: v.Counts[:], JoinBatches: v.JoinBatches, OpenedMs: v.OpenedMs, FallbackAtMs: v.FallbackAt, Fallback: v.Fallback,
-		Rate: v.Rate, Target: v.Target, BusyPermille: uint32(v.BusyPermille), ProviderPerMinute: v.ProviderPerMinute, ShowPermille: v.ShowPermille,
-		UnitsPerHoldMilli: v.UnitsPerHoldMilli, PayPermille: v.PayPermille, SessionMeanMs: v.SessionMeanMs}
+	return &api.QueueState{Summary: QueueSummary(v), Counts: v.Counts[:], JoinBatches: v.JoinBatches, OpenedMs: v.OpenedMs, FallbackAtMs: v.FallbackAtMs, DrawnWithoutBeacon: v.DrawnWithoutBeacon,
+		Rate: v.Rate, Target: v.Target, BusyPermille: uint32(v.BusyPermille), ProviderPerMinute: v.ProviderPerMinute, ShowUpPermille: v.ShowUpPermille,
+		UnitsPerHoldMilli: v.UnitsPerHoldMilli, ConversionPermille: v.ConversionPermille, SessionMeanMs: v.SessionMeanMs}
 }
 
 // FindQueueEntry returns a visitor's entry in the waiting room as an API message. req must contain a valid Merkle proof
@@ -110,7 +110,7 @@ func FindVisitor(m *fsm.Machine, req *api.VisitorRequest) (*api.QueueVisitor, er
 // needed to compute the remaining times.
 func Visitor(v fsm.VisitorView, now holdfast.Clock) *api.QueueVisitor {
 	a := &api.QueueVisitor{Number: uint32(v.Number), State: uint32(v.State), Position: uint32(v.Position), SessionUs: uint64(v.Session),
-		SessionMs: remainingMs(now, v.Session), LatestUs: uint64(v.Latest), LatestMs: remainingMs(now, v.Latest),
+		SessionMs: remainingMs(now, v.Session), SessionLimitUs: uint64(v.SessionLimit), SessionLimitMs: remainingMs(now, v.SessionLimit),
 		Units: v.Units, Waitlist: v.Waitlist, WaitlistRank: v.Rank}
 	for _, id := range v.Holds {
 		a.Holds = append(a.Holds, id[:])

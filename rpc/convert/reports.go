@@ -15,7 +15,7 @@ import (
 
 // Sales computes an event's sales figures. The arguments e and view must have been read at the same log index.
 func Sales(e EventView, view *fsm.StateView, at *api.LogPosition) (*api.SalesFigures, error) {
-	layout, err := command.NewLayout(e.Spec, e.Grown)
+	layout, err := command.NewLayout(e.Spec, e.GrowthSteps)
 	if err != nil {
 		return nil, err
 	}

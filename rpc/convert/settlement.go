@@ -16,8 +16,8 @@ import (
 // Effect converts an effect (work outside the cluster, such as a capture or refund) to its API message.
 func Effect(e fsm.EffectView) *api.Effect {
 	m := &api.Effect{Id: uint64(e.ID), Event: uint32(e.Event), Kind: uint32(e.Kind), Hold: e.Hold[:], Attempt: uint32(e.Attempt), Payment: e.Payment,
-		TotalMinor: e.Amount.AmountMinor, Currency: string(e.Amount.Currency), Method: uint32(e.Capture), BegunMs: e.BegunMs, RestoreEpoch: uint64(e.RestoreEpoch),
-		NotBeforeUs: uint64(e.NotBefore), LatestMs: e.LatestMs, Urgent: e.Urgent, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: uint32(e.Tries),
+		TotalMinor: e.Amount.AmountMinor, Currency: string(e.Amount.Currency), Method: uint32(e.Capture), StartedMs: e.StartedMs, RestoreEpoch: uint64(e.RestoreEpoch),
+		NotBeforeUs: uint64(e.NotBefore), DeadlineMs: e.DeadlineMs, BlocksSeats: e.BlocksSeats, DeadLettered: e.State == holdfast.EffectDeadLettered, Tries: uint32(e.Tries),
 		Code: e.Code, Reason: uint32(e.Reason), RefundedMinor: e.Refunded}
 	if e.Kind == holdfast.EffectCapture || e.Kind == holdfast.EffectRefund {
 		m.AmountMinor = e.Amount.AmountMinor
@@ -83,13 +83,13 @@ func Payments(view *fsm.StateView, id holdfast.EventID, cluster string, logPosit
 func Payment(p fsm.PaymentView) *api.Payment {
 	return &api.Payment{Hold: p.Hold[:], Event: uint32(p.Event), Attempt: uint32(p.Attempt), Payment: p.Payment, State: uint32(p.State), Method: uint32(p.Capture),
 		AmountMinor: p.Amount.AmountMinor, Currency: string(p.Amount.Currency), CapturedMinor: p.Ledger.Captured, OwedMinor: p.Ledger.Owed,
-		RefundedMinor: p.Ledger.Refunded, ManuallyRefundedMinor: p.Ledger.ManuallyRefunded, ChargedBackMinor: p.Ledger.ChargedBack, Dispute: uint32(p.Dispute), BegunMs: p.BegunMs, Ordered: p.Order != holdfast.OrderID{},
+		RefundedMinor: p.Ledger.Refunded, ManuallyRefundedMinor: p.Ledger.ManuallyRefunded, ChargedBackMinor: p.Ledger.ChargedBack, Dispute: uint32(p.Dispute), StartedMs: p.StartedMs, Ordered: p.Order != holdfast.OrderID{},
 		Effect: uint64(p.Effect), DeadLettered: p.DeadLettered, Unmatched: p.Unmatched, RestoreEpoch: uint64(p.RestoreEpoch)}
 }
 
 func Ledger(l fsm.Ledger, currency holdfast.Currency) *api.Ledger {
-	return &api.Ledger{Currency: string(currency), CapturedMinor: l.Captured, CapturingMinor: l.Capturing, LiveMinor: l.NetSales, KeptMinor: l.Kept, OwedMinor: l.Owed,
-		RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack, OverdrawnMinor: l.Overdrawn, UnpaidMinor: l.Unpaid, OutsideMinor: l.Outside}
+	return &api.Ledger{Currency: string(currency), CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales, RetainedFeesMinor: l.RetainedFees, OwedMinor: l.Owed,
+		RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack, ChargebackLossMinor: l.ChargebackLoss, UnpaidMinor: l.Unpaid, PaidElsewhereMinor: l.PaidElsewhere}
 }
 
 // Quote computes the total price of a hold. If the hold cannot be paid for, Quote returns no error, but puts the reason
@@ -140,11 +140,11 @@ func LeaseQuery(req *api.LeaseRequest) (outbox.LeaseRequest, error) {
 	if n := len(req.GetWorker()); n == 0 || n > workerBytesMax {
 		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "worker", Message: fmt.Sprintf("the worker's name has %d bytes; 1 to %d are allowed", n, workerBytesMax)}
 	}
-	if n := len(req.GetHave()); n > outbox.LeasesMax {
+	if n := len(req.GetInProgress()); n > outbox.LeasesMax {
 		return outbox.LeaseRequest{}, &holdfast.Error{Kind: holdfast.Invalid, Field: "have", Message: fmt.Sprintf("%d leased effects; the maximum is %d", n, outbox.LeasesMax)}
 	}
 	query := outbox.LeaseRequest{Worker: req.GetWorker(), Sequence: req.GetNumber(), Account: req.GetAccount(), Mode: holdfast.PaymentMode(req.GetMode()), KindsMask: req.GetKinds(), NewLeasesMax: int(req.GetMax())}
-	for _, id := range req.GetHave() {
+	for _, id := range req.GetInProgress() {
 		query.InProgress = append(query.InProgress, holdfast.EffectID(id))
 	}
 	return query, nil
@@ -161,13 +161,13 @@ func GrantQuery(req *api.GrantRequest) (outbox.PermitRequest, error) {
 	request := outbox.PermitRequest{Account: req.GetAccount(), RateLimited: req.GetLimited(), Limits: payment.RateLimits{ReadsPerSecond: req.GetReadsPerSecond(),
 		WritesPerSecond: req.GetWritesPerSecond(), Burst: time.Duration(req.GetBurstMs()) * time.Millisecond}}
 	copy(request.Want[:], req.GetWant())
-	copy(request.Unused[:], req.GetBack())
+	copy(request.Unused[:], req.GetUnused())
 	return request, nil
 }
 
 // GrantAnswer builds the API response that tells a frontend how many calls it may make to the payment provider.
 func GrantAnswer(g outbox.PermitGrant) *api.GrantResponse {
-	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), AgainMs: millis(g.RetryAfter)}
+	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), RetryAfterMs: millis(g.RetryAfter)}
 }
 
 // FindProgress counts the refunds and mails that are left for an event.
@@ -180,8 +180,8 @@ func FindProgress(view *fsm.StateView, id holdfast.EventID) (*api.EventProgress,
 
 // Progress converts an event's refund and email counts to the API message.
 func Progress(p holdfast.RefundProgress) *api.EventProgress {
-	return &api.EventProgress{Orders: p.Orders, Waiting: p.Unprocessed, Refunded: p.Refunded,
+	return &api.EventProgress{Orders: p.Orders, Unprocessed: p.Unprocessed, Refunded: p.Refunded,
 		RefundsPending: p.RefundsPending, RefundsAtBank: p.RefundsAtBank, RefundsFailed: p.RefundsFailed,
-		Disputed: p.Disputed, Outside: p.PaidElsewhere, MailsPending: p.MailsPending,
+		Disputed: p.Disputed, PaidElsewhere: p.PaidElsewhere, MailsPending: p.MailsPending,
 		MailsFailed: p.MailsFailed, RefundedMinor: p.RefundedMinor}
 }

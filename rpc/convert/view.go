@@ -35,15 +35,15 @@ func FindEvent(m *fsm.Machine, id holdfast.EventID) (EventView, error) {
 // Event converts an event to its API message. Do not call it while holding the state machine's lock, because encoding a
 // large event is slow.
 func Event(e EventView, logPosition *api.LogPosition) *api.Event {
-	grown := make([]uint32, 0, 2*len(e.Grown))
-	for _, g := range e.Grown {
+	grown := make([]uint32, 0, 2*len(e.GrowthSteps))
+	for _, g := range e.GrowthSteps {
 		grown = append(grown, uint32(g.Section), g.Count)
 	}
 	var accounts []*api.PaymentAccount
 	for _, a := range e.PaymentAccounts {
 		accounts = append(accounts, &api.PaymentAccount{Name: a.Name, Mode: uint32(a.Mode)})
 	}
-	return &api.Event{LogPosition: logPosition, PaymentAccounts: accounts, Grown: grown, Id: uint32(e.ID), Sale: uint32(e.Sale), Version: e.Version, Revision: uint64(e.Revision), Spec: e.Spec.Append(nil),
+	return &api.Event{LogPosition: logPosition, PaymentAccounts: accounts, GrowthSteps: grown, Id: uint32(e.ID), Sale: uint32(e.Sale), Version: e.Version, Revision: uint64(e.Revision), Spec: e.Spec.Append(nil),
 		Total: counts(e.Total), Sections: countsAll(e.Sections), Tiers: countsAll(e.Tiers), Allocations: countsAll(e.Allocations),
 		Holds: uint32(e.Holds), Orders: uint32(e.Orders), Waitlist: uint32(e.Waitlist), Queue: QueueSummary(e.Queue), Prices: e.Prices}
 }
@@ -54,7 +54,7 @@ func FindHold(m *fsm.Machine, id holdfast.HoldID, cluster string) (*api.Hold, er
 	h, ok := m.Hold(id)
 	if !ok {
 		if outcome, ok := m.HoldEndReason(id); ok {
-			return &api.Hold{Id: id[:], Over: uint32(outcome)}, nil
+			return &api.Hold{Id: id[:], EndReason: uint32(outcome)}, nil
 		}
 		return nil, notFound("hold", id)
 	}
@@ -88,7 +88,7 @@ func FindOrder(m *fsm.Machine, id holdfast.OrderID) (*api.Order, error) {
 
 // Order converts an order to its API message, leaving LogPosition unset.
 func Order(o fsm.OrderView) *api.Order {
-	m := &api.Order{EventVersion: o.EventVersion, Serial: uint32(o.Serial),
+	m := &api.Order{EventVersion: o.EventVersion, TicketVersion: uint32(o.TicketVersion),
 		Id: o.ID[:], Event: uint32(o.Event), Buyer: o.Buyer[:], Seats: Seats(o.Seats), Prices: seatPrices(o.Prices),
 		AmountMinor: o.Amount.AmountMinor, Currency: string(o.Amount.Currency), SaleKind: uint32(o.SaleKind), Payment: o.Payment,
 		Attempt: uint32(o.Attempt), SoldAtMs: o.SoldAtMs, State: uint32(o.State), LineItems: lineItems(o.LineItems), Refunded: Seats(o.Refunded),

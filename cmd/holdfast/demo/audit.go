@@ -168,7 +168,7 @@ func (r *auditReport) checkMoney(e evidence) {
 		switch {
 		case p.State == holdfast.PaymentVoided || p.State == holdfast.PaymentFailed:
 			r.Voided++
-		case p.UnmatchedPayment && p.Ordered:
+		case p.UnmatchedPayment && p.HasOrder:
 			r.OrdersPaidLate++
 		}
 		if p.RefundedMinor > 0 {

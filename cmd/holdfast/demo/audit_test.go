@@ -48,7 +48,7 @@ func saleEvidence(t *testing.T) evidence {
 			t.Fatal(err)
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
-		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, Ordered: true, CapturedMinor: h.Amount.AmountMinor})
+		e.payments = append(e.payments, client.Payment{Hold: h.ID, State: holdfast.PaymentCaptured, HasOrder: true, CapturedMinor: h.Amount.AmountMinor})
 		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire

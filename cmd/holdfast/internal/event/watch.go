@@ -160,7 +160,7 @@ func (o figuresOutput) Table(w io.Writer) {
 	for _, alert := range o.Alerts {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
-	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.Kept(), o.Capacity())
+	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.NetSold(), o.Capacity())
 	if o.Total.Refunded > 0 {
 		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.Refunded)
 	}
@@ -169,7 +169,7 @@ func (o figuresOutput) Table(w io.Writer) {
 	for _, b := range o.Breakdowns {
 		console.Row(w, strings.ToUpper(b.By), "SOLD", "HELD", "FREE", "REVENUE")
 		for _, r := range b.Rows {
-			console.Row(w, r.Name, r.Kept(), r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
+			console.Row(w, r.Name, r.NetSold(), r.Held, r.Free, console.Minor(r.RevenueMinor, o.Currency))
 		}
 		console.Row(w)
 	}

@@ -242,7 +242,7 @@ tickets.`,
 			if err != nil {
 				return &console.CheckFailed{Message: err.Error() + `: see "order show"`}
 			}
-			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketSerial),
+			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketVersion),
 				Tickets: []ticketOutput{}}
 			for _, t := range codes {
 				out.Tickets = append(out.Tickets, ticketOutput{Seat: t.Label, Code: t.Code})
@@ -270,8 +270,8 @@ func (f *linkFlags) secrets() (*frontend.Secrets, error) {
 	return frontend.ReadSecrets(f.secretFile, slog.New(slog.DiscardHandler))
 }
 
-func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID, serial uint16) string {
-	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id, serial)
+func (f *linkFlags) page(secrets *frontend.Secrets, event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
+	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id, ticketVersion)
 }
 
 type ticketsOutput struct {

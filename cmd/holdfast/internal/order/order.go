@@ -134,7 +134,7 @@ func (a *app) orderShow() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.printOrder(link.page(secrets, r.Event.ID, r.id, o.Serial))
+		return r.printOrder(link.page(secrets, r.Event.ID, r.id, o.TicketVersion))
 	})
 }
 

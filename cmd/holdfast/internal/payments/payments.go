@@ -170,7 +170,7 @@ type ledgerOutput struct {
 
 func newLedgerOutput(event client.EventRef, l client.Ledger, payments int) ledgerOutput {
 	return ledgerOutput{Event: event.ID.String(), Name: event.Name, Payments: payments, Currency: l.Currency, CapturedMinor: l.Captured, CapturingMinor: l.Capturing, NetSalesMinor: l.NetSales,
-		KeptMinor: l.Kept, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
+		KeptMinor: l.RetainedFees, OwedMinor: l.Owed, RefundedMinor: l.Refunded, ChargedBackMinor: l.ChargedBack}
 }
 
 func (o paymentsStatusOutput) Table(w io.Writer) {
@@ -271,8 +271,8 @@ func newEffectOutput(e client.Effect) effectOutput {
 	if e.Reason != 0 {
 		out.Reason = e.Reason.String()
 	}
-	if !e.Latest.IsZero() {
-		out.Latest = e.Latest.UTC().Format(console.TimeLayout)
+	if !e.Deadline.IsZero() {
+		out.Latest = e.Deadline.UTC().Format(console.TimeLayout)
 	}
 	return out
 }

@@ -13,10 +13,10 @@ import (
 
 // Each test checks that holdfast avoids one well-known failure of ticket sales.
 
-// TestPain06OverloadAtTheOpening sends more visitors at once than the frontend can take. Every request is answered at
+// TestOverloadAtTheOpening sends more visitors at once than the frontend can take. Every request is answered at
 // once, with a queue entry or with a time to retry. After retries every visitor has exactly one entry, and no seat is
 // held without a buyer.
-func TestPain06OverloadAtTheOpening(t *testing.T) {
+func TestOverloadAtTheOpening(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) {
 		c.Limits = Limits{InFlightMax: 40, AddressPerSecond: 1e6, AddressBurst: 1e6, AddressJoinsPerMinute: 1e7, JoinsPerSecond: 1e6}
@@ -86,7 +86,7 @@ func TestPain06OverloadAtTheOpening(t *testing.T) {
 
 // Joining the waiting room earlier does not give an earlier turn, because a lottery decides the order. The test also
 // checks that a request for several kinds of seats holds either all of them or none.
-func TestPain07NoAdvantageForFastClicks(t *testing.T) {
+func TestNoAdvantageForFastClicks(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
 	const people = 24
@@ -119,9 +119,9 @@ func TestPain07NoAdvantageForFastClicks(t *testing.T) {
 	}
 }
 
-// TestPain13BotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors
+// TestBotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors
 // can hold seats, an expired hold triggers a cool-down, and polling faster reveals nothing more.
-func TestPain13BotsGainNothing(t *testing.T) {
+func TestBotsGainNothing(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
 	bot := newBrowser(t)
