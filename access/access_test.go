@@ -143,7 +143,7 @@ func TestOnlyVerifiedPaymentsBuy(t *testing.T) {
 		kind   command.SaleKind
 		ok     bool
 	}{
-		{program(identity.Edge), command.SoldFree, true},
+		{program(identity.Edge), command.SoldWithoutCharge, true},
 		{program(identity.Edge), command.SoldByPayment, false},
 		{program(identity.Edge), command.SoldByInvoice, false},
 		{program(identity.Settlement), command.SoldByPayment, true},

@@ -80,15 +80,15 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// KeyOwner is optional. If set, IdempotencyKey is shared with this buyer's calls of BeginPayment, so that one
-	// request either begins a payment or sells for free, never both. Otherwise the key belongs to the hold.
-	KeyOwner holdfast.BuyerID
-	Event    EventRef
-	Hold     holdfast.HoldID
-	SaleKind command.SaleKind
-	Attempt  holdfast.Attempt
-	Amount   holdfast.Money
-	Payment  string
+	// IdempotencyScope is optional. Set it to the buyer if the same IdempotencyKey may also be sent with BeginPayment.
+	// The shard then executes only the first of the two commands.
+	IdempotencyScope holdfast.BuyerID
+	Event            EventRef
+	Hold             holdfast.HoldID
+	SaleKind         command.SaleKind
+	Attempt          holdfast.Attempt
+	Amount           holdfast.Money
+	Payment          string
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. They are
 	// required for a paid sale if the event has payment rules.
 	Mode    holdfast.PaymentMode
@@ -210,33 +210,34 @@ func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// CancelPaymentBefore is CancelPayment as the first step of a request that may be repeated. next is the kind of the
-// command that follows under req.IdempotencyKey. If the shard has already decided that command, the call changes
-// nothing and is refused with holdfast.CommandReused. So a repeated request cannot cancel a later payment.
-func (c *Client) CancelPaymentBefore(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
-	result, err := c.submitBefore(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
+// CancelPaymentOnce is CancelPayment for a request that has two steps: cancel the payment, and then send a command of
+// the kind next with req.IdempotencyKey. If the shard has already seen that second command, the request is a
+// repetition. CancelPaymentOnce then changes nothing and is refused with holdfast.CommandReused, so it cannot cancel a
+// newer payment.
+func (c *Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
+	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// submitBefore sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until
+// submitOnce sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until
 // an upgrade is finalized, the cluster cannot check and execute in one step, so this then takes two round trips.
-func (c *Client) submitBefore(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
+func (c *Client) submitOnce(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
 	*cmd.Head() = buyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
 	result, err := c.submit(ctx, op, req.Event, cmd)
 	if !errors.Is(err, holdfast.UpgradePending) {
 		return result, err
 	}
-	if used, err := c.KeyUsed(ctx, next, req); err != nil || used {
+	if used, err := c.IdempotencyKeyUsed(ctx, next, req); err != nil || used {
 		return eventResult{}, cmp.Or(err, error(&Refusal{Op: op, Outcome: holdfast.CommandReused}))
 	}
 	*cmd.Head() = command.Header{ID: req.CommandID}
 	return c.submit(ctx, op, req.Event, cmd)
 }
 
-// KeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for req.Buyer and
-// req.Hold. It changes nothing and does not use up the key. Call it before a step outside the shard that a repeated
-// request must skip. Another copy of the request may still use the key right afterwards.
-func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
+// IdempotencyKeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for
+// req.Buyer and req.Hold. It changes nothing and does not use up the key. Call it before a step outside the shard that
+// a repeated request must skip. Another copy of the request may still use the key right afterwards.
+func (c *Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
 	if req.IdempotencyKey == "" {
 		return false, nil
 	}
@@ -274,8 +275,8 @@ func (c *Client) KeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (u
 // Sell turns a hold into an order. Repeating the same request returns the same order.
 func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
 	head := buyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
-	if req.KeyOwner != (holdfast.BuyerID{}) {
-		head = buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.KeyOwner, req.Hold)
+	if req.IdempotencyScope != (holdfast.BuyerID{}) {
+		head = buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.IdempotencyScope, req.Hold)
 	}
 	result, err := c.submit(ctx, "sell", req.Event,
 		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,

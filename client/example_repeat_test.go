@@ -39,7 +39,7 @@ func ExampleClient_JoinOnce() {
 
 // To change seats during a payment, cancel the payment first. If the whole request is repeated later, it must not
 // cancel the buyer's next payment.
-func ExampleClient_CancelPaymentBefore() {
+func ExampleClient_CancelPaymentOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
 	cluster, ctx, buyer := clienttest.New(tb, clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
@@ -59,7 +59,7 @@ func ExampleClient_CancelPaymentBefore() {
 			log.Fatal(err)
 		}
 		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
-		if _, err := c.CancelPaymentBefore(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
+		if _, err := c.CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 			log.Fatal(err)
 		}
 		swap := client.SwapRequest{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID, Selections: places(2)}

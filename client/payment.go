@@ -211,10 +211,10 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 	return err
 }
 
-// PutPersonBefore is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
-// overwrite newer data. See CancelPaymentBefore for next, req and the refusal.
-func (c *Client) PutPersonBefore(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
-	_, err := c.submitBefore(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
+// PutPersonOnce is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
+// overwrite newer data. See CancelPaymentOnce for next, req and the refusal.
+func (c *Client) PutPersonOnce(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
+	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
 	return err
 }
 

@@ -58,11 +58,11 @@ func TestPaymentIsCancelledOnceDuringAnUpgrade(t *testing.T) {
 	}
 
 	pay(1, "")
-	if _, err := c.CancelPaymentBefore(ctx, command.KindBeginPayment, ref); err != nil || state() != holdfast.HoldHeld {
+	if _, err := c.CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil || state() != holdfast.HoldHeld {
 		t.Fatalf("the first request: %v; the hold is %s", err, state())
 	}
 	pay(2, ref.IdempotencyKey)
-	_, err := c.CancelPaymentBefore(ctx, command.KindBeginPayment, ref)
+	_, err := c.CancelPaymentOnce(ctx, command.KindBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) || state() != holdfast.HoldPaying {
 		t.Errorf("the repeated request: %v; the hold is %s", err, state())
 	}

@@ -96,7 +96,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The payment in progress has a different amount, for example because of a promotion code. Show that amount.
-		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.SingleLineQuote(h).LineItems)
+		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.QuoteOfAmountDue(h).LineItems)
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
@@ -304,7 +304,7 @@ func (s *Server) payAgainPage(r *request, order client.Order) error {
 	}
 	p.policy.Pay = pay
 	v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutPaying, Hold: *p.holdView(h), Total: h.Amount, Pay: pay,
-		LineItems: p.lineItems(checkout.SingleLineQuote(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
+		LineItems: p.lineItems(checkout.QuoteOfAmountDue(h).LineItems), Confirm: "/api/v1/orders/" + orderName(r.event.Ref.ID, order.ID) + "/confirm?t=" + token}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 

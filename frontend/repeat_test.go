@@ -341,8 +341,8 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
-	_, err = w.client.CancelPaymentBefore(t.Context(), command.KindBeginPayment, ref)
-	for _, err := range []error{err, w.client.PutPersonBefore(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
+	_, err = w.client.CancelPaymentOnce(t.Context(), command.KindBeginPayment, ref)
+	for _, err := range []error{err, w.client.PutPersonOnce(t.Context(), command.KindBeginPayment, ref, []byte("Ann"))} {
 		if !errors.Is(err, holdfast.CommandReused) {
 			t.Errorf("a late step returned %v", err)
 		}

@@ -182,20 +182,20 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 }
 
 func TestCancellationWaitsForTheWorkers(t *testing.T) {
-	const orders = announceBacklogMax + 100
+	const orders = orderPassBacklogMax + 100
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Sections[2].Capacity = orders })
 	var cmds []command.Command
 	for range orders {
 		id := s.newID(30_000)
 		cmds = append(cmds, &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
-			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldFree, Amount: eur(0), Contact: holdfast.ContactID{1}})
+			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldWithoutCharge, Amount: eur(0), Contact: holdfast.ContactID{1}})
 	}
 	s.entry(0, cmds...)
 	s.finishEffects()
 	s.compareWithRestored()
 	s.respecify(holdfast.OK, cancelSpec)
-	equal(t, "after one entry", s.progress().Unprocessed, orders-announceOrdersMax)
+	equal(t, "after one entry", s.progress().Unprocessed, orders-orderPassChangesMax)
 	s.wait(3000)
 	equal(t, "without workers", s.progress().Unprocessed, 100)
 	to := shardWithNeighbour(t, 4)

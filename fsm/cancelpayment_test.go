@@ -138,7 +138,7 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 			})
 			r, late := s.hold(1, 1), s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {
-				return &command.Sell{Hold: r.Hold, SaleKind: command.SoldFree, Amount: eur(0), Promo: holdfast.PromoCode{code}, Contact: holdfast.ContactID{7}}
+				return &command.Sell{Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0), Promo: holdfast.PromoCode{code}, Contact: holdfast.ContactID{7}}
 			}
 			s.must(holdfast.PaymentRequired, free(r, 0))
 			s.must(holdfast.PromoUnknown, free(r, 2))

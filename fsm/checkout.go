@@ -12,6 +12,9 @@ import (
 // This file implements the checkout: a buyer begins a payment attempt for a hold, and Sell turns the hold into an
 // order. If the event has payment rules, each attempt has a paymentRecord. Without them, the shard only records that
 // the hold was sold.
+//
+// A card is authorised before the sale, and captured (charged) after it. Some payment methods charge the buyer at once
+// instead. This is called automatic capture. docs/payments.md has the whole flow.
 
 // beginPayment starts a payment attempt: it locks the amount and the hold's seats before the provider is contacted. The
 // first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. The same
@@ -249,11 +252,11 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
 	due := total
-	if c.SaleKind == command.SoldFree {
+	if c.SaleKind == command.SoldWithoutCharge {
 		due = 0
 	}
 	switch inPayment := h.State != holdfast.HoldHeld; {
-	case !paidSale && inPayment && !(costsNothing && c.SaleKind == command.SoldFree):
+	case !paidSale && inPayment && !(costsNothing && c.SaleKind == command.SoldWithoutCharge):
 		return holdfast.HoldInPayment
 	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
@@ -262,7 +265,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0, paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):
 		return holdfast.PaymentReused
 	// Refuse a free sale if something is due, and a paid sale if nothing is.
-	case promoValid && c.SaleKind == command.SoldFree && total != 0, paidSale && costsNothing:
+	case promoValid && c.SaleKind == command.SoldWithoutCharge && total != 0, paidSale && costsNothing:
 		return holdfast.PaymentRequired
 	case !promoValid:
 		return holdfast.PromoUnknown
@@ -306,11 +309,11 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
-	m.orderByPaymentRef.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
+	m.orderByProviderID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
 	o := m.state.orders.Edit(order)
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
-	m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), order)
+	m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Take the email address from the new payment, unless the order's address was corrected. The payment may have begun
 	// before the correction, and would bring the wrong address back.
 	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.detailsOf(o).TicketVersion == 0 {
@@ -423,14 +426,14 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByPaymentRef.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByProviderID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
 // addOrder stores and indexes a new order, ends the buyer's queue and waitlist entries, and returns the order's slot.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {
-		m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), slot)
+		m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orderCount++
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

@@ -14,6 +14,14 @@ import (
 
 // This file has Machine.Apply, which applies a log entry: it recognises retried commands, and passes each command to
 // its handler.
+//
+// A handler first looks up its records and checks every reason for a refusal, in the order of holdfast.Outcomes. Only
+// then does it change the state, so it never stops with half of its changes applied.
+//
+// A retried command is not executed again. It gets the outcome (OK, or the reason for the refusal) of its first try,
+// from the deduplication table. The other fields of its result, such as a deadline, show the current state.
+//
+// Code behind faultinject.Active is a deliberate bug, with which we check our tests. Normal builds do not contain it.
 
 // handlers maps each kind of command to its handler. newHandler builds one from three functions: the first decodes the
 // command, the second executes it, and the optional third adds details to the result. To add a command, write its
@@ -157,6 +165,8 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	}
 	m.state.clock += holdfast.Clock(min(entry.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
+
+	// First make the changes that are due by time alone, so that the commands see their effects.
 	m.expireHolds()
 	m.expireSessions()
 	m.applyDueSchedules()
@@ -166,7 +176,9 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.state.requestOutcomes.Expire(m.state.clock)
 
 	m.applyCommands(entry, out)
-	m.continueAnnouncements()
+
+	// Do a little background work, such as garbage collection, and tell watchers about changed queues.
+	m.continueOrderPasses()
 	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()
 	m.sweepPayments(entry.Count)

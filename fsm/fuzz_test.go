@@ -54,7 +54,7 @@ func FuzzApply(f *testing.F) {
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: best}, &command.Swap{Header: head(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Selections: seats(1, 2, 3)},
 			&command.Extend{Header: head(3), Buyer: ann, Hold: holdfast.HoldID(id(1))}, &command.Release{Header: head(4), Buyer: ann, Hold: holdfast.HoldID(id(1))}},
 		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(1)}, &command.Hold{Header: head(2), Buyer: ben, Selections: seats(3, 5)}},
-		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(9)}, &command.Sell{Header: head(2), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldFree, Amount: holdfast.Money{Currency: "eur"}},
+		{&command.Hold{Header: head(1), Buyer: ann, Selections: seats(9)}, &command.Sell{Header: head(2), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldWithoutCharge, Amount: holdfast.Money{Currency: "eur"}},
 			&command.Block{Header: head(3), Seats: []holdfast.SeatIndex{9, 2}}, &command.Block{Header: head(4), Seats: []holdfast.SeatIndex{2}, Unblock: true}},
 		{&command.Hold{Header: head(1), Buyer: ann, Allocation: 1, Selections: seats(7, 8)}, &command.PutEvent{Header: head(2), ExpectedVersion: 1, Spec: larger},
 			&command.Swap{Header: head(3), Buyer: ann, Hold: holdfast.HoldID(id(1)), Selections: best}, &command.SetSale{Header: head(4), State: holdfast.SalePaused}, &command.HashState{Header: head(5)}},

@@ -11,6 +11,31 @@ import (
 
 // This file maintains the table of holds and orders. Every hold is indexed by its ID. An unsold hold also has a timer
 // in Machine.holdTimers, and is in its buyer's linked list of holds. Only linkHold and unlinkHold change that list.
+//
+// The states of a hold:
+//
+//	held        the buyer can change the seats, or begin to pay
+//	paying      a payment is in progress, and must finish by the payment deadline
+//	closing     that deadline has passed; the seats stay reserved for a grace period of 15 s, in case the result is late
+//	cancelling  the grace period is over, but the buyer may have been charged, so the hold waits for the provider's answer
+//	sold        the hold is an order: see order.go
+//
+// The transitions of a unit. Its state is "paying" in all three hold states between held and sold.
+//
+//	free    → held      Hold, Swap (a hold changes its seats), or an offer to the waitlist
+//	held    → free      Release, Swap, or the hold expires
+//	held    → paying    BeginPayment
+//	held    → sold      Sell, if the order costs nothing or is paid by invoice
+//	paying  → held      the buyer cancels the payment before its deadline
+//	paying  → sold      the provider has authorised or charged the payment
+//	paying  → free      the payment fails, or the provider's result does not arrive in time
+//	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
+//	free    → sold      the buyer was charged after the hold had ended; if the seats are gone, the money is refunded
+//	free    → blocked   Block
+//	blocked → free      Unblock
+//
+// A buyer has at most one hold that is not sold, unless the event allows more. A buyer who lets a hold expire must wait
+// for a while, the cool-down, before holding seats again.
 
 // addHold stores and indexes a new hold, and returns its slot. The caller assigns the units afterwards.
 func (m *Machine) addHold(h holdRecord) uint32 {

@@ -1,148 +1,51 @@
-// Package fsm is the state machine of a shard. Every hold, payment and sale is decided here. It applies the entries of
-// the shard's log in order, and the result depends on these entries alone: the package has no clock, no randomness, no
-// I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the same state,
-// and their snapshots are equal byte for byte.
+// Package fsm is the state machine of a shard. Every hold, payment and sale is decided here. Machine.Apply applies the
+// entries of the shard's log in order, and the result depends on these entries alone: the package has no clock, no
+// randomness, no I/O, no goroutines, and no dependence on map order. So replicas that applied the same entries have the
+// same state, and their snapshots are equal byte for byte.
 //
-// # Terms
+// # The life of a seat
 //
-//   - A unit is one thing that can be sold: a numbered seat, a general-admission place, or an extra such as parking.
-//     Types with Seat in their name, such as holdfast.SeatIndex, are used for all three. Units that are not extras
-//     count as tickets.
-//   - An event is a concert or match. Its spec (command.EventSpec) is what the organizer configures: seats, prices,
-//     rules.
-//   - A hold reserves units for a buyer until a deadline. When it is sold, it becomes an order with the same
-//     id and units.
-//   - A queue is an event's waiting room. A visitor whose turn comes gets a session: a limited time to shop.
-//   - The waitlist is for sold-out events. When seats become free, the shard holds them for the first visitor on the
-//     list who asked for such seats. That hold is called an offer.
-//   - An effect, or outbox task, is work outside the cluster, such as a refund or an email. The shard only stores it,
-//     in a table called the outbox. A worker in a frontend executes it later, and reports the result with a command.
+//	free ──Hold──▶ held ──BeginPayment──▶ paying ──Sell──▶ sold
 //
-// # Two clocks
+// A hold reserves seats for one buyer until a deadline. If the buyer pays in time, the hold becomes an order. Otherwise
+// it expires, and its seats are free again. holdtable.go lists all states and transitions.
 //
-// Each log entry says how much time has elapsed since the previous one. The hold clock is the sum of these times. It
-// stops while there is no leader, so no hold expires because of an outage. It measures deadlines, the expiry of command
-// ids, and cool-downs. (A buyer who lets a hold expire must wait for a cool-down before holding seats again.)
+// Besides numbered seats, an event can sell general-admission places and extras such as parking. The code calls all
+// three "units".
 //
-// The wall clock is the latest time of day that a leader has put into an entry. It decides what is tied to a date: when
-// a sale or queue opens, the last moment to enter the draw (see "The queue"), the deadline for capturing a payment, and
-// when old records may be deleted.
+// # Time
 //
-// # One log entry
+// Log entries carry two kinds of time. The hold clock counts elapsed time, and stops while the shard has no leader.
+// Deadlines use it, so that an outage expires no hold. The wall clock is the leader's time of day. It is used for
+// dates, such as the opening of a sale.
 //
-// Apply processes an entry in these steps:
+// # Effects
 //
-//  1. The hold clock advances by the entry's elapsed time. The wall clock advances to the entry's timestamp.
-//  2. Holds (holdtable.go) and sessions (session.go) expire, ordered by deadline and then by id. Orders that are still
-//     unpaid at their deadline are cancelled.
-//  3. Scheduled changes that are due take place: a sale or queue opens, or entry to a draw closes (queue.go).
-//  4. Free units are offered to the waitlist (waitlist.go). Effects whose retry delay is over become due (outbox.go).
-//  5. The deduplication table, which recognises retried commands, drops expired command ids (package dedup).
-//  6. Each command is executed or refused (commands.go). Units that it frees are offered to the waitlist before the
-//     next command runs.
-//  7. Incremental garbage collection drops a few buyer, payment and effect records that are no longer needed.
-//  8. Queues that have changed are added to Machine.Changes, which package node streams to watchers such as frontends.
+// The state machine cannot call the payment provider or send an email. Instead it stores a task, called an effect, in a
+// table called the outbox. A worker in a frontend executes the effect, and reports the result with another command.
 //
-// A command's result has an Outcome, which is OK or the reason for a refusal. The deduplication table keeps the outcome
-// while the command's id is valid: a retry gets the same one and changes nothing. The result also has details, such as
-// the hold's deadline. The details are read from the current state, so they can differ in a retry.
+// # Errors
 //
-// Every command handler has four steps: look up the records, check the reasons for a refusal (in the order listed in
-// holdfast.Outcomes), compute the changes, and apply them. It never returns with only some changes applied.
+// If a command cannot be executed, it changes nothing, and its holdfast.Outcome says why. An inconsistent state means a
+// bug or broken hardware, so Apply panics with an *invariant.Error. The caller must then stop this replica.
 //
-// A condition such as m.rulesVersion >= 3 guards behaviour that was added in that version of the state machine's logic.
-// Each entry names its version, so replaying an old log gives the same results as before: see command.RulesVersion.
+// # Files
 //
-// # States of a unit
+//	state.go         the data; start here
+//	commands.go      Apply, and the table that maps each command to its handler
+//	hold.go          creating, changing and releasing holds; package seating picks the seats
+//	checkout.go      beginning a payment, and selling
+//	order.go         what happens after the sale, such as refunds
+//	outbox.go        storing effects; settlement.go handles their results
+//	queue.go         the waiting room and its lottery
+//	session.go       a visitor's time in the shop after the waiting room
+//	waitlist.go      offering returned seats to people who found the event sold out
+//	event.go         an event's settings; phases.go has presales and other scheduled changes
+//	view.go          reading the state
+//	snapshot.go      writing and loading snapshots
+//	check.go         checking all invariants
 //
-// A card payment is authorised first, and captured (charged) after the sale. Some payment methods charge the buyer at
-// once instead; this is called automatic capture.
-//
-//	free    → held      Hold, Swap (a hold changes its seats), or an offer to the waitlist
-//	held    → free      Release, Swap, or the hold expires
-//	held    → paying    BeginPayment
-//	held    → sold      Sell, if the order costs nothing or is paid by invoice
-//	paying  → held      the buyer cancels the payment before its deadline
-//	paying  → sold      Sell, once the card is authorised; or a payment with automatic capture has succeeded
-//	paying  → free      the payment fails, or the provider's result does not arrive in time
-//	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
-//	free    → sold      a payment that succeeds after its hold has ended still buys the seats, if they are free
-//	free    → blocked   Block
-//	blocked → free      Unblock
-//
-// # States of a hold
-//
-// The columns are the state of the hold, as the command line and the APIs name it, and the state of its units.
-//
-//	hold        units   meaning
-//	held        held    the hold is open: the buyer can change the seats, or begin to pay
-//	paying      paying  a payment is in progress, and must finish by the payment deadline
-//	closing     paying  the payment deadline has passed, but a late result is still accepted for 15 s (the grace period)
-//	cancelling  paying  the grace period is over, and a worker cancels the payment; with automatic capture the buyer
-//	                    may already have been charged, so the hold waits for the provider's answer
-//	sold        sold    the hold is an order
-//
-// A buyer has at most one hold that is not sold, unless the event allows more.
-//
-// # States of an order
-//
-//	capturing  the card is authorised, and the capture of the money is pending
-//	paid       the tickets are valid; an order starts here if it costs nothing or was captured automatically
-//	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
-//	cancelled  the order was never paid, and its seats are free again
-//	refunded   no valid ticket is left
-//
-// An order by invoice counts as paid from the start, because the organizer collects that money outside holdfast.
-//
-// # Phases
-//
-// A sale can have phases, such as a presale, which begin and end by the wall clock (phases.go). A phase decides who may
-// buy, how many tickets, and from which allocations. An allocation is a set of seats that are kept back, for sponsors
-// for example. A phase or an allocation can require an access code; package accesscode counts how often each code is
-// used.
-//
-// # The queue
-//
-// If an event has a queue, Hold requires a session. Each visitor has a key (holdfast.QueueKey), a hash that identifies
-// them. A waiting visitor needs no record of their own: a frontend reports many new visitors with one command, and the
-// shard stores only a count and the root of a Merkle tree of their keys (draw.JoinBatch).
-//
-// The draw is a lottery among all visitors who join before a cut-off time. Each gets a random position: a hash of their
-// key and the draw's public seed, scaled to the number of participants. Every browser can compute its own position.
-// Visitors who get the same position have their turn together. Later visitors follow in order of arrival.
-//
-// To enter the shop, a visitor presents the key with its Merkle proof, and the shard computes the position again to
-// check that it is their turn. Read queue.go, session.go, advancequeue.go and waitlist.go in this order; package draw
-// defines the hashes.
-//
-// # Money
-//
-// An event takes payments if its spec has payment rules (provider account, fees and tax). Each attempt to pay then has
-// a paymentRecord, with the amounts captured, refunded and charged back. The shard never calls the payment provider
-// itself. It stores each call as an effect: a status check, capture, void or refund. Emails to buyers (receipts) and
-// webhooks to organizers (notifications) are effects too. See docs/payments.md, then payment.go, checkout.go,
-// outbox.go, settlement.go and order.go in this order.
-//
-// # State and indexes
-//
-// The struct state (state.go) has everything that a snapshot stores. Its records are in copy-on-write tables (package
-// container), so snapshots and long reads do not block Apply. Records refer to each other by slot: the number of a
-// record in its table. Slot 0 means none. Machine's indexes, timers and most counters are derived from the state.
-// Machine.Check recomputes them and reports differences.
-//
-// # Impossible states
-//
-// A client's mistake gets a refusal, and the leader refuses malformed commands before they enter the log. Any other
-// inconsistency means a bug or broken hardware, so Apply panics with an *invariant.Error before replicas can diverge.
-// The caller of Apply must then stop this shard on this node; the other shards continue.
-//
-// # Where to start
-//
-// Read state.go and commands.go, then hold.go. Package seating picks the seats. The test scripts in testdata show each
-// rule as commands with their expected results.
-//
-// Code behind faultinject.Active is a deliberate bug. A build with the tag faultinject enables it, to see whether the
-// tests find it. Normal builds do not contain it.
+// The scripts in testdata show each rule as a list of commands with their expected results.
 package fsm
 
 import (
@@ -172,32 +75,31 @@ type Machine struct {
 
 	state state // everything that a snapshot stores
 
-	// Indexes, derived from the state. Each container.Index finds the slot of a record. Ref is the provider's id of a
-	// payment.
-	eventIndex        map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
-	holdByID          container.Index
-	buyerByID         container.Index // by event and buyer ID
-	orderByPaymentRef container.Index // only orders that were paid through the provider
-	paymentByRef      container.Index
-	paymentByAttempt  container.Index // by hold and attempt number
-	effectByID        container.Index
-	promoByCode       container.Index // by event and promotion code
-	personByHold      container.Index // the personal data of a hold or order
+	// Indexes, derived from the state. Each finds a record's slot, which is its number in its table.
+	eventIndex          map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	holdByID            container.Index
+	buyerByID           container.Index // by event and buyer ID
+	orderByProviderID   container.Index // by the provider's id of the order's payment
+	paymentByProviderID container.Index // by the provider's id of the payment
+	paymentByAttempt    container.Index // by hold and attempt number
+	effectByID          container.Index
+	promoByCode         container.Index // by event and promotion code
+	personByHold        container.Index // the personal data of a hold or order
 
 	// Timers and counters, also derived from the state.
 	holdTimers      container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
-	sessionTimers   container.Wheel         // expiry timers of sessions that have no hold, by buyer slot
+	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see session.go
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	lastCoolDownEnd holdfast.Clock          // when the last cool-down of any buyer ends
+	lastCoolDownEnd holdfast.Clock          // until when some buyer must wait before holding seats again
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLetterCount int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
-	// announcementsPending is true while a cancelled or postponed event may have buyers left to inform or refund.
-	announcementsPending bool
+	// orderPassesRunning is true while an event that was cancelled or postponed has orders left to process.
+	orderPassesRunning bool
 
-	// rulesVersion is the version of the state machine's logic that applies to the current entry: see
-	// command.RulesVersion.
+	// rulesVersion is the version of the state machine's logic that the current log entry asks for. A condition such as
+	// m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as before.
 	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
@@ -381,7 +283,7 @@ func (e *event) money(amountMinor int64) holdfast.Money {
 }
 
 // ticketCount returns the number of tickets in the hold. Extras such as parking are excluded, because they do not count
-// towards purchase limits. A hold's units are a linked list, which starts at h.First.
+// towards purchase limits. A hold's units are a linked list, which starts at h.FirstUnit.
 func (e *event) ticketCount(h *holdRecord) uint32 {
 	return e.units.TicketsInHold(h.FirstUnit, h.UnitCount)
 }

@@ -11,6 +11,14 @@ import (
 )
 
 // This file handles what happens to an order after the sale: failed captures, refunds, and the return of seats.
+//
+// The states of an order:
+//
+//	capturing  the card is authorised, and is about to be charged
+//	paid       the tickets are valid; an order starts here if it costs nothing, is invoiced, or was charged at once
+//	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
+//	cancelled  the order was never paid, and its seats are free again
+//	refunded   no valid ticket is left
 
 // findOrder looks up an order and its event. An order keeps the record of the hold that it came from, so slot is an
 // index into state.holds.

@@ -76,11 +76,11 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 	s := newSale(t)
 	gift := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}}})
 	s.must(holdfast.AttemptStale, paid(gift, 1, "pi"))
-	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldFree, Amount: eur(1)})
-	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldFree, Amount: eur(0)})
+	s.must(holdfast.AmountMismatch, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(1)})
+	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0)})
 
 	dear := s.hold(2, 1)
-	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldFree, Amount: eur(0)})
+	s.must(holdfast.PaymentRequired, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0)})
 	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: eur(0)})
 	s.must(holdfast.OK, &command.Sell{Hold: dear.Hold, SaleKind: command.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"})
 	also := s.hold(3, 2)
@@ -288,7 +288,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		}},
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
 		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
-		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByRef = container.Index{} }},
+		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderID = container.Index{} }},
 		"a promotion code is counted twice":             {RulePromo, func(m *Machine, at marks) { m.addPromoUse(at.capturing); m.state.promos.Edit(1).Uses++ }},
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},

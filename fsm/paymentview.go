@@ -412,7 +412,7 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			continue
 		}
 		p.Orders++
-		if slot >= e.announcement.next && slot < e.announcement.end {
+		if slot >= e.orderPass.next && slot < e.orderPass.end {
 			p.Unprocessed++
 		}
 		if o.Payment == 0 {

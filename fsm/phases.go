@@ -15,6 +15,9 @@ import (
 // follow the wall clock. When a phase ends, the sale returns to the state SaleDraft (not open yet), so no seats can be
 // held until the next phase opens. If that phase has a waiting room, it gets a new queue, which opens before the phase
 // does. The file also has the code for cancelled and postponed events, and for access codes.
+//
+// A phase decides who may buy, how many tickets, and which seats. An allocation is a set of seats that are kept back
+// from the public sale, for sponsors for example. A phase or an allocation can require an access code.
 
 // applyPhase updates the event's phase and allocations to match the wall clock.
 func (m *Machine) applyPhase(e *event) {
@@ -64,20 +67,20 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
-// An organizer cancels or postpones an event by changing its spec. The shard then runs an announcement: it notifies or
+// An organizer cancels or postpones an event by changing its spec. The shard then runs an order pass: it notifies or
 // refunds all orders, a few per log entry. This continues even if the organizer's client exits (see decision 43).
 
 const (
-	announceOrdersMax = 256    // orders changed per log entry
-	announceVisitsMax = 16_384 // orders scanned per log entry, including those of other events
-	// An announcement pauses while its event has announceBacklogMax tasks due in the outbox. Without this limit,
+	orderPassChangesMax = 256    // orders changed per log entry
+	orderPassScansMax   = 16_384 // orders scanned per log entry, including those of other events
+	// An order pass pauses while its event has orderPassBacklogMax tasks due in the outbox. Without this limit,
 	// refunds and emails of other events could wait behind them for hours.
-	announceBacklogMax = 1024
+	orderPassBacklogMax = 1024
 )
 
-// startAnnouncement checks whether the event's new spec cancels or postpones it. If so, it starts an announcement: a
+// startOrderPass checks whether the event's new spec cancels or postpones it. If so, it starts a
 // gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
-func (m *Machine) startAnnouncement(e *event, old *command.EventSpec) {
+func (m *Machine) startOrderPass(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
 		return
@@ -92,46 +95,46 @@ func (m *Machine) startAnnouncement(e *event, old *command.EventSpec) {
 	case e.spec.Postponed == old.Postponed:
 		return
 	}
-	e.announcement = announcement{}
+	e.orderPass = orderPass{}
 	if e.isCancelledOrPostponed() && e.orderCount > 0 {
-		e.announcement, m.announcementsPending = announcement{1, uint32(m.state.orders.Slots()) + 1}, true
+		e.orderPass, m.orderPassesRunning = orderPass{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
 // isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots include the field
-// e.announcement only if this is true.
+// e.orderPass only if this is true.
 func (e *event) isCancelledOrPostponed() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
-// canAnnounce reports whether more buyers can be notified of the event's cancellation or postponement now. This work
-// pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause, because
-// there may be no worker to drain their tasks.
-func (e *event) canAnnounce() bool {
-	return e.announcement.running() && (e.dueEffectCount < announceBacklogMax || !e.paymentRules.Enabled())
+// orderPassMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
+// This work pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause,
+// because there may be no worker to drain their tasks.
+func (e *event) orderPassMayContinue() bool {
+	return e.orderPass.running() && (e.dueEffectCount < orderPassBacklogMax || !e.paymentRules.Enabled())
 }
 
-// continueAnnouncements processes the next batch of orders of cancelled or postponed events. It notifies the buyers
+// continueOrderPasses processes the next batch of orders of cancelled or postponed events. It notifies the buyers
 // and, if the event is cancelled, refunds them.
-func (m *Machine) continueAnnouncements() {
-	if !m.announcementsPending {
+func (m *Machine) continueOrderPasses() {
+	if !m.orderPassesRunning {
 		return
 	}
-	m.announcementsPending = false
-	announced, scanned := 0, 0
+	m.orderPassesRunning = false
+	changed, scanned := 0, 0
 	for _, e := range m.state.events {
-		for a := &e.announcement; e.canAnnounce() && announced < announceOrdersMax && scanned < announceVisitsMax; a.next++ {
-			if scanned++; m.state.orders.Has(a.next) && m.announceTo(e, a.next) {
-				announced++
+		for a := &e.orderPass; e.orderPassMayContinue() && changed < orderPassChangesMax && scanned < orderPassScansMax; a.next++ {
+			if scanned++; m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next) {
+				changed++
 			}
 		}
-		m.announcementsPending = m.announcementsPending || e.announcement.running()
+		m.orderPassesRunning = m.orderPassesRunning || e.orderPass.running()
 	}
 }
 
-// announceTo notifies one order's buyer of the postponement or cancellation, and refunds the order if the event is
+// notifyOrRefund notifies one order's buyer of the postponement or cancellation, and refunds the order if the event is
 // cancelled. It returns false if the order has no valid tickets for the event.
-func (m *Machine) announceTo(e *event, order uint32) bool {
+func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
 	switch {

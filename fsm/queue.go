@@ -14,11 +14,15 @@ import (
 // advancequeue.go decides when visitors get their turn, session.go handles their time in the shop, and waitlist.go
 // offers seats that become free again.
 //
-// A waiting visitor needs no record in the shard. Visitors join in batches, and for each batch the shard stores one
-// draw.JoinBatch with the Merkle root of their keys. A visitor's position is computed from the key and the draw's seed.
-// To enter the shop, the visitor presents the key and a Merkle path that proves membership in the batch.
-// A batch may also list its visitors individually. The shard then remembers them, so that it can recognise a repeated
-// join (dedup.Joins).
+// A waiting visitor needs no record in the shard. Each visitor is identified by a key. A frontend collects the keys of
+// new visitors, builds a Merkle tree over them, and sends only its root and size in one JoinBatch command. It gives
+// each visitor a token with the key and its Merkle proof, which the visitor later presents to enter the shop.
+// (A JoinBatch may also list its visitors, so that the shard can recognise a repeated join: see dedup.Joins.)
+//
+// The draw is a lottery among the N visitors who join before a cut-off time. It is not a shuffle: a visitor's position
+// is a hash of their key and the draw's public seed, reduced to the range 0 to N-1. So each browser can compute its own
+// position. Visitors who get the same position have their turn together. Later visitors follow in order of arrival.
+// Package draw defines the hashes.
 
 // openQueue creates the event's queue and publishes a hash of the draw's secret, so that the secret cannot be changed
 // later. Visitors can join at once, or from the scheduled opening time.

@@ -133,7 +133,7 @@ func (w *randomWalk) command() command.Command {
 			sell.Payment = "pi_1"
 		}
 		if w.random.IntN(4) == 0 {
-			sell.SaleKind, sell.Attempt, sell.Payment = command.SoldFree, 0, ""
+			sell.SaleKind, sell.Attempt, sell.Payment = command.SoldWithoutCharge, 0, ""
 			sell.Amount.AmountMinor = 0
 		}
 		return sell

@@ -124,8 +124,8 @@ func (e *event) write(f *frame.Writer) {
 	e.units.Write(f)
 	if e.isCancelledOrPostponed() {
 		f.Record()
-		f.U32(e.announcement.next)
-		f.U32(e.announcement.end)
+		f.U32(e.orderPass.next)
+		f.U32(e.orderPass.end)
 	}
 }
 
@@ -267,7 +267,7 @@ func readEvent(f *frame.Reader) *event {
 	}
 	e.units.Read(f, &spec)
 	if e.isCancelledOrPostponed() {
-		e.announcement = announcement{f.U32(), f.U32()}
+		e.orderPass = orderPass{f.U32(), f.U32()}
 	}
 	return e
 }
@@ -362,7 +362,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
-		e.dueEffectCount, m.announcementsPending = 0, m.announcementsPending || e.announcement.running()
+		e.dueEffectCount, m.orderPassesRunning = 0, m.orderPassesRunning || e.orderPass.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
@@ -379,10 +379,10 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()
-	m.orderByPaymentRef = container.NewIndex(m.state.orders.Len(), nil)
+	m.orderByProviderID = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
 		if o.Kind == command.SoldByPayment {
-			m.orderByPaymentRef.Add(container.Hash(m.hashSeed, o.ref()), slot)
+			m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 		}
 	}
 	m.holdByID = container.NewIndex(m.state.holds.Len(), nil)
@@ -410,7 +410,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
-	m.paymentByRef, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
+	m.paymentByProviderID, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
 		// These sums are recomputed below. If an event has just moved between shards, they still have their old values,
 		// so reset them first.

@@ -22,7 +22,8 @@ import (
 // Amounts of money are in the minor unit of the event's currency, such as cents.
 
 // state is a shard's replicated data: everything that a snapshot stores and a StateView can read.
-// Machine's indexes and timers are derived from it.
+// Its tables are copy-on-write, so snapshots and long reads do not block Apply. Machine's indexes and timers are
+// derived from it.
 type state struct {
 	index  uint64         // log index of the last applied entry; 0: none
 	clock  holdfast.Clock // hold clock: the sum of the elapsed times in all log entries
@@ -216,7 +217,7 @@ type event struct {
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
-	announcement announcement // progress in informing buyers of a cancellation or postponement
+	orderPass orderPass // progress in processing the orders after a cancellation or postponement
 
 	// waitlist lists the event's slots in state.waitlist, in the order in which they get offers. It is derived from the
 	// records. The machine changes it in place, so a StateView may read only its length.
@@ -228,11 +229,11 @@ type event struct {
 // refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
 const priceListsMax = 4096
 
-// announcement is a pass over all orders that informs the buyers of a cancelled or postponed event. It takes many log
-// entries. The orders that remain are in the slots from next up to, but not including, end.
-type announcement struct{ next, end uint32 }
+// orderPass goes through all orders of a cancelled or postponed event, to refund or inform their buyers. It takes many
+// log entries. The orders that remain are in the slots from next up to, but not including, end.
+type orderPass struct{ next, end uint32 }
 
-func (a announcement) running() bool { return a.next < a.end }
+func (a orderPass) running() bool { return a.next < a.end }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that
 // orders the visitors who joined before a cut-off time.

@@ -256,7 +256,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 		}
 		return c
 	case "sell":
-		c := &command.Sell{Hold: hold, Amount: s.amount("0"), SaleKind: command.SoldFree}
+		c := &command.Sell{Hold: hold, Amount: s.amount("0"), SaleKind: command.SoldWithoutCharge}
 		if at(1) == "invoiced" {
 			c.SaleKind, c.Amount, c.Payment = command.SoldByInvoice, s.amount(at(2)), at(3)
 		} else if at(1) != "free" {

@@ -46,10 +46,10 @@ func (p *proposer) removeInFlight(i int) {
 
 // cacheMachineState gives the proposer the facts that it needs about the state machine, so that it never has to lock
 // the machine. The applier calls it after each entry.
-func (p *proposer) cacheMachineState(timerRunning bool, nextScheduledMs int64, dedupUsage tableUsage) {
+func (p *proposer) cacheMachineState(expiriesPending bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.timerRunning, p.nextScheduledMs, p.dedupUsage = timerRunning, nextScheduledMs, dedupUsage
+	p.expiriesPending, p.nextScheduledMs, p.dedupUsage = expiriesPending, nextScheduledMs, dedupUsage
 }
 
 // answerEntry answers the batches and reads that wait for an applied entry. If the entry is the barrier, this leader

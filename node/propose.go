@@ -56,8 +56,8 @@ func (p *proposer) untilNextEntry() time.Duration {
 		return time.Hour // nothing is due; p.wake interrupts the sleep
 	}
 	until := time.Hour
-	if p.timerRunning {
-		until = p.tickInterval - p.stopwatch.Uncounted(now)
+	if p.expiriesPending {
+		until = p.tickInterval - p.stopwatch.SinceLastEntry(now)
 	}
 	// Wake up in time for the next scheduled change, such as the opening of a sale. Check at least once a second in
 	// case the wall clock jumps.
@@ -89,7 +89,7 @@ func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 		return false // one empty entry at a time
 	}
 	readsWaiting := len(p.pendingReads) > 0
-	clockUpdateDue := p.timerRunning && p.stopwatch.Uncounted(now) >= p.tickInterval
+	clockUpdateDue := p.expiriesPending && p.stopwatch.SinceLastEntry(now) >= p.tickInterval
 	return readsWaiting || clockUpdateDue || p.scheduledChangeDue()
 }
 
@@ -154,7 +154,7 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// Record the cluster version, so that old and new builds apply the same rules to the entry (see package upgrade).
+	// Tell the state machine which version of its rules to use, so that old and new builds agree (see package upgrade).
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""

@@ -85,7 +85,7 @@ type proposer struct {
 	commitStats   commitStats         // throughput and latency, for the admission controller
 
 	// cacheMachineState copies these from the state machine after each entry.
-	timerRunning    bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
+	expiriesPending bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
 	nextScheduledMs int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
 	dedupUsage      tableUsage // how full the deduplication table is
 

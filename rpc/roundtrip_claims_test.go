@@ -78,7 +78,7 @@ func testHolds(t *testing.T, w *wire) {
 		} else {
 			q.Attempt, q.CaptureBefore = 0, time.Time{}
 		}
-		if q.SaleKind == command.SoldFree {
+		if q.SaleKind == command.SoldWithoutCharge {
 			q.Payment = ""
 		}
 		return q
@@ -88,8 +88,8 @@ func testHolds(t *testing.T, w *wire) {
 	}, func(q client.SellRequest) command.Command {
 		q = fit(q)
 		kind, owner := command.KindSell, holdfast.BuyerID(q.Hold)
-		if q.KeyOwner != (holdfast.BuyerID{}) {
-			kind, owner = command.KindBeginPayment, q.KeyOwner
+		if q.IdempotencyScope != (holdfast.BuyerID{}) {
+			kind, owner = command.KindBeginPayment, q.IdempotencyScope
 		}
 		captureBefore := int64(0)
 		if q.SaleKind == command.SoldByPayment {

@@ -9,9 +9,9 @@
 //
 // All state is in the shard and at the provider, so any frontend (web server) can retry any step.
 //
-// Service reaches the provider through the interface Payments. Only some frontends, called settlement frontends, have
-// the provider's secret key; they use DirectPayments. The others use ForwardedPayments, which sends each request to a
-// settlement frontend. This keeps the key off public-facing machines.
+// Service reaches the provider through the interface Payments. A settlement frontend has the provider's secret key, and
+// uses DirectPayments. An edge frontend faces the internet and has no such key. It uses ForwardedPayments, which sends
+// each request to a settlement frontend.
 package checkout
 
 import (
@@ -83,9 +83,9 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// withQuote returns a copy of the attempt that carries the quote and the capture method, which saves reading them from
-// the shard again. A nil quote changes nothing.
-func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
+// withCachedSettings returns a copy of the attempt that carries the quote and the capture method, which saves reading
+// them from the shard again. A nil quote changes nothing.
+func (a Attempt) withCachedSettings(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.quote = new(*q)
 		a.quote.CaptureMethod = capture

@@ -69,9 +69,9 @@ func (s *Service) Quote(ctx context.Context, event *eventcache.Event, h client.H
 	return quote, nil
 }
 
-// SingleLineQuote returns the hold's amount as a quote with one line. It is used where the amount is already fixed: for
-// a payment in progress, and for an unpaid order.
-func SingleLineQuote(h client.Hold) Quote {
+// QuoteOfAmountDue returns the hold's amount as a quote with one line. It is used where the amount is already fixed:
+// for a payment in progress, and for an unpaid order.
+func QuoteOfAmountDue(h client.Hold) Quote {
 	return Quote{LineItems: []LineItem{{Text: "Your order", Count: len(h.Seats), AmountMinor: h.Amount.AmountMinor}}, Total: h.Amount}
 }
 

@@ -92,7 +92,7 @@ var (
 		"tax_included", "total", "revenue"}
 
 	soldBy = map[command.SaleKind]string{
-		command.SoldByPayment: "payment", command.SoldFree: "free", command.SoldByInvoice: "invoice"}
+		command.SoldByPayment: "payment", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoice"}
 )
 
 // row builds one report row: the buyer's columns, then the given cells, then the amount columns.

@@ -52,12 +52,12 @@ const (
 	// ReconcileEveryDefault is the default for Config.ReconcileEvery. Each run lists a week of the provider's payments.
 	ReconcileEveryDefault = 10 * time.Minute
 
-	leaseWait    = 5 * time.Second  // long-poll time of a lease request
-	leaseTimeout = 10 * time.Second // timeout of a whole lease request
-	// While effects are running, the worker pauses between lease requests. Each request then returns a larger batch,
-	// which saves requests and lets the acknowledgements share Raft log entries.
-	busyPause      = 50 * time.Millisecond  // the normal pause
-	lightLoadPause = 250 * time.Millisecond // the pause if the last request returned only a few effects
+	longPollWait        = 5 * time.Second  // how long a lease request waits at the leader if no effect is due
+	leaseRequestTimeout = 10 * time.Second // timeout of a whole lease request
+	// The worker pauses between lease requests, so that each request returns more effects. Under light load it takes
+	// longer for effects to accumulate, so the pause is longer.
+	batchingPause     = 50 * time.Millisecond
+	batchingPauseLong = 250 * time.Millisecond
 
 	shardsInterval  = 2 * time.Second  // how often to check for new shards
 	commandTimeout  = 10 * time.Second // timeout of one command to the shard
@@ -84,7 +84,9 @@ type Worker struct {
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	identityByShard sync.Map // ShardID → client.ClusterIdentity; the cache of Worker.ClusterIdentity
+	// identityByShard caches the client.ClusterIdentity that each shard has reported. It is the prefix of our
+	// idempotency keys at the provider, and tells our payments from those of other clusters on the same account.
+	identityByShard sync.Map
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
@@ -303,9 +305,9 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 	for lastBatchSize := 0; ctx.Err() == nil; {
 		lightLoad := lastBatchSize > 0 && lastBatchSize < w.leasesPerShardMax()/4 && len(inFlight.ids()) <= lastBatchSize
 		if lightLoad {
-			timing.Sleep(ctx, lightLoadPause)
+			timing.Sleep(ctx, batchingPauseLong)
 		} else if len(inFlight.ids()) > 0 {
-			timing.Sleep(ctx, busyPause)
+			timing.Sleep(ctx, batchingPause)
 		}
 		free := w.leasesPerShardMax() - len(inFlight.ids())
 		if free <= 0 {
@@ -353,7 +355,7 @@ func (w *Worker) leasesPerShardMax() int {
 // which the outdated list would delay. So lease cancels the request when an effect finishes, and returns an empty
 // lease.
 func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
-	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
+	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout)
 	defer cancel()
 	select {
 	case <-inFlight.removed: // discard an old signal: only effects that finish from now on should interrupt the request
@@ -371,7 +373,7 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service exte
 	}()
 	w.stats.LeaseRequests.Add(1)
 	lease, err := w.cfg.Client.LeaseEffects(pollCtx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
-		Max: free, InProgress: inFlight.ids(), Wait: leaseWait})
+		Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return client.Lease{}, nil
 	}

@@ -224,7 +224,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 		r.fail("attempt", "%d with sale kind %d", c.Attempt, c.SaleKind)
 	case c.SaleKind == SoldByPayment && c.Payment == "":
 		r.fail("payment", "a paid sale needs the payment's reference")
-	case c.SaleKind == SoldFree && c.Payment != "":
+	case c.SaleKind == SoldWithoutCharge && c.Payment != "":
 		r.fail("payment", "a free sale has none")
 	case c.SaleKind == SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.Contact != (holdfast.ContactID{})):
 		r.fail("promo", "a paid sale has the code and the address of its payment attempt")

@@ -167,9 +167,9 @@ type SaleKind uint8
 
 // The kinds of sales.
 const (
-	SoldByPayment SaleKind = 1 // paid through an attempt started by BeginPayment
-	SoldFree      SaleKind = 2 // the total is 0: no payment
-	SoldByInvoice SaleKind = 3 // paid outside the system, at the box office or by invoice
+	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
+	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
+	SoldByInvoice     SaleKind = 3 // paid outside the system, at the box office or by invoice
 )
 
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.

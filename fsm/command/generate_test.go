@@ -62,7 +62,7 @@ func wants(t *rapid.T) (selections []command.SeatSelection) {
 func sell(t *rapid.T) *command.Sell {
 	c := &command.Sell{
 		Header: header(t, command.KindSell), Hold: id16(t, "hold"), Amount: money(t),
-		SaleKind: rapid.SampledFrom([]command.SaleKind{command.SoldByPayment, command.SoldFree, command.SoldByInvoice}).Draw(t, "as"),
+		SaleKind: rapid.SampledFrom([]command.SaleKind{command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice}).Draw(t, "as"),
 	}
 	reference := rapid.StringMatching(`[!-~]{1,64}`).Draw(t, "payment")
 	switch c.SaleKind {

@@ -196,7 +196,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 			return holdfast.PaymentReused
 		}
 		m.usedPayments[c.Payment] = true
-	case command.SoldFree:
+	case command.SoldWithoutCharge:
 		free := holdfast.Money{Currency: e.spec.Currency}
 		switch {
 		case inPayment:

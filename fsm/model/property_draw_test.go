@@ -388,7 +388,7 @@ func (d *driver) amount(t *rapid.T, id holdfast.HoldID) holdfast.Money {
 func (d *driver) sell(t *rapid.T, header command.Header, id holdfast.HoldID) *command.Sell {
 	c := &command.Sell{Header: header, Hold: id, Amount: d.amount(t, id), SaleKind: command.SoldByPayment, Attempt: max(d.attempt(t, id, 0), 1)}
 	if h := d.model.holds[id]; h == nil || h.state == holdfast.HoldHeld || often(t, "other kind", 1, 6) {
-		c.SaleKind = one(t, "as", command.SoldByPayment, command.SoldFree, command.SoldByInvoice)
+		c.SaleKind = one(t, "as", command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice)
 	}
 	if h := d.model.holds[id]; h != nil && h.state == holdfast.HoldSold && often(t, "the same", 1, 2) {
 		again := h.sale
@@ -398,10 +398,10 @@ func (d *driver) sell(t *rapid.T, header command.Header, id holdfast.HoldID) *co
 	if c.SaleKind != command.SoldByPayment {
 		c.Attempt = 0
 	}
-	if c.SaleKind == command.SoldFree && often(t, "nothing", 3, 4) {
+	if c.SaleKind == command.SoldWithoutCharge && often(t, "nothing", 3, 4) {
 		c.Amount.AmountMinor = 0
 	}
-	if c.SaleKind != command.SoldFree {
+	if c.SaleKind != command.SoldWithoutCharge {
 		c.Payment = fmt.Sprintf("pi_%x", id[:])
 		if often(t, "a payment of others", 1, 4) {
 			c.Payment = "pi_1"

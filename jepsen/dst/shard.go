@@ -185,7 +185,7 @@ func (s *shard) proposeBatch() {
 	}
 	m := s.members[s.leader]
 	now := m.now(s.sim)
-	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.holdClock.Uncounted(now) >= tickInterval
+	idle := len(s.inFlight) == 0 && s.machine.HasTimers() && m.holdClock.SinceLastEntry(now) >= tickInterval
 	if len(s.queue) == 0 && !idle {
 		return
 	}
@@ -208,7 +208,7 @@ func (s *shard) tick(epoch uint64) {
 	s.proposeBatch()
 	wait := tickInterval
 	if m := s.members[s.leader]; s.serving {
-		wait = max(tickInterval-m.holdClock.Uncounted(m.now(s.sim)), 10*time.Millisecond)
+		wait = max(tickInterval-m.holdClock.SinceLastEntry(m.now(s.sim)), 10*time.Millisecond)
 	}
 	s.sim.after(wait, func() { s.tick(epoch) })
 }

@@ -24,7 +24,7 @@ func (s *Stopwatch) Start(now time.Duration) { s.countedUntil = now }
 // NextDelta returns the delta for the next entry, in microseconds, and counts that time as used. A remainder below a
 // microsecond is left for the following entry.
 func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
-	micros := s.Uncounted(now) / time.Microsecond
+	micros := s.SinceLastEntry(now) / time.Microsecond
 	if micros > holdfast.ClockDeltaMax/time.Microsecond {
 		// Cap the delta and drop the excess time, so that a long pause of the leader does not expire holds.
 		micros = holdfast.ClockDeltaMax / time.Microsecond
@@ -35,8 +35,10 @@ func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
 	return uint32(micros)
 }
 
-// Uncounted returns the elapsed time that has not been added to the hold clock yet.
-func (s *Stopwatch) Uncounted(now time.Duration) time.Duration { return max(now-s.countedUntil, 0) }
+// SinceLastEntry returns the time that has passed since the last entry, and is not on the hold clock yet.
+func (s *Stopwatch) SinceLastEntry(now time.Duration) time.Duration {
+	return max(now-s.countedUntil, 0)
+}
 
 // ValidDelta returns delta if its entry is appended to the log in the same Raft term in which it was packed. Otherwise
 // it returns zero, because another leader may have counted the same time in between.

@@ -189,7 +189,7 @@ type manualRefundOutput struct {
 	Reference   string `json:"reference"`
 }
 
-var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldFree: "free", command.SoldByInvoice: "invoiced"}
+var saleKindNames = map[command.SaleKind]string{command.SoldByPayment: "paid", command.SoldWithoutCharge: "free", command.SoldByInvoice: "invoiced"}
 
 func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
 	out := orderOutput{Order: o.ID.String(), Event: o.Event.ID.String(), Buyer: o.Buyer.String(), Seats: console.PricedSeatsOf(layout, o.Seats, o.Prices), Amount: o.Amount,
