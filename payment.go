@@ -32,12 +32,12 @@ type PromoCode [16]byte
 // AccessCode is a hash of a presale access code, or of an invited email address. The zero value means no code.
 type AccessCode [16]byte
 
-// ContactID is a keyed hash of a buyer's email address. The zero value means no address.
-type ContactID [16]byte
+// MailHash is a keyed hash of a buyer's email address. The zero value means no address.
+type MailHash [16]byte
 
 func (c PromoCode) String() string  { return "promo_" + hex.EncodeToString(c[:]) }
 func (c AccessCode) String() string { return "code_" + hex.EncodeToString(c[:]) }
-func (c ContactID) String() string  { return "contact_" + hex.EncodeToString(c[:]) }
+func (c MailHash) String() string   { return "contact_" + hex.EncodeToString(c[:]) }
 
 // ParsePromoCode is the inverse of PromoCode.String.
 func ParsePromoCode(s string) (PromoCode, error) {
@@ -49,9 +49,9 @@ func ParseAccessCode(s string) (AccessCode, error) {
 	return parseHexID[AccessCode]("code_", "access code", s)
 }
 
-// ParseContactID is the inverse of ContactID.String.
-func ParseContactID(s string) (ContactID, error) {
-	return parseHexID[ContactID]("contact_", "contact", s)
+// ParseContactID is the inverse of MailHash.String.
+func ParseContactID(s string) (MailHash, error) {
+	return parseHexID[MailHash]("contact_", "contact", s)
 }
 
 // EffectKind says which background task an effect stands for. A worker in a frontend runs each task at least once.

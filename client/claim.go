@@ -70,9 +70,9 @@ type PaymentRequest struct {
 	// hold's Amount.
 	Amount holdfast.Money
 	// The remaining fields apply only to events with payment rules.
-	Capture holdfast.CaptureMethod // defaults to CaptureManual
-	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the email address that gets the receipt
+	Capture  holdfast.CaptureMethod // defaults to CaptureManual
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
 
 // SellRequest turns a hold into an order. Attempt, Amount and Payment must match the hold's current payment attempt:
@@ -96,10 +96,10 @@ type SellRequest struct {
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and Contact are used only for free and invoiced sales of events with payment rules. A
+	// Promo and MailHash are used only for free and invoiced sales of events with payment rules. A
 	// paid sale takes them from its PaymentRequest.
-	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the email address that gets the receipt
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
 
 // Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.
@@ -191,7 +191,7 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (Hold, error) {
 	result, err := c.submit(ctx, "begin payment", req.Event,
 		&command.BeginPayment{Header: buyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, Attempt: req.Attempt, Amount: req.Amount,
-			Capture: req.Capture, Promo: req.Promo, Contact: req.Contact})
+			Capture: req.Capture, Promo: req.Promo, MailHash: req.MailHash})
 	return c.holdFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 
@@ -280,7 +280,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (Order, error) {
 	}
 	result, err := c.submit(ctx, "sell", req.Event,
 		&command.Sell{Header: head, Hold: req.Hold, SaleKind: req.SaleKind, Attempt: req.Attempt, Amount: req.Amount, Payment: req.Payment,
-			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: unixMilli(req.CaptureBefore), Promo: req.Promo, Contact: req.Contact})
+			Mode: req.Mode, Account: req.Account, CaptureBeforeMs: unixMilli(req.CaptureBefore), Promo: req.Promo, MailHash: req.MailHash})
 	if err != nil {
 		return Order{}, err
 	}

@@ -39,7 +39,7 @@ type Order struct {
 	// Deadline is the time until which the buyer can retry the payment of an unpaid order.
 	Deadline      holdfast.Clock
 	Promo         holdfast.PromoCode
-	Contact       holdfast.ContactID
+	MailHash      holdfast.MailHash
 	FailedRefunds []FailedRefund // money still owed to the buyer; included in OwedMinor
 	// ManualRefunds lists the refunds made outside the payment provider, oldest first. They are included in
 	// RefundedMinor.
@@ -89,9 +89,9 @@ func (c *Client) Orders(ctx context.Context, event EventRef, opts ...ReadOption)
 	return c.orders(ctx, event, nil, nil, opts)
 }
 
-// OrdersOf is like Orders, but returns only the orders placed with the email address that contact identifies.
-func (c *Client) OrdersOf(ctx context.Context, event EventRef, contact holdfast.ContactID, opts ...ReadOption) iter.Seq2[Order, error] {
-	return c.orders(ctx, event, contact[:], nil, opts)
+// OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
+func (c *Client) OrdersOf(ctx context.Context, event EventRef, mailHash holdfast.MailHash, opts ...ReadOption) iter.Seq2[Order, error] {
+	return c.orders(ctx, event, mailHash[:], nil, opts)
 }
 
 // OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
@@ -99,11 +99,11 @@ func (c *Client) OrdersWithCode(ctx context.Context, event EventRef, code holdfa
 	return c.orders(ctx, event, nil, code[:], nil)
 }
 
-func (c *Client) orders(ctx context.Context, event EventRef, contact, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
+func (c *Client) orders(ctx context.Context, event EventRef, mailHash, code []byte, opts []ReadOption) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		event := event
 		open := func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (grpc.ServerStreamingClient[api.OrderPage], error) {
-			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Contact: contact, Code: code}
+			request := &api.OrdersRequest{Shard: uint32(event.Shard), Event: uint32(event.ID), Consistency: consistency, Contact: mailHash, Code: code}
 			return api.NewEventsClient(conn).Orders(ctx, request)
 		}
 		err := readPages(ctx, c, "list orders", &event, opts, open, func(page *api.OrderPage) bool {
@@ -132,7 +132,7 @@ func orderOf(event EventRef, o *api.Order, logPosition holdfast.LogPosition) Ord
 		order.Prices = make([]command.SeatPrice, len(order.Seats))
 	}
 	copy(order.ID[:], o.GetId())
-	copy(order.Contact[:], o.GetContact())
+	copy(order.MailHash[:], o.GetContact())
 	copy(order.Promo[:], o.GetPromo())
 	for _, r := range o.GetFailedRefunds() {
 		order.FailedRefunds = append(order.FailedRefunds, FailedRefund{Effect: holdfast.EffectID(r.GetEffect()), AmountMinor: r.GetAmountMinor(), Code: r.GetCode()})

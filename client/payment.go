@@ -113,10 +113,10 @@ func (c *Client) MarkRefunded(ctx context.Context, event EventRef, refund holdfa
 // MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
 // holdfast.OrderWithoutMail if the order has no email address.
 //
-// Pass a zero contact to use the order's current address. To change the address, store the new one with PutPerson and
-// pass its ContactID. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
-func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, contact holdfast.ContactID) error {
-	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, Contact: contact})
+// Pass a zero mailHash to use the order's current address. To change the address, store the new one with PutPerson and
+// pass its MailHash. Changing the address invalidates the links in earlier emails: see Order.TicketVersion.
+func (c *Client) MailOrder(ctx context.Context, event EventRef, id holdfast.OrderID, mailHash holdfast.MailHash) error {
+	_, err := c.submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err
 }
 

@@ -96,7 +96,7 @@ func (s *Server) mailOrder(r *request, order *client.Order) error {
 			break
 		}
 	}
-	var contact holdfast.ContactID
+	var contact holdfast.MailHash
 	if address != "" {
 		var err error
 		if contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.event.Ref, order.ID, address); err != nil {
@@ -107,7 +107,7 @@ func (s *Server) mailOrder(r *request, order *client.Order) error {
 		return err
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, order.ID)
-	if err == nil && changed.Contact == contact {
+	if err == nil && changed.MailHash == contact {
 		order.TicketVersion = changed.TicketVersion
 	}
 	return err
@@ -165,9 +165,9 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 	}
 	var links []string
 	for _, e := range events {
-		contact := s.checkout.ContactID(e.ID, search.address)
-		if contact == (holdfast.ContactID{}) {
-			continue // a zero contact would match all orders without an address
+		contact := s.checkout.MailHash(e.ID, search.address)
+		if contact == (holdfast.MailHash{}) {
+			continue // a zero mail hash would match all orders without an address
 		}
 		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
 			if err != nil {

@@ -20,7 +20,7 @@ func (s *shard) capturingOrder(ref string, seats ...holdfast.SeatIndex) holdfast
 	quote, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{})
 	r.Amount = quote.Total
 	pay := begin(r, 1)
-	pay.Contact = holdfast.ContactID{1}
+	pay.MailHash = holdfast.MailHash{1}
 	s.must(holdfast.OK, pay)
 	return s.must(holdfast.OK, paidBy(r, 1, ref)).Hold.Order()
 }
@@ -182,20 +182,20 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 }
 
 func TestCancellationWaitsForTheWorkers(t *testing.T) {
-	const orders = orderPassBacklogMax + 100
+	const orders = orderSweepBacklogMax + 100
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Sections[2].Capacity = orders })
 	var cmds []command.Command
 	for range orders {
 		id := s.newID(30_000)
 		cmds = append(cmds, &command.Hold{Header: command.Header{ID: id}, Buyer: buyerNo(1),
 			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 1}}},
-			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldWithoutCharge, Amount: eur(0), Contact: holdfast.ContactID{1}})
+			&command.Sell{Hold: holdfast.HoldID(id), SaleKind: command.SoldWithoutCharge, Amount: eur(0), MailHash: holdfast.MailHash{1}})
 	}
 	s.entry(0, cmds...)
 	s.finishEffects()
 	s.compareWithRestored()
 	s.respecify(holdfast.OK, cancelSpec)
-	equal(t, "after one entry", s.progress().Unprocessed, orders-orderPassChangesMax)
+	equal(t, "after one entry", s.progress().Unprocessed, orders-orderSweepChangesMax)
 	s.wait(3000)
 	equal(t, "without workers", s.progress().Unprocessed, 100)
 	to := shardWithNeighbour(t, 4)
@@ -348,7 +348,7 @@ func TestOnlyAnotherAddressRaisesTheTicketVersion(t *testing.T) {
 		contact       byte
 		ticketVersion uint16
 	}{{0, 0}, {1, 0}, {2, 1}, {2, 1}, {1, 2}} {
-		s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{step.contact}})
+		s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{step.contact}})
 		o, _ := restored(t, snapshot(t, s.m)).Order(order)
 		equal(t, "ticketVersion", o.TicketVersion, step.ticketVersion)
 		equal(t, "kind of sale", o.SaleKind, command.SoldByPayment)
@@ -371,10 +371,10 @@ func TestSecondPaymentKeepsACorrectedAddress(t *testing.T) {
 	o, _ := s.m.Order(order)
 	hold := command.Result{Hold: order.Hold(), Amount: o.Amount}
 	again := begin(hold, 2)
-	again.Contact = o.Contact
+	again.MailHash = o.MailHash
 	s.must(holdfast.OK, again)
-	s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{2}})
+	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{2}})
 	s.must(holdfast.OK, paidBy(hold, 2, "pi_2"))
 	o, _ = s.m.Order(order)
-	equal(t, "contact", o.Contact, holdfast.ContactID{2})
+	equal(t, "contact", o.MailHash, holdfast.MailHash{2})
 }

@@ -100,7 +100,7 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 func (m *Machine) extendCoolDown(buyerSlot uint32, until holdfast.Clock) {
 	if until > m.state.buyers.At(buyerSlot).CoolDownUntil {
 		m.state.buyers.Edit(buyerSlot).CoolDownUntil = until
-		m.lastCoolDownEnd = max(m.lastCoolDownEnd, until)
+		m.coolDownsEndAt = max(m.coolDownsEndAt, until)
 	}
 }
 
@@ -202,11 +202,11 @@ func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 	}
 }
 
-// hasAddress reports whether an order's buyer has a mail address. Events without payment rules store no contact id, so
+// hasAddress reports whether an order's buyer has a mail address. Events without payment rules store no mail hash, so
 // for them it checks whether the order has personal data.
 func (m *Machine) hasAddress(e *event, o *orderRecord) bool {
 	if e.paymentRules.Enabled() {
-		return m.state.detailsOf(o).Contact != holdfast.ContactID{}
+		return m.state.detailsOf(o).MailHash != holdfast.MailHash{}
 	}
 	return m.rulesVersion >= 3 && m.findPerson(m.state.holds.At(o.Hold).ID) != 0
 }

@@ -138,14 +138,14 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 			})
 			r, late := s.hold(1, 1), s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {
-				return &command.Sell{Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0), Promo: holdfast.PromoCode{code}, Contact: holdfast.ContactID{7}}
+				return &command.Sell{Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: eur(0), Promo: holdfast.PromoCode{code}, MailHash: holdfast.MailHash{7}}
 			}
 			s.must(holdfast.PaymentRequired, free(r, 0))
 			s.must(holdfast.PromoUnknown, free(r, 2))
 			sold := s.must(holdfast.OK, free(r, 1))
 			equal(t, "state", sold.OrderState, holdfast.OrderPaid)
 			order, _ := s.m.Order(r.Hold.Order())
-			equal(t, "contact", order.Contact, holdfast.ContactID{7})
+			equal(t, "contact", order.MailHash, holdfast.MailHash{7})
 			receipt, _ := s.m.Effect(sold.Effect)
 			equal(t, "effect", receipt.Kind, holdfast.EffectReceipt)
 			s.must(holdfast.OK, free(r, 1))

@@ -157,7 +157,7 @@ func (m *Machine) checkRepeatedAttempt(payment uint32, c *command.BeginPayment) 
 		return holdfast.AttemptOver
 	}
 	switch p := m.state.payments.At(payment); {
-	case p.Promo != c.Promo || p.Contact != c.Contact || p.Capture != max(c.Capture, holdfast.CaptureManual):
+	case p.Promo != c.Promo || p.MailHash != c.MailHash || p.Capture != max(c.Capture, holdfast.CaptureManual):
 		return holdfast.AttemptStale
 	case !p.isOpen():
 		return holdfast.AttemptOver
@@ -175,7 +175,7 @@ func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, q
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
 	p := paymentRecord{
-		Hold: h.ID, Buyer: c.Buyer, Contact: c.Contact, Quote: quote, Attempt: c.Attempt, Event: e.index, PriceList: h.PriceList, SeatCount: h.UnitCount,
+		Hold: h.ID, Buyer: c.Buyer, MailHash: c.MailHash, Quote: quote, Attempt: c.Attempt, Event: e.index, PriceList: h.PriceList, SeatCount: h.UnitCount,
 		State: holdfast.PaymentBegun, Capture: max(c.Capture, holdfast.CaptureManual),
 	}
 	if h.State != holdfast.HoldSold {
@@ -316,8 +316,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Take the email address from the new payment, unless the order's address was corrected. The payment may have begun
 	// before the correction, and would bring the wrong address back.
-	if c := m.state.payments.At(payment).Contact; c != (holdfast.ContactID{}) && m.state.detailsOf(o).TicketVersion == 0 {
-		m.editDetails(order).Contact = c
+	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
+		m.editDetails(order).MailHash = c
 	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
@@ -357,7 +357,7 @@ func (m *Machine) markPaid(order uint32) {
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, Contact: c.Contact}
+	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo), m.rulesVersion), Promo: c.Promo, MailHash: c.MailHash}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
@@ -376,7 +376,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 
 // detailsFromPayment returns the details of the order that this payment buys.
 func detailsFromPayment(p *paymentRecord) orderDetails {
-	return orderDetails{Quote: p.Quote, Promo: p.Promo, Contact: p.Contact}
+	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
 }
 
 // makeOrder turns a hold into an order and marks its seats as sold.

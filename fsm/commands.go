@@ -178,7 +178,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.applyCommands(entry, out)
 
 	// Do a little background work, such as garbage collection, and tell watchers about changed queues.
-	m.continueOrderPasses()
+	m.continueOrderSweeps()
 	m.sweepBuyers(entry.Count)
 	m.publishQueueChanges()
 	m.sweepPayments(entry.Count)
@@ -316,10 +316,10 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 		return true
 	}
 	// Build the result with the original command's id, because a hold's id is that of the command that created it.
-	m.repeatedCommand = append(m.repeatedCommand[:0], cmd...)
-	command.SetID(m.repeatedCommand, first.CommandID)
+	m.commandCopy = append(m.commandCopy[:0], cmd...)
+	command.SetID(m.commandCopy, first.CommandID)
 	r.Repeated = true
-	r.Outcome = m.execute(m.repeatedCommand, first.Outcome)
+	r.Outcome = m.execute(m.commandCopy, first.Outcome)
 	return true
 }
 

@@ -63,7 +63,7 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
-	m.startOrderPass(e, &command.EventSpec{})
+	m.startOrderSweep(e, &command.EventSpec{})
 	m.publishEventChange(e)
 	m.applySchedule(e)
 	m.updateNextScheduled()
@@ -218,7 +218,7 @@ func (m *Machine) setSpec(e *event, spec *command.EventSpec, skipRevisions holdf
 	for _, unit := range free {
 		m.transitionUnit(e, unit, holdfast.Blocked, holdfast.Free, 0)
 	}
-	m.startOrderPass(e, old)
+	m.startOrderSweep(e, old)
 	e.revision += skipRevisions
 	m.markOffersDue(e)
 	m.publishEventChange(e)

@@ -66,7 +66,7 @@ func FuzzApply(f *testing.F) {
 		{&command.SetQueue{Header: of(1), Change: command.QueuePause}, &command.JoinBatch{Header: of(2), Count: 3, Root: [32]byte{1}}, &command.SetQueue{Header: of(3), Change: command.QueueResume},
 			&command.OpenQueue{Header: of(4), Secret: holdfast.QueueSecret{1}}, &command.Draw{Header: of(5)}, &command.SetQueue{Header: of(6), Change: command.QueueClose}},
 		{&command.Hold{Header: through(1), Buyer: ann, Selections: seats(0)}, &command.BeginPayment{Header: through(2), Buyer: ann, Hold: holdfast.HoldID(id(1)), Attempt: 1,
-			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Contact: holdfast.ContactID{1}},
+			Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, MailHash: holdfast.MailHash{1}},
 			&command.Sell{Header: through(3), Hold: holdfast.HoldID(id(1)), SaleKind: command.SoldByPayment, Attempt: 1, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}, Payment: "p", Mode: holdfast.ModeTest, Account: "a"},
 			&command.Refund{Header: through(4), Order: holdfast.OrderID(id(1)), Reason: holdfast.RefundBuyer, ReturnSeats: true},
 			&command.AckEffect{Header: through(5), Effect: 1, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1010, Currency: "eur"}},

@@ -87,16 +87,16 @@ type Machine struct {
 	personByHold        container.Index // the personal data of a hold or order
 
 	// Timers and counters, also derived from the state.
-	holdTimers      container.Wheel         // expiry timers of holds and unpaid orders, by hold slot
+	holdTimers      container.Wheel         // the deadlines of holds, by slot
 	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see session.go
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	lastCoolDownEnd holdfast.Clock          // until when some buyer must wait before holding seats again
+	coolDownsEndAt  holdfast.Clock          // the maximum of buyerRecord.CoolDownUntil
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLetterCount int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
-	// orderPassesRunning is true while an event that was cancelled or postponed has orders left to process.
-	orderPassesRunning bool
+	// ordersToNotify is true while buyers of a cancelled or postponed event still need their mail or refund.
+	ordersToNotify bool
 
 	// rulesVersion is the version of the state machine's logic that the current log entry asks for. A condition such as
 	// m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as before.
@@ -116,11 +116,11 @@ type Machine struct {
 	decoder             command.Decoder
 	picker              seating.Picker       // chooses seats; Pick leaves its result in picker.Units
 	holdUnits           []holdfast.SeatIndex // units of the hold that is being changed
-	expiredSlots        []uint32             // slots of the holds or buyers that expire
+	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
-	repeatedCommand     []byte               // a retried request, rewritten with the command id of its first try
+	commandCopy         []byte               // see answerRepeatedRequest
 	activatedEffects    []uint32             // slots of the effects that became due
 }
 
@@ -135,14 +135,13 @@ type applyOutput struct {
 // Change tells watchers, such as frontends, that a unit or an event has changed.
 type Change struct {
 	Event    holdfast.EventID
-	Revision holdfast.Revision // the event's revision; grows by one with each change
-	Seat     holdfast.SeatIndex
-	State    holdfast.SeatState // new state of the unit
+	Revision holdfast.Revision  // the event's revision; grows by one with each change
+	Seat     holdfast.SeatIndex // NoSeat if the event itself has changed
+	State    holdfast.SeatState // new state of the seat
 	Sale     holdfast.SaleState // current state of the event's sale
 }
 
-// NoSeat means no unit. It ends a hold's linked list of units. In Change.Seat, it means that the change concerns the
-// whole event: its sale state, spec or queue.
+// NoSeat is a SeatIndex that refers to no seat.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
 // RulesVersion returns the version of the state machine's logic by which the last log entry was applied. It returns 0

@@ -267,7 +267,7 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	for _, e := range events {
 		e.units.RenumberOwners(c.holds)
 		c.convertQueueTimes(e.queue)
-		if a := &e.orderPass; a.running() {
+		if a := &e.orderSweep; a.running() {
 			a.next, a.end = c.firstOrderFrom(a.next), c.firstOrderFrom(a.end)
 		}
 		if picture := from.pictures.Get(e.spec.Details.Picture.Hash); picture != nil {

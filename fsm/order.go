@@ -424,14 +424,14 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
-	if !m.hasAddress(e, o) && (!e.paymentRules.Enabled() || c.Contact == holdfast.ContactID{}) {
+	if !m.hasAddress(e, o) && (!e.paymentRules.Enabled() || c.MailHash == holdfast.MailHash{}) {
 		return holdfast.OrderWithoutMail
 	}
 
-	if c.Contact != (holdfast.ContactID{}) {
-		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.detailsOf(o).Contact != c.Contact
+	if c.MailHash != (holdfast.MailHash{}) {
+		corrected := m.rulesVersion >= 3 && m.hasAddress(e, o) && m.state.detailsOf(o).MailHash != c.MailHash
 		details := m.editDetails(order)
-		details.Contact = c.Contact
+		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {
 			details.TicketVersion++
 		}

@@ -315,7 +315,7 @@ func (m *Machine) sweepEffects(commandCount int) {
 // An order's fees, discounts and refunds are stored in an orderDetails record. To save memory, the record is omitted if
 // it would equal defaultDetails. This optimization is not visible in snapshots or command results.
 
-// defaultDetails returns the details of an order with no fees, contact address or refunds. Such an order needs no
+// defaultDetails returns the details of an order with no fees, mail address or refunds. Such an order needs no
 // orderDetails record, because its details follow from the hold's amount. Before changing that amount, for example by
 // releasing seats, call editDetails to store them.
 func defaultDetails(amount int64) orderDetails {

@@ -47,7 +47,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 			q.Total = amount
 		}
 		return &command.BeginPayment{Buyer: v.Buyer, Hold: hold, Attempt: max(1, v.Attempt+holdfast.Attempt(r.IntN(5)+3)/4), Amount: q.Total, Promo: code,
-			Capture: holdfast.CaptureMethod(r.IntN(3)), Contact: holdfast.ContactID{byte(r.IntN(2))}}
+			Capture: holdfast.CaptureMethod(r.IntN(3)), MailHash: holdfast.MailHash{byte(r.IntN(2))}}
 	case 3, 4, 5:
 		c := &command.Sell{Hold: hold, SaleKind: command.SoldByPayment, Attempt: attempt, Amount: amount, Payment: ref, Mode: holdfast.ModeTest, Account: "acct"}
 		if p, ok := s.m.Attempt(hold, attempt); ok {
@@ -56,7 +56,7 @@ func (r *randomPayments) command(s *shard) command.Command {
 		return c
 	case 6:
 		return &command.Sell{Hold: hold, SaleKind: command.SaleKind(2 + r.IntN(2)), Amount: []holdfast.Money{amount, eur(0)}[r.IntN(2)],
-			Promo: holdfast.PromoCode{byte(r.IntN(8) / 6)}, Contact: holdfast.ContactID{byte(r.IntN(2))}}
+			Promo: holdfast.PromoCode{byte(r.IntN(8) / 6)}, MailHash: holdfast.MailHash{byte(r.IntN(2))}}
 	case 7, 8, 9, 10:
 		return r.ack(s)
 	case 11:

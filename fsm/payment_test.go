@@ -497,7 +497,7 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 }
 
 // TestOrderIsMailedAgain: each MailOrder command sends one more receipt, with the order's current state. If the command
-// names a contact, this and later receipts go there.
+// names a mail hash, this and later receipts go there.
 func TestOrderIsMailedAgain(t *testing.T) {
 	s := newCheckout(t)
 	order := s.order(4, "pi_1").Hold.Order()
@@ -511,10 +511,10 @@ func TestOrderIsMailedAgain(t *testing.T) {
 	}
 	equal(t, "receipts without an address", len(receipts()), 0)
 	s.must(holdfast.OrderWithoutMail, &command.MailOrder{Order: order})
-	s.must(holdfast.OK, &command.MailOrder{Order: order, Contact: holdfast.ContactID{7}})
+	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{7}})
 	s.must(holdfast.OK, &command.MailOrder{Order: order})
 	equalAll(t, "receipts", receipts(), holdfast.NotificationPaid, holdfast.NotificationPaid)
-	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).Contact, holdfast.ContactID{7})
+	equal(t, "contact", s.m.state.detailsOf(s.m.state.orders.At(1)).MailHash, holdfast.MailHash{7})
 	s.must(holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{1}})
 }
 

@@ -27,7 +27,7 @@ type EffectView struct {
 	StartedMs    int64          // wall clock at the start of the attempt
 	Refunded     int64          // total of the payment's other refunds, in minor units
 	Amount       holdfast.Money // amount to capture or refund; for a status check or void, the payment's total
-	Contact      holdfast.ContactID
+	MailHash     holdfast.MailHash
 	NotBefore    holdfast.Clock
 	DeadlineMs   int64 // for captures: the wall-clock deadline
 	Tries        int
@@ -222,7 +222,7 @@ func (s *state) effectView(slot uint32) EffectView {
 	if v.Hold = x.Offer; x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
-		v.Order, v.Contact = v.Hold.Order(), s.detailsOf(o).Contact
+		v.Order, v.MailHash = v.Hold.Order(), s.detailsOf(o).MailHash
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
@@ -412,7 +412,7 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			continue
 		}
 		p.Orders++
-		if slot >= e.orderPass.next && slot < e.orderPass.end {
+		if slot >= e.orderSweep.next && slot < e.orderSweep.end {
 			p.Unprocessed++
 		}
 		if o.Payment == 0 {

@@ -67,20 +67,20 @@ func (m *Machine) endPhaseQueue(e *event) {
 	e.activity.EndQueue()
 }
 
-// An organizer cancels or postpones an event by changing its spec. The shard then runs an order pass: it notifies or
+// An organizer cancels or postpones an event by changing its spec. The shard then runs an order sweep: it notifies or
 // refunds all orders, a few per log entry. This continues even if the organizer's client exits (see decision 43).
 
 const (
-	orderPassChangesMax = 256    // orders changed per log entry
-	orderPassScansMax   = 16_384 // orders scanned per log entry, including those of other events
-	// An order pass pauses while its event has orderPassBacklogMax tasks due in the outbox. Without this limit,
+	orderSweepChangesMax = 256    // orders changed per log entry
+	orderSweepScansMax   = 16_384 // orders scanned per log entry, including those of other events
+	// An order sweep pauses while its event has orderSweepBacklogMax tasks due in the outbox. Without this limit,
 	// refunds and emails of other events could wait behind them for hours.
-	orderPassBacklogMax = 1024
+	orderSweepBacklogMax = 1024
 )
 
-// startOrderPass checks whether the event's new spec cancels or postpones it. If so, it starts a
+// startOrderSweep checks whether the event's new spec cancels or postpones it. If so, it starts a
 // gradual pass over all orders that notifies their buyers and, for a cancellation, refunds them.
-func (m *Machine) startOrderPass(e *event, old *command.EventSpec) {
+func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
 	switch {
 	case old.Stage == command.StageCancelled:
 		return
@@ -95,40 +95,40 @@ func (m *Machine) startOrderPass(e *event, old *command.EventSpec) {
 	case e.spec.Postponed == old.Postponed:
 		return
 	}
-	e.orderPass = orderPass{}
+	e.orderSweep = orderSweep{}
 	if e.isCancelledOrPostponed() && e.orderCount > 0 {
-		e.orderPass, m.orderPassesRunning = orderPass{1, uint32(m.state.orders.Slots()) + 1}, true
+		e.orderSweep, m.ordersToNotify = orderSweep{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
 // isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots include the field
-// e.orderPass only if this is true.
+// e.orderSweep only if this is true.
 func (e *event) isCancelledOrPostponed() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
-// orderPassMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
+// orderSweepMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
 // This work pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause,
 // because there may be no worker to drain their tasks.
-func (e *event) orderPassMayContinue() bool {
-	return e.orderPass.running() && (e.dueEffectCount < orderPassBacklogMax || !e.paymentRules.Enabled())
+func (e *event) orderSweepMayContinue() bool {
+	return e.orderSweep.running() && (e.dueEffectCount < orderSweepBacklogMax || !e.paymentRules.Enabled())
 }
 
-// continueOrderPasses processes the next batch of orders of cancelled or postponed events. It notifies the buyers
+// continueOrderSweeps processes the next batch of orders of cancelled or postponed events. It notifies the buyers
 // and, if the event is cancelled, refunds them.
-func (m *Machine) continueOrderPasses() {
-	if !m.orderPassesRunning {
+func (m *Machine) continueOrderSweeps() {
+	if !m.ordersToNotify {
 		return
 	}
-	m.orderPassesRunning = false
+	m.ordersToNotify = false
 	changed, scanned := 0, 0
 	for _, e := range m.state.events {
-		for a := &e.orderPass; e.orderPassMayContinue() && changed < orderPassChangesMax && scanned < orderPassScansMax; a.next++ {
+		for a := &e.orderSweep; e.orderSweepMayContinue() && changed < orderSweepChangesMax && scanned < orderSweepScansMax; a.next++ {
 			if scanned++; m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next) {
 				changed++
 			}
 		}
-		m.orderPassesRunning = m.orderPassesRunning || e.orderPass.running()
+		m.ordersToNotify = m.ordersToNotify || e.orderSweep.running()
 	}
 }
 

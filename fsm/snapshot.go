@@ -124,8 +124,8 @@ func (e *event) write(f *frame.Writer) {
 	e.units.Write(f)
 	if e.isCancelledOrPostponed() {
 		f.Record()
-		f.U32(e.orderPass.next)
-		f.U32(e.orderPass.end)
+		f.U32(e.orderSweep.next)
+		f.U32(e.orderSweep.end)
 	}
 }
 
@@ -267,7 +267,7 @@ func readEvent(f *frame.Reader) *event {
 	}
 	e.units.Read(f, &spec)
 	if e.isCancelledOrPostponed() {
-		e.orderPass = orderPass{f.U32(), f.U32()}
+		e.orderSweep = orderSweep{f.U32(), f.U32()}
 	}
 	return e
 }
@@ -362,7 +362,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
-		e.dueEffectCount, m.orderPassesRunning = 0, m.orderPassesRunning || e.orderPass.running()
+		e.dueEffectCount, m.ordersToNotify = 0, m.ordersToNotify || e.orderSweep.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
@@ -375,7 +375,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)
-		m.lastCoolDownEnd = max(m.lastCoolDownEnd, b.CoolDownUntil)
+		m.coolDownsEndAt = max(m.coolDownsEndAt, b.CoolDownUntil)
 	}
 	m.orderCounts = nil
 	m.rebuildQueueIndexes()

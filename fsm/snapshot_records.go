@@ -222,7 +222,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
 	f.Bytes(p.Buyer[:])
 	f.Bytes(p.Promo[:])
-	f.Bytes(p.Contact[:])
+	f.Bytes(p.MailHash[:])
 	writeQuote(f, &p.Quote)
 	for _, v := range [...]int64{p.Captured, p.RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.StartedMs, p.EndedMs} {
 		f.U64(uint64(v))
@@ -245,7 +245,7 @@ func (p *paymentRecord) write(f *frame.Writer) {
 }
 
 func (p *paymentRecord) read(f *frame.Reader) {
-	p.Hold, p.Buyer, p.Promo, p.Contact = f.ID(), f.ID(), f.ID(), f.ID()
+	p.Hold, p.Buyer, p.Promo, p.MailHash = f.ID(), f.ID(), f.ID(), f.ID()
 	p.Quote = readQuote(f)
 	for _, v := range [...]*int64{&p.Captured, &p.RetainedFees, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
@@ -364,7 +364,7 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.U64(uint64(details.RemainingFeeMinor))
 	f.U64(details.RefundedUnits)
 	f.Bytes(details.Promo[:])
-	f.Bytes(details.Contact[:])
+	f.Bytes(details.MailHash[:])
 }
 
 // readOrder reads an order from a snapshot. Snapshot format 1 has no payment data, so its orders are restored as paid,
@@ -388,7 +388,7 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.State, o.CountsPromo, o.Payment = holdfast.OrderState(f.U8()), f.Bool(), f.U32()
 	details.Quote = readQuote(f)
 	details.RemainingMinor, details.RemainingFeeMinor, details.RefundedUnits = int64(f.U64()), int64(f.U64()), f.U64()
-	details.Promo, details.Contact = f.ID(), f.ID()
+	details.Promo, details.MailHash = f.ID(), f.ID()
 	// A damaged snapshot may lack the order's hold. Skip the details then; validate reports the error later.
 	if !f.Failed() && s.holds.Has(o.Hold) {
 		s.setDetails(o, &details, s.holds.At(o.Hold).Amount)

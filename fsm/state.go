@@ -144,7 +144,7 @@ type orderRecord struct {
 	Ref [holdfast.PaymentRefBytesMax]byte // the provider's id of the payment, or an invoice's reference
 }
 
-// orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's contact. An
+// orderDetails stores the fields that many orders do not need: fees, discounts, refunds and the buyer's mail hash. An
 // order without any of them has no such record. These records are never deleted.
 type orderDetails struct {
 	Quote             command.Quote      // price breakdown at the time of the sale
@@ -152,7 +152,7 @@ type orderDetails struct {
 	RemainingFeeMinor int64              // the part of RemainingMinor that is fees and the tax on them
 	RefundedUnits     uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
 	Promo             holdfast.PromoCode // hash of the promotion code, or zero
-	Contact           holdfast.ContactID // keyed hash of the buyer's email address, or zero
+	MailHash          holdfast.MailHash  // keyed hash of the buyer's email address, or zero
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Links and ticket codes
 	// contain it, so those sent to the old address become invalid.
 	TicketVersion uint16
@@ -217,7 +217,7 @@ type event struct {
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
-	orderPass orderPass // progress in processing the orders after a cancellation or postponement
+	orderSweep orderSweep // progress in processing the orders after a cancellation or postponement
 
 	// waitlist lists the event's slots in state.waitlist, in the order in which they get offers. It is derived from the
 	// records. The machine changes it in place, so a StateView may read only its length.
@@ -229,11 +229,11 @@ type event struct {
 // refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
 const priceListsMax = 4096
 
-// orderPass goes through all orders of a cancelled or postponed event, to refund or inform their buyers. It takes many
+// orderSweep goes through all orders of a cancelled or postponed event, to refund or inform their buyers. It takes many
 // log entries. The orders that remain are in the slots from next up to, but not including, end.
-type orderPass struct{ next, end uint32 }
+type orderSweep struct{ next, end uint32 }
 
-func (a orderPass) running() bool { return a.next < a.end }
+func (a orderSweep) running() bool { return a.next < a.end }
 
 // queueRecord is the state of an event's waiting room. The OpenQueue command creates it. The draw is the lottery that
 // orders the visitors who joined before a cut-off time.
@@ -355,10 +355,10 @@ type waitlistEntry struct {
 // Otherwise it is deleted retentionMs after the payment has ended. An unmatched payment (money at the provider that no
 // attempt explains) also gets a record.
 type paymentRecord struct {
-	Hold    holdfast.HoldID
-	Buyer   holdfast.BuyerID
-	Promo   holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
-	Contact holdfast.ContactID // keyed hash of the buyer's email address, or zero
+	Hold     holdfast.HoldID
+	Buyer    holdfast.BuyerID
+	Promo    holdfast.PromoCode // the promotion code; counts as used while CountsPromo is set
+	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
 
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 

@@ -249,7 +249,7 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			case w == "at-once":
 				c.Capture = holdfast.CaptureAutomatic
 			case w == "mail":
-				c.Contact = holdfast.ContactID{1}
+				c.MailHash = holdfast.MailHash{1}
 			case promo:
 				c.Promo = promoNamed(code)
 			}

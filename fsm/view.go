@@ -76,7 +76,7 @@ type OrderView struct {
 	LineItems     []command.LineItem   // price breakdown at the time of the sale; adds up to Amount
 	Refunded      []holdfast.SeatIndex // refunded seats among Seats
 	Promo         holdfast.PromoCode
-	Contact       holdfast.ContactID
+	MailHash      holdfast.MailHash
 	Deadline      holdfast.Clock // for an unpaid order: the deadline to pay again
 	Disputed      bool           // the ticket is suspended because of an open or lost dispute
 	Ledger        Ledger         // ledger of the order's payment; zero if there is none
@@ -120,7 +120,7 @@ func (m *Machine) HashRequested() bool { return m.output.hashRequested }
 // advance the clock. Otherwise the clock may stand still, even while a sale is open.
 func (m *Machine) HasTimers() bool {
 	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 || m.state.commandOutcomes.Len() > 0 ||
-		m.lastCoolDownEnd > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.orderPassMayContinue() })
+		m.coolDownsEndAt > m.state.clock || slices.ContainsFunc(m.state.events, func(e *event) bool { return m.hasOpenTurns(e) || e.orderSweepMayContinue() })
 }
 
 // Stats counts the machine's records.
@@ -212,7 +212,7 @@ func (s *state) orderView(slot uint32) OrderView {
 	v := OrderView{
 		ID: h.ID.Order(), Event: e.id, Buyer: s.buyers.At(h.Buyer).ID, Seats: e.unitsOf(h, nil), Prices: e.seatPrices(h),
 		Amount: e.money(details.Quote.TotalMinor), SaleKind: o.Kind, Payment: string(o.ref()), Attempt: h.Attempt, SoldAtMs: o.SoldAtMs,
-		State: o.State, LineItems: details.Quote.LineItems(), Promo: details.Promo, Contact: details.Contact, Deadline: h.Deadline, Remaining: details.RemainingMinor,
+		State: o.State, LineItems: details.Quote.LineItems(), Promo: details.Promo, MailHash: details.MailHash, Deadline: h.Deadline, Remaining: details.RemainingMinor,
 		EventVersion: e.version, TicketVersion: details.TicketVersion,
 	}
 	for index, unit := range v.Seats {

@@ -154,8 +154,9 @@ func (p *proposer) propose(e *entry) {
 	for i := range e.batches {
 		size += len(e.batches[i].Commands)
 	}
-	// Tell the state machine which version of its rules to use, so that old and new builds agree (see package upgrade).
-	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
+	// During a rolling upgrade, old and new builds must apply the entry by the same rules (see package upgrade).
+	rulesVersion := p.clusterVersion.Get()
+	data := command.BeginEntryAtVersion(make([]byte, 0, size), rulesVersion)
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
 	firstCommand, author := uint32(0), ""
 	for i := range e.batches {

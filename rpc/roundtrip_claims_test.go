@@ -63,7 +63,7 @@ func testHolds(t *testing.T, w *wire) {
 	}, nothing)
 	claims(t, w, (*client.Client).BeginPayment, func(q client.PaymentRequest) command.Command {
 		return &command.BeginPayment{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindBeginPayment, q.Buyer, q.Hold), Buyer: q.Buyer, Hold: q.Hold, Attempt: q.Attempt,
-			Amount: q.Amount, Capture: q.Capture, Promo: q.Promo, Contact: q.Contact}
+			Amount: q.Amount, Capture: q.Capture, Promo: q.Promo, MailHash: q.MailHash}
 	}, func(q client.PaymentRequest, d decided) client.Hold {
 		if d.Result.Repeated {
 			return heldBy(q.Event, q.Buyer, holdfast.HoldHeld, d)
@@ -71,10 +71,10 @@ func testHolds(t *testing.T, w *wire) {
 		return heldBy(q.Event, q.Buyer, holdfast.HoldPaying, d)
 	})
 	// fit makes a generated request valid by clearing the fields that its SaleKind does not allow. For example,
-	// SoldByPayment allows Attempt, but not Promo or Contact.
+	// SoldByPayment allows Attempt, but not Promo or MailHash.
 	fit := func(q client.SellRequest) client.SellRequest {
 		if q.SaleKind == command.SoldByPayment {
-			q.Promo, q.Contact = holdfast.PromoCode{}, holdfast.ContactID{}
+			q.Promo, q.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
 		} else {
 			q.Attempt, q.CaptureBefore = 0, time.Time{}
 		}
@@ -96,7 +96,7 @@ func testHolds(t *testing.T, w *wire) {
 			captureBefore = q.CaptureBefore.UnixMilli()
 		}
 		return &command.Sell{Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, kind, owner, q.Hold), Hold: q.Hold, SaleKind: q.SaleKind, Attempt: q.Attempt, Amount: q.Amount,
-			Payment: q.Payment, Mode: q.Mode, Account: q.Account, CaptureBeforeMs: captureBefore, Promo: q.Promo, Contact: q.Contact}
+			Payment: q.Payment, Mode: q.Mode, Account: q.Account, CaptureBeforeMs: captureBefore, Promo: q.Promo, MailHash: q.MailHash}
 	}, func(q client.SellRequest, d decided) client.Order {
 		q = fit(q)
 		return client.Order{ID: q.Hold.Order(), Event: q.Event, Seats: d.Result.Seats, Amount: q.Amount, SaleKind: q.SaleKind,

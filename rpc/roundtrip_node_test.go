@@ -124,7 +124,7 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 // sale sells and refunds tickets, and reads holds, orders and seats.
 func (p *shop) sale() {
 	ctx, c := p.Context(), p.c
-	promo, contact := holdfast.PromoCode{7}, holdfast.ContactID{8}
+	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
 	p.create(command.EventSpec{Title: "sale", Currency: "eur", Tiers: []command.Tier{{Name: "one", PriceMinor: 1000}},
 		Sections: []command.Section{{Name: "floor", Capacity: 100}},
 		Rules:    command.Rules{ManyOpenHolds: true, SkipCoolDown: true},
@@ -138,12 +138,12 @@ func (p *shop) sale() {
 		return h
 	}
 	var sold []client.Hold
-	for i, to := range []holdfast.ContactID{contact, {9}} {
+	for i, to := range []holdfast.MailHash{contact, {9}} {
 		h := hold(2)
 		quote, err := c.Quote(ctx, p.event, h.ID, promo)
 		must(p, err)
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
-			Amount: quote.Total, Promo: promo, Contact: to})
+			Amount: quote.Total, Promo: promo, MailHash: to})
 		must(p, err)
 		_, err = c.Sell(ctx, client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1,
 			Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"})

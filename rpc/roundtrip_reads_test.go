@@ -109,7 +109,7 @@ func orderOf(event client.EventRef, o fsm.OrderView, at holdfast.LogPosition) cl
 		Payment: o.Payment, Attempt: o.Attempt, SoldAt: time.UnixMilli(o.SoldAtMs), State: o.State, LineItems: o.LineItems,
 		Refunded: o.Refunded, CapturedMinor: o.Ledger.Captured, OwedMinor: o.Ledger.Owed,
 		RefundedMinor: o.Ledger.Refunded, ChargedBackMinor: o.Ledger.ChargedBack, Disputed: o.Disputed, RemainingMinor: o.Remaining,
-		Deadline: o.Deadline, Promo: o.Promo, Contact: o.Contact, LogPosition: logPositionOf(at)}
+		Deadline: o.Deadline, Promo: o.Promo, MailHash: o.MailHash, LogPosition: logPositionOf(at)}
 }
 
 func effectOf(shard holdfast.ShardID, e fsm.EffectView) client.Effect {

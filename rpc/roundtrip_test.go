@@ -73,7 +73,7 @@ var notCarried = []exempt{
 	field(func(v *fsm.PaymentView) any { return &v.Order },
 		"contains the hold's ID; the message says whether there is one"),
 	field(func(v *fsm.EffectView) any { return &v.Order }, "contains the hold's ID"),
-	field(func(v *fsm.EffectView) any { return &v.Contact }, "the sender of the mail reads the order"),
+	field(func(v *fsm.EffectView) any { return &v.MailHash }, "the sender of the mail reads the order"),
 	field(func(v *fsm.EffectView) any { return &v.Mode }, "a lease is for one mode, which the request names"),
 	field(func(v *fsm.EffectView) any { return &v.Account }, "as Mode"),
 	field(func(v *fsm.QueueView) any { return &v.CalledRecently }, "used by the leader's admission control only"),

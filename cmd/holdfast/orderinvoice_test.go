@@ -97,7 +97,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	q, err := s.client.Quote(t.Context(), s.event, hold, holdfast.PromoCode{})
 	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(), client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-		Contact: person.NewVault(masters, s.client).ContactID(s.event.ID, "ann@example.org")})
+		MailHash: person.NewVault(masters, s.client).MailHash(s.event.ID, "ann@example.org")})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: command.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})

@@ -71,7 +71,7 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	q, err := s.client.Quote(ctx, s.event, hold, command.PromoOf("early"))
 	must(s.t, err)
 	if _, err := s.client.BeginPayment(ctx, client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
-		Promo: command.PromoOf("early"), Contact: holdfast.ContactID{1}}); err != nil {
+		Promo: command.PromoOf("early"), MailHash: holdfast.MailHash{1}}); err != nil {
 		s.t.Fatal(err)
 	}
 	p, err := s.pay.Create(ctx, payment.CreateRequest{Key: payment.Key{Cluster: q.Cluster, RestoreEpoch: q.RestoreEpoch, Event: s.event.ID, Hold: hold, Attempt: 1},
@@ -116,7 +116,7 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	s.settle()
 	compareGolden(t, "order-refunded", stable(s.must("order", "show", "paid", order.String())))
 	compareGolden(t, "order-list", stable(s.must("order", "list", "paid", "--state", "paid")))
-	for _, by := range [][]string{{"--contact", holdfast.ContactID{1}.String()}, {"--buyer", "ada"}} {
+	for _, by := range [][]string{{"--contact", holdfast.MailHash{1}.String()}, {"--buyer", "ada"}} {
 		if out := s.must(append([]string{"order", "find", "paid", "-o", "json"}, by...)...); !strings.Contains(out, order.String()) || strings.Count(out, "\n") != 1 {
 			t.Errorf("found by %v: %s", by, out)
 		}

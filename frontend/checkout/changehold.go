@@ -61,8 +61,8 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	if ref.IdempotencyKey != "" {
 		ref.IdempotencyKey += secondTrySuffix
 	}
-	// CommandReused means that the buyer has repeated a request that is already done. Nothing is cancelled then, because
-	// the payment in progress is a newer one, and send only fetches the stored result.
+	// CommandReused means that the buyer has repeated a request that is already done. Nothing is cancelled then,
+	// because the payment in progress is a newer one, and send only fetches the stored result.
 	if _, err := s.Client.CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}

@@ -69,7 +69,7 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	p := purchase{Service: s, event: event, details: details}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
-		Promo: hashPromoCode(details.PromoCode), Contact: s.ContactID(event.Ref.ID, details.Mail)}
+		Promo: hashPromoCode(details.PromoCode), MailHash: s.MailHash(event.Ref.ID, details.Mail)}
 	err = p.begin(ctx)
 	return p.result, explainReusedKey(err)
 }
@@ -95,8 +95,8 @@ type purchase struct {
 func (p *purchase) begin(ctx context.Context) (err error) {
 	p.quote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.quote, p.quote.Total
-	if err != nil { // for example, the promotion code is unknown
-		return p.rememberRefusal(ctx, err)
+	if err != nil {
+		return p.failQuote(ctx, err)
 	}
 	if p.details.OnPromoAccepted != nil {
 		p.details.OnPromoAccepted()
@@ -123,35 +123,31 @@ func (p *purchase) needsNewAttempt() bool {
 
 // prepareNewAttempt cancels the attempt in progress, if there is one, and stores the buyer's details.
 func (p *purchase) prepareNewAttempt(ctx context.Context) error {
-	if err := p.refuseLateRetry(ctx); err != nil {
+	// If this call repeats one whose attempt has failed, stop before doing any work.
+	if err := p.checkNotAlreadyFailed(ctx); err != nil {
 		return err
 	}
 	// This also validates the details. It comes first, so that invalid input does not cancel an attempt.
 	encrypted, err := p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
-	if err == nil && p.result.Hold.State == holdfast.HoldPaying {
-		p.result.Hold, err = p.Client.CancelPaymentOnce(ctx, command.KindBeginPayment, p.holdRef())
-	}
-	if err != nil || encrypted == nil {
+	if err != nil {
 		return err
 	}
-	err = p.Client.PutPersonOnce(ctx, command.KindBeginPayment, p.holdRef(), encrypted)
-	if errors.Is(err, holdfast.CommandReused) {
-		return nil // a concurrent retry of this request has already stored the details
+	if p.result.Hold.State == holdfast.HoldPaying {
+		if err := p.cancelAttempt(ctx); err != nil {
+			return err
+		}
 	}
-	return err
-}
-
-func (p *purchase) holdRef() client.HoldRef {
-	r := &p.request
-	return client.HoldRef{IdempotencyKey: r.IdempotencyKey, Event: r.Event, Buyer: r.Buyer, Hold: r.Hold}
+	return p.storeDetails(ctx, encrypted)
 }
 
 // sellWithoutCharge turns a hold whose total is zero into an order.
 func (p *purchase) sellWithoutCharge(ctx context.Context) error {
+	// A retry might find a total above zero and send BeginPayment instead. IdempotencyScope lets the shard recognise
+	// it.
 	r := &p.request
 	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
 		Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: p.result.Quote.Total,
-		Promo: r.Promo, Contact: r.Contact})
+		Promo: r.Promo, MailHash: r.MailHash})
 	p.result.Order = &order
 	return err
 }
@@ -168,10 +164,13 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt.withCachedSettings(before.Quote, p.request.Capture))
+	// The quote that came with the hold names the provider account. Passing it on saves Create a read from the shard.
+	attempt := p.CurrentAttempt(p.event, p.result.Hold).withQuote(before.Quote, p.request.Capture)
+	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && before.State == holdfast.HoldPaying {
-		return p.useUpIdempotencyKey(ctx, p.request, before.Attempt) // no command of this request has used it
+		// This call has reused an attempt, so the shard has not seen its idempotency key. Tell it, or a delayed copy of
+		// the call could start a new attempt after this one has ended.
+		return p.recordIdempotencyKey(ctx, p.request, before.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {
 		return err
@@ -200,12 +199,12 @@ func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt
 	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
 }
 
-// attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying. EarliestStart is
-// estimated from how much of that time has been used. It must not be later than the true start, so the grace period
-// that a hold gets after its payment deadline is subtracted as a margin.
+// attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
 func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	elapsed := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0)
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsed - holdfast.PaymentGracePeriod)}
+	// The hold does not say when the attempt began, so compute that from the time left. The time left may include the
+	// grace period that follows the payment deadline.
+	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
+	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
 	if s.Payments != nil {
 		provider := s.Payments.ProviderInfo()
 		a.Methods, a.Mode = provider.Methods, provider.Mode()

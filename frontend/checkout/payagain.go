@@ -32,10 +32,10 @@ func (s *Service) PayAgain(ctx context.Context, event *eventcache.Event, o clien
 		return result, err
 	}
 	request := client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: o.Buyer, Hold: result.Hold.ID,
-		Amount: result.Hold.Amount, Contact: o.Contact, Capture: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
+		Amount: result.Hold.Amount, MailHash: o.MailHash, Capture: s.Payments.ProviderInfo().Methods.CaptureMethod(o.Amount.Currency)}
 	result.ClientSecret, err = s.Payments.Create(ctx, s.PayAgainAttempt(event, result.Hold))
 	if err == nil {
-		err = s.useUpIdempotencyKey(ctx, request, result.Hold.Attempt)
+		err = s.recordIdempotencyKey(ctx, request, result.Hold.Attempt)
 	} else if errors.Is(err, ErrAttemptFailed) {
 		var q client.Quote
 		if q, err = s.Client.Quote(ctx, event.Ref, result.Hold.ID, holdfast.PromoCode{}); err != nil {

@@ -83,9 +83,9 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// withCachedSettings returns a copy of the attempt that carries the quote and the capture method, which saves reading
+// withQuote returns a copy of the attempt that carries the quote and the capture method, which saves reading
 // them from the shard again. A nil quote changes nothing.
-func (a Attempt) withCachedSettings(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
+func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
 	if q != nil {
 		a.quote = new(*q)
 		a.quote.CaptureMethod = capture

@@ -87,13 +87,13 @@ func hashPromoCode(code string) holdfast.PromoCode {
 	return command.PromoOf(code)
 }
 
-// ContactID returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
+// MailHash returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
 // returns zero if s.Vault is nil.
-func (s *Service) ContactID(event holdfast.EventID, address string) holdfast.ContactID {
+func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.MailHash {
 	if s.Vault == nil {
-		return holdfast.ContactID{}
+		return holdfast.MailHash{}
 	}
-	return s.Vault.ContactID(event, address)
+	return s.Vault.MailHash(event, address)
 }
 
 // encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: s.Vault is

@@ -16,10 +16,10 @@ import (
 // The shard prevents this if it has seen the request's idempotency key, which it records with the BeginPayment command.
 // So a request that the shard has answered must leave its key there, even if it started no attempt.
 
-// useUpIdempotencyKey makes the shard record the request's idempotency key, if it has one. It sends a BeginPayment
+// recordIdempotencyKey makes the shard record the request's idempotency key, if it has one. It sends a BeginPayment
 // command that has no other effect: attempt must be the number of the attempt in progress, or invalidAttempt. The shard
 // records the key even if it refuses the command.
-func (s *Service) useUpIdempotencyKey(ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt) error {
+func (s *Service) recordIdempotencyKey(ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt) error {
 	if request.IdempotencyKey == "" {
 		return nil
 	}
@@ -34,24 +34,24 @@ func (s *Service) useUpIdempotencyKey(ctx context.Context, request client.Paymen
 // number, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
-// rememberRefusal returns err, the reason why the hold could not be priced. If the shard refused the price, it first uses
-// up the idempotency key.
-func (p *purchase) rememberRefusal(ctx context.Context, err error) error {
+// failQuote returns err, the reason why the hold could not be priced. If the shard refused the price, it first
+// records the idempotency key.
+func (p *purchase) failQuote(ctx context.Context, err error) error {
 	if !errors.As(err, new(*client.Refusal)) {
 		return err
 	}
 	p.request.Amount = p.result.Hold.Amount // a refused quote may have no total, but BeginPayment needs some amount
-	return cmp.Or(p.useUpIdempotencyKey(ctx, p.request, invalidAttempt), err)
+	return cmp.Or(p.recordIdempotencyKey(ctx, p.request, invalidAttempt), err)
 }
 
-// refuseLateRetry returns ErrAttemptFailed if this request repeats one whose attempt has ended. The shard would refuse
-// it later anyway. But by then the buyer's details would have been encrypted again, and that is allowed only a few
-// times for each hold.
-func (p *purchase) refuseLateRetry(ctx context.Context) error {
+// checkNotAlreadyFailed returns ErrAttemptFailed if this request repeats one whose attempt has ended. The shard would
+// refuse it later anyway. But by then the buyer's details would have been encrypted again, and that is allowed only a
+// few times for each hold.
+func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	if p.result.Hold.Attempt == 0 {
 		return nil
 	}
-	used, err := p.Client.IdempotencyKeyUsed(ctx, command.KindBeginPayment, p.holdRef())
+	used, err := p.Client.IdempotencyKeyUsed(ctx, nextCommand, p.holdRef())
 	if err == nil && used {
 		return ErrAttemptFailed
 	}
@@ -65,4 +65,32 @@ func explainReusedKey(err error) error {
 		return ErrAttemptFailed
 	}
 	return err
+}
+
+// cancelAttempt cancels the attempt in progress, unless this request is a repetition: the attempt is then the request's
+// own, or a newer one.
+func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
+	p.result.Hold, err = p.Client.CancelPaymentOnce(ctx, nextCommand, p.holdRef())
+	return err
+}
+
+// storeDetails stores the buyer's encrypted details, if there are any. A repeated request stores nothing, because the
+// buyer may have entered newer details since.
+func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
+	if encrypted == nil {
+		return nil
+	}
+	if err := p.Client.PutPersonOnce(ctx, nextCommand, p.holdRef(), encrypted); !errors.Is(err, holdfast.CommandReused) {
+		return err
+	}
+	return nil
+}
+
+// nextCommand is the command that follows the preparing steps above, and records the request's idempotency key. The
+// steps recognise a repetition by asking whether the shard has seen this command with that key.
+const nextCommand = command.KindBeginPayment
+
+func (p *purchase) holdRef() client.HoldRef {
+	r := &p.request
+	return client.HoldRef{IdempotencyKey: r.IdempotencyKey, Event: r.Event, Buyer: r.Buyer, Hold: r.Hold}
 }

@@ -108,7 +108,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.must(err)
 	s.must(s.client.PutPerson(ctx, s.event, h.ID, blob))
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: command.SoldByInvoice,
-		Amount: h.Amount, Payment: "invoice-7", Contact: s.vault.ContactID(s.event.ID, buyer.Mail)})
+		Amount: h.Amount, Payment: "invoice-7", MailHash: s.vault.MailHash(s.event.ID, buyer.Mail)})
 	s.must(err)
 	return h.ID.Order()
 }

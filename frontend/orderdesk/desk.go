@@ -56,19 +56,19 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	// The contact is a hash of the address. If MailOrder gets a contact that differs from the order's, it reissues the
+	// If MailOrder gets a mail hash that differs from the order's, it reissues the
 	// tickets and increments the order's ticket version. That must happen only if the address has really changed.
-	// Comparing with the order's contact cannot tell: it may be missing, or hashed with a master key that was removed
-	// since. So a change of address is noted in TicketVersionMin, and the contact is passed until the order has reached
-	// that ticket version. This also works for a retry after the new address was stored.
-	contact := d.Vault.ContactID(d.Event.ID, buyer.Mail)
-	hadAddress := o.Person.Mail != "" || o.Contact != holdfast.ContactID{}
-	if hadAddress && contact != d.Vault.ContactID(d.Event.ID, o.Person.Mail) {
+	// Comparing with the order's mail hash cannot tell: it may be missing, or hashed with a master key that was removed
+	// since. So a change of address is noted in TicketVersionMin, and the mail hash is passed until the order has
+	// reached that ticket version. This also works for a retry after the new address was stored.
+	contact := d.Vault.MailHash(d.Event.ID, buyer.Mail)
+	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
+	if hadAddress && contact != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
 		buyer.TicketVersionMin = o.TicketVersion + 1
 	}
-	firstContact := d.Event.Spec.PaymentRules.Enabled() && o.Contact == holdfast.ContactID{}
+	firstContact := d.Event.Spec.PaymentRules.Enabled() && o.MailHash == holdfast.MailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstContact {
-		contact = holdfast.ContactID{}
+		contact = holdfast.MailHash{}
 	}
 	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {

@@ -49,7 +49,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other c
 			sale.Attempt++
 			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
 			must(c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
-				Amount: sale.Amount, Promo: promo, Contact: d.Vault.ContactID(event.ID, p.Mail)}))
+				Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}))
 			must(0, c.AttachPayment(ctx, client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment}))
 		}
 		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
@@ -77,7 +77,7 @@ func TestFind(t *testing.T) {
 	code := must(ticket.NewSigner(make([]byte, 32))).Code(ticket.Ticket{Order: o.ID})
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
-		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.Contact, o.Promo, command.AccessCodeOf("FANCLUB7"),
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, command.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+".1?t=x", o.ID.String()[20:])
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
 	finds(t, d, orders, "", "Stalls/A")
@@ -116,7 +116,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	if o.TicketVersion != 1 {
 		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
 	}
-	finds(t, d, orders[:1], d.Vault.ContactID(d.Event.ID, "jg@example.org"))
+	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.ID, "jg@example.org"))
 }
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
@@ -135,7 +135,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose address hash (contact) was made with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
-			Amount: h.Amount, Contact: holdfast.ContactID{1}})).ID
+			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
 		send := func(name, mail string, ticketVersion uint16) {
 			t.Helper()
 			must(0, d.ChangeBuyer(ctx, id, name, mail))

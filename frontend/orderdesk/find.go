@@ -66,8 +66,8 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 	if d.Vault == nil || !d.Event.Spec.PaymentRules.Enabled() {
 		return false
 	}
-	contact := d.Vault.ContactID(d.Event.ID, text)
-	if contact == (holdfast.ContactID{}) {
+	contact := d.Vault.MailHash(d.Event.ID, text)
+	if contact == (holdfast.MailHash{}) {
 		return false
 	}
 	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
@@ -109,7 +109,7 @@ type query struct {
 	partialOrderID string
 	seats          []holdfast.SeatIndex
 	buyer          holdfast.BuyerID
-	contact        holdfast.ContactID
+	mailHash       holdfast.MailHash
 	promo          holdfast.PromoCode
 	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
@@ -127,7 +127,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	}
 	q.seats, _ = d.Event.Layout.FindSeats(seatLabelToPath.Replace(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
-	q.contact, _ = holdfast.ParseContactID(text)
+	q.mailHash, _ = holdfast.ParseContactID(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
 		q.promo = command.PromoOf(text)
 	}
@@ -173,7 +173,7 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 
 func (q *query) matches(o *report.Order) bool {
 	switch {
-	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.contact, o.Contact), equalNonZero(q.promo, o.Promo),
+	case q.orders[o.ID], o.Payment == q.text, equalNonZero(q.buyer, o.Buyer), equalNonZero(q.mailHash, o.MailHash), equalNonZero(q.promo, o.Promo),
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.ManualRefunds, func(r client.ManualRefund) bool { return r.Reference == q.text }):

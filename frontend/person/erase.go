@@ -13,22 +13,22 @@ import (
 )
 
 // FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
-// their ContactID, a hash of the address. Open holds and free orders lack that hash, so their addresses are decrypted
+// their MailHash, a hash of the address. Open holds and free orders lack that hash, so their addresses are decrypted
 // and compared.
 func (v *Vault) FindByMail(ctx context.Context, c *client.Client, event client.EventRef, mail string) (found []holdfast.HoldID, err error) {
-	want := v.ContactID(event.ID, mail)
-	if want == (holdfast.ContactID{}) {
+	want := v.MailHash(event.ID, mail)
+	if want == (holdfast.MailHash{}) {
 		return nil, invalidField("mail", "not an email address")
 	}
-	hasContact := map[holdfast.HoldID]bool{} // orders with a ContactID, which need not be decrypted
+	hasContact := map[holdfast.HoldID]bool{} // orders with a MailHash, which need not be decrypted
 	for o, err := range c.Orders(ctx, event) {
 		if err != nil {
 			return nil, err
 		}
-		if o.Contact == want {
+		if o.MailHash == want {
 			found = append(found, o.ID.Hold())
 		}
-		if o.Contact != (holdfast.ContactID{}) {
+		if o.MailHash != (holdfast.MailHash{}) {
 			hasContact[o.ID.Hold()] = true
 		}
 	}

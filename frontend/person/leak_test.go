@@ -210,7 +210,7 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)
 	must(t, w.client.PutPerson(ctx, event, h.ID, blob))
-	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, Contact: vault.ContactID(event.ID, buyer.Mail)})
+	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount, MailHash: vault.MailHash(event.ID, buyer.Mail)})
 	must(t, err)
 	_, err = w.client.Sell(ctx, client.SellRequest{Event: event, Hold: h.ID, SaleKind: command.SoldByPayment, Attempt: 1, Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "sandbox"})
 	must(t, err)

@@ -53,7 +53,7 @@ func TestStoredPersonalDataIsReadable(t *testing.T) {
 	if got, err := v.Decrypt(t.Context(), event, hold, s.Blob); err != nil || got != anna {
 		t.Errorf("decrypted as %q %q, %v", got.Mail, got.Name, err)
 	}
-	if contact := v.ContactID(event, anna.Mail); contact != holdfast.ContactID(s.Contact) {
+	if contact := v.MailHash(event, anna.Mail); contact != holdfast.MailHash(s.Contact) {
 		t.Errorf("the address has the contact ID %x, and had %x: its orders are not found", contact[:], s.Contact)
 	}
 }
@@ -65,7 +65,7 @@ func writeStored(t *testing.T, file string) {
 	v := person.NewVault(masterKeys(t, s.Master), &key)
 	blob, err := v.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
-	contact := v.ContactID(event, anna.Mail)
+	contact := v.MailHash(event, anna.Mail)
 	s.Blob, s.Salt, s.Wrapped, s.Contact = blob, key.kept.Salt[:], key.kept.Wrapped[:], contact[:]
 	raw, err := json.MarshalIndent(s, "", "\t")
 	must(t, err)

@@ -175,7 +175,7 @@ func (v *Vault) Lookup(ctx context.Context, from CiphertextReader, event client.
 
 // ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
 // Client.MailOrder. The buyer's other data, such as the name, is preserved only if c has permission to read it.
-func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.ContactID, err error) {
+func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.EventRef, order holdfast.OrderID, mail string) (contact holdfast.MailHash, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
 		return contact, err
@@ -189,12 +189,12 @@ func (v *Vault) ChangeMail(ctx context.Context, c *client.Client, event client.E
 	if err != nil {
 		return contact, err
 	}
-	return v.ContactID(event.ID, p.Mail), c.PutPerson(ctx, event, order.Hold(), blob)
+	return v.MailHash(event.ID, p.Mail), c.PutPerson(ctx, event, order.Hold(), blob)
 }
 
-// ContactID returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
+// MailHash returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
 // events, so that a buyer cannot be tracked across them. It is zero for an invalid address.
-func (v *Vault) ContactID(event holdfast.EventID, mail string) (contact holdfast.ContactID) {
+func (v *Vault) MailHash(event holdfast.EventID, mail string) (contact holdfast.MailHash) {
 	if mail = normalizeMail(mail); !plausibleMail(mail) {
 		return contact
 	}

@@ -124,10 +124,10 @@ func (c *BeginPayment) Append(b []byte) []byte {
 	b = append(b, c.Hold[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendMoney(b, c.Amount)
-	if c.Capture != 0 || c.Promo != (holdfast.PromoCode{}) || c.Contact != (holdfast.ContactID{}) {
+	if c.Capture != 0 || c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{}) {
 		b = append(b, byte(c.Capture))
 		b = append(b, c.Promo[:]...)
-		b = append(b, c.Contact[:]...)
+		b = append(b, c.MailHash[:]...)
 	}
 	return finishCommand(b, at)
 }
@@ -141,13 +141,13 @@ func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
 	if r.err == nil && c.Attempt == 0 {
 		r.fail("attempt", "attempts count from 1")
 	}
-	c.Capture, c.Promo, c.Contact = 0, holdfast.PromoCode{}, holdfast.ContactID{}
+	c.Capture, c.Promo, c.MailHash = 0, holdfast.PromoCode{}, holdfast.MailHash{}
 	if r.more() {
-		c.Capture, c.Promo, c.Contact = holdfast.CaptureMethod(r.u8()), r.id16(), r.id16()
+		c.Capture, c.Promo, c.MailHash = holdfast.CaptureMethod(r.u8()), r.id16(), r.id16()
 		if r.err == nil && c.Capture > holdfast.CaptureAutomatic {
 			r.fail("capture", "capture method %d", c.Capture)
 		}
-		if c.Capture == 0 && c.Promo == (holdfast.PromoCode{}) && c.Contact == (holdfast.ContactID{}) {
+		if c.Capture == 0 && c.Promo == (holdfast.PromoCode{}) && c.MailHash == (holdfast.MailHash{}) {
 			r.fail("body", "the optional fields are present but empty")
 		}
 	}
@@ -174,8 +174,8 @@ func (c *Sell) Append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendMoney(b, c.Amount)
 	b = appendString(b, c.Payment)
-	// Optional: Mode and Account, and after them either CaptureBeforeMs (paid sales) or Promo and Contact (others).
-	hasPromoOrContact := c.Promo != (holdfast.PromoCode{}) || c.Contact != (holdfast.ContactID{})
+	// Optional: Mode and Account, and after them either CaptureBeforeMs (paid sales) or Promo and MailHash (others).
+	hasPromoOrContact := c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})
 	if c.Mode != 0 || c.Account != "" || c.CaptureBeforeMs != 0 || hasPromoOrContact {
 		b = append(b, byte(c.Mode))
 		b = appendString(b, c.Account)
@@ -185,7 +185,7 @@ func (c *Sell) Append(b []byte) []byte {
 	}
 	if hasPromoOrContact {
 		b = append(b, c.Promo[:]...)
-		b = append(b, c.Contact[:]...)
+		b = append(b, c.MailHash[:]...)
 	}
 	return finishCommand(b, at)
 }
@@ -198,15 +198,15 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
 	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
-	c.Mode, c.Account, c.CaptureBeforeMs, c.Promo, c.Contact = 0, "", 0, holdfast.PromoCode{}, holdfast.ContactID{}
+	c.Mode, c.Account, c.CaptureBeforeMs, c.Promo, c.MailHash = 0, "", 0, holdfast.PromoCode{}, holdfast.MailHash{}
 	if r.more() {
 		c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.textNoCopy("account", holdfast.NameBytesMax)
 		if c.Mode > holdfast.ModeLive || c.Mode == 0 && c.Account == "" && !r.more() {
 			r.fail("mode", "mode %d", c.Mode)
 		}
 		if r.more() && c.SaleKind != SoldByPayment {
-			c.Promo, c.Contact = r.id16(), r.id16()
-			if c.Promo == (holdfast.PromoCode{}) && c.Contact == (holdfast.ContactID{}) {
+			c.Promo, c.MailHash = r.id16(), r.id16()
+			if c.Promo == (holdfast.PromoCode{}) && c.MailHash == (holdfast.MailHash{}) {
 				r.fail("body", "the optional fields are present but empty")
 			}
 		}
@@ -226,7 +226,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 		r.fail("payment", "a paid sale needs the payment's reference")
 	case c.SaleKind == SoldWithoutCharge && c.Payment != "":
 		r.fail("payment", "a free sale has none")
-	case c.SaleKind == SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.Contact != (holdfast.ContactID{})):
+	case c.SaleKind == SoldByPayment && (c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})):
 		r.fail("promo", "a paid sale has the code and the address of its payment attempt")
 	}
 	return c, r.done()

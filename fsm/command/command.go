@@ -148,9 +148,9 @@ type BeginPayment struct {
 	Amount  holdfast.Money // must equal the hold's price, including any fees, tax and discount
 
 	// The following fields apply only to events that have PaymentRules.
-	Capture holdfast.CaptureMethod // 0 means CaptureManual
-	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the mail address for the receipt
+	Capture  holdfast.CaptureMethod // 0 means CaptureManual
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the mail address for the receipt
 }
 
 // CancelPayment ends the hold's payment attempt, so that the buyer can change or release the seats. The attempt is
@@ -190,9 +190,9 @@ type Sell struct {
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
-	// Promo and Contact are used only for free and invoiced sales. A paid sale takes them from its BeginPayment.
-	Promo   holdfast.PromoCode
-	Contact holdfast.ContactID // identifies the mail address for the receipt
+	// Promo and MailHash are used only for free and invoiced sales. A paid sale takes them from its BeginPayment.
+	Promo    holdfast.PromoCode
+	MailHash holdfast.MailHash // identifies the mail address for the receipt
 }
 
 // PutEvent creates an event or replaces its spec. To detect concurrent changes, ExpectedVersion must be the version of

@@ -74,7 +74,7 @@ func sell(t *rapid.T) *command.Sell {
 		c.Payment = rapid.SampledFrom([]string{"", reference}).Draw(t, "reference")
 	}
 	if c.SaleKind != command.SoldByPayment {
-		c.Promo, c.Contact = maybeID(t, "promo"), maybeID(t, "contact")
+		c.Promo, c.MailHash = maybeID(t, "promo"), maybeID(t, "contact")
 	}
 	return c
 }
@@ -102,7 +102,7 @@ func commandOf(t *rapid.T, kind command.Kind) command.Command {
 	case command.KindBeginPayment:
 		return &command.BeginPayment{Header: header(t, kind), Buyer: id16(t, "buyer"), Hold: id16(t, "hold"),
 			Attempt: attempt(t), Amount: money(t), Capture: holdfast.CaptureMethod(rapid.Uint8Max(2).Draw(t, "capture")),
-			Promo: maybeID(t, "promo"), Contact: maybeID(t, "contact")}
+			Promo: maybeID(t, "promo"), MailHash: maybeID(t, "contact")}
 	case command.KindSell:
 		return sell(t)
 	case command.KindCancelPayment:
@@ -214,7 +214,7 @@ func anyPaymentCommand(t *rapid.T, kind command.Kind) command.Command {
 	case command.KindClaimOffer:
 		return &command.ClaimOffer{Header: h, Hold: id16(t, "hold"), Buyer: id16(t, "buyer")}
 	case command.KindMailOrder:
-		return &command.MailOrder{Header: h, Order: holdfast.OrderID(id16(t, "order")), Contact: id16(t, "contact")}
+		return &command.MailOrder{Header: h, Order: holdfast.OrderID(id16(t, "order")), MailHash: id16(t, "contact")}
 	case command.KindRetryEffect:
 		return &command.RetryEffect{Header: h, Effect: holdfast.EffectID(effect.Draw(t, "effect"))}
 	case command.KindReportRefunds:

@@ -129,12 +129,12 @@ type ErasePerson struct {
 	Hold holdfast.HoldID
 }
 
-// MailOrder sends the buyer a message about the order's current state, with the link to the tickets. Contact identifies
-// the mail address; zero keeps the current one.
+// MailOrder sends the buyer a message about the order's current state, with the link to the tickets. MailHash
+// identifies the mail address; zero keeps the current one.
 type MailOrder struct {
 	Header
-	Order   holdfast.OrderID
-	Contact holdfast.ContactID
+	Order    holdfast.OrderID
+	MailHash holdfast.MailHash
 }
 
 // ReseatOrder atomically moves tickets of an order to other, available seats. Each keeps its price and price type.
@@ -266,7 +266,7 @@ func (c *ErasePerson) Append(b []byte) []byte {
 func (c *MailOrder) Append(b []byte) []byte {
 	b, at := c.begin(b, KindMailOrder)
 	b = append(b, c.Order[:]...)
-	b = append(b, c.Contact[:]...)
+	b = append(b, c.MailHash[:]...)
 	return finishCommand(b, at)
 }
 
@@ -444,7 +444,7 @@ func (d *Decoder) ErasePerson(cmd []byte) (*ErasePerson, error) {
 // MailOrder decodes a MailOrder command from its binary form.
 func (d *Decoder) MailOrder(cmd []byte) (*MailOrder, error) {
 	r, c := newReader(cmd, KindMailOrder), &d.mailOrder
-	c.Header, c.Order, c.Contact = r.header(), r.id16(), r.id16()
+	c.Header, c.Order, c.MailHash = r.header(), r.id16(), r.id16()
 	return c, r.done()
 }
 

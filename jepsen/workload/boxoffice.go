@@ -169,7 +169,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
 	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
-	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.ContactID{})
+	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
 	_, err := load.Client.Refund(ctx, client.RefundRequest{Event: load.event, Order: one.Order, Seats: one.Seats, ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var refusal *client.Refusal
 	switch {

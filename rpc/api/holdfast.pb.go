@@ -1626,7 +1626,7 @@ type Order struct {
 	State            uint32                 `protobuf:"varint,12,opt,name=state,proto3" json:"state,omitempty"`                         // holdfast.OrderState
 	LineItems        []*LineItem            `protobuf:"bytes,13,rep,name=line_items,json=lineItems,proto3" json:"line_items,omitempty"`
 	Refunded         []uint32               `protobuf:"varint,14,rep,packed,name=refunded,proto3" json:"refunded,omitempty"` // the refunded part of seats
-	Contact          []byte                 `protobuf:"bytes,15,opt,name=contact,proto3" json:"contact,omitempty"`           // holdfast.ContactID; empty: none
+	Contact          []byte                 `protobuf:"bytes,15,opt,name=contact,proto3" json:"contact,omitempty"`           // holdfast.MailHash; empty: none
 	Disputed         bool                   `protobuf:"varint,16,opt,name=disputed,proto3" json:"disputed,omitempty"`
 	CapturedMinor    int64                  `protobuf:"varint,17,opt,name=captured_minor,json=capturedMinor,proto3" json:"captured_minor,omitempty"`
 	OwedMinor        int64                  `protobuf:"varint,18,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
@@ -2005,7 +2005,7 @@ type OrdersRequest struct {
 	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
 	Event         uint32                 `protobuf:"varint,2,opt,name=event,proto3" json:"event,omitempty"`
 	Consistency   Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=holdfast.v1.Consistency" json:"consistency,omitempty"`
-	Contact       []byte                 `protobuf:"bytes,4,opt,name=contact,proto3" json:"contact,omitempty"` // return only orders with this holdfast.ContactID; empty: all
+	Contact       []byte                 `protobuf:"bytes,4,opt,name=contact,proto3" json:"contact,omitempty"` // return only orders with this holdfast.MailHash; empty: all
 	Code          []byte                 `protobuf:"bytes,50,opt,name=code,proto3" json:"code,omitempty"`      // return only orders that used this holdfast.AccessCode; empty: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

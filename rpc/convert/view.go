@@ -100,8 +100,8 @@ func Order(o fsm.OrderView) *api.Order {
 	for _, r := range o.ManualRefunds {
 		m.ManualRefunds = append(m.ManualRefunds, &api.ManualRefund{AtMs: r.AtMs, AmountMinor: r.AmountMinor, Author: r.Author, Reference: r.Reference})
 	}
-	if o.Contact != (holdfast.ContactID{}) {
-		m.Contact = o.Contact[:]
+	if o.MailHash != (holdfast.MailHash{}) {
+		m.Contact = o.MailHash[:]
 	}
 	if o.Promo != (holdfast.PromoCode{}) {
 		m.Promo = o.Promo[:]
@@ -128,7 +128,7 @@ func Orders(view *fsm.StateView, req *api.OrdersRequest, logPosition *api.LogPos
 	}
 	page := &api.OrderPage{LogPosition: logPosition}
 	for o := range view.Orders(id) {
-		if len(contact) > 0 && !bytes.Equal(contact, o.Contact[:]) || withCode != nil && !withCode[o.ID.Hold()] {
+		if len(contact) > 0 && !bytes.Equal(contact, o.MailHash[:]) || withCode != nil && !withCode[o.ID.Hold()] {
 			continue
 		}
 		page.Orders = append(page.Orders, Order(o))

@@ -44,7 +44,7 @@ input replaces the buyer's: buyers mistype theirs. "payments effects --kind rece
 		if *mail {
 			err = r.changeBuyer([]string{"mail"})
 		} else {
-			err = r.StaffClient.MailOrder(c.Context(), r.Event.EventRef, r.id, holdfast.ContactID{})
+			err = r.StaffClient.MailOrder(c.Context(), r.Event.EventRef, r.id, holdfast.MailHash{})
 		}
 		if err == nil {
 			a.Progress("The mail is sent within a few seconds.")

@@ -92,7 +92,7 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 		return "", console.Usage(r.cmd, "--mail: standard input does not begin with a mail address")
 	}
 	if mail && r.Vault != nil {
-		text = r.Vault.ContactID(r.Event.ID, text).String()
+		text = r.Vault.MailHash(r.Event.ID, text).String()
 	}
 	return text, err
 }

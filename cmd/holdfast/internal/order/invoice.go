@@ -61,7 +61,7 @@ the questions and sells nothing.`,
 			if err != nil {
 				return err
 			}
-			return a.invoice(cmd, c, hold, client.SellRequest{CommandID: id, Event: event.EventRef, Contact: contact})
+			return a.invoice(cmd, c, hold, client.SellRequest{CommandID: id, Event: event.EventRef, MailHash: contact})
 		},
 	}
 	c.Flags().BoolVar(&customer.mail, "mail", false, "send the tickets to the address on standard input")
@@ -83,7 +83,7 @@ type customerFlags struct {
 // store saves the customer's email address, name and answers with the hold, as the checkout does. It does not sell the
 // hold.
 func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Event, hold holdfast.HoldID) (
-	contact holdfast.ContactID, err error) {
+	contact holdfast.MailHash, err error) {
 	var buyer person.Person
 	if f.answers != "" || !f.skipQuestions {
 		h, err := c.GetHold(cmd.Context(), e.EventRef, hold)
@@ -111,7 +111,7 @@ func (f *customerFlags) store(cmd *cobra.Command, c *client.Client, e *client.Ev
 		if buyer, err = person.Clean(buyer); err != nil {
 			return contact, err
 		}
-		contact = vault.ContactID(e.ID, buyer.Mail)
+		contact = vault.MailHash(e.ID, buyer.Mail)
 	}
 	blob, err := vault.Encrypt(cmd.Context(), e.ID, hold, buyer)
 	if err != nil {

@@ -208,8 +208,8 @@ func newOrderOutput(o client.Order, layout *command.Layout) orderOutput {
 	if len(o.Refunded) > 0 {
 		out.Refunded = console.SeatsOf(layout, o.Refunded)
 	}
-	if o.Contact != (holdfast.ContactID{}) {
-		out.Contact = o.Contact.String()
+	if o.MailHash != (holdfast.MailHash{}) {
+		out.Contact = o.MailHash.String()
 	}
 	if o.Promo != (holdfast.PromoCode{}) {
 		out.Promo = o.Promo.String()
