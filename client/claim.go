@@ -80,8 +80,7 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// IdempotencyScope is optional. Set it to the buyer if the same IdempotencyKey may also be sent with BeginPayment.
-	// The shard then executes only the first of the two commands.
+	// IdempotencyScope is optional: see UseKeyOf. It is the buyer whose BeginPayment commands share the IdempotencyKey.
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
@@ -100,6 +99,11 @@ type SellRequest struct {
 	// paid sale takes them from its PaymentRequest.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
+}
+
+// UseKeyOf gives the sale the idempotency key of a payment request. The shard then executes only the first of the two.
+func (r *SellRequest) UseKeyOf(payment *PaymentRequest) {
+	r.IdempotencyKey, r.IdempotencyScope = payment.IdempotencyKey, payment.Buyer
 }
 
 // Hold is a set of seats or general-admission tickets that is reserved for one buyer until a deadline.

@@ -11,7 +11,7 @@
 // it expires, and its seats are free again. holdtable.go lists all states and transitions.
 //
 // Besides numbered seats, an event can sell general-admission places and extras such as parking. The code calls all
-// three "units".
+// three "units", and numbers them with one type, holdfast.SeatIndex.
 //
 // # Time
 //
@@ -31,7 +31,7 @@
 //
 // # Files
 //
-//	state.go         the data; start here
+//	state.go         the data that a shard stores
 //	commands.go      Apply, and the table that maps each command to its handler
 //	hold.go          creating, changing and releasing holds; package seating picks the seats
 //	checkout.go      beginning a payment, and selling
@@ -90,13 +90,17 @@ type Machine struct {
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
 	sessionTimers   container.Wheel         // expiry timers of shopping sessions: see session.go
 	nextScheduledMs int64                   // next scheduled change on the wall clock; 0: none
-	coolDownsEndAt  holdfast.Clock          // the maximum of buyerRecord.CoolDownUntil
 	dueEffects      container.PriorityQueue // slots of the effects that are due, the most urgent first
 	delayedEffects  container.Wheel         // slots of the effects that are due later
 	deadLetterCount int                     // number of effects that have failed permanently
 	orderCounts     orderCounts             // number of orders of each buyer
-	// ordersToNotify is true while buyers of a cancelled or postponed event still need their mail or refund.
-	ordersToNotify bool
+
+	// A buyer who lets a hold expire must wait for a cool-down before holding seats again. coolDownsEndAt is when the
+	// last of these waits ends; the hold clock must keep running until then.
+	coolDownsEndAt holdfast.Clock
+	// orderSweepRunning is true while the shard goes through the orders of a cancelled or postponed event, to refund or
+	// inform their buyers.
+	orderSweepRunning bool
 
 	// rulesVersion is the version of the state machine's logic that the current log entry asks for. A condition such as
 	// m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as before.
@@ -120,7 +124,7 @@ type Machine struct {
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
-	commandCopy         []byte               // see answerRepeatedRequest
+	commandCopy         []byte               // a copy of the current command that may be modified
 	activatedEffects    []uint32             // slots of the effects that became due
 }
 
@@ -144,8 +148,8 @@ type Change struct {
 // NoSeat is a SeatIndex that refers to no seat.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the state machine's logic by which the last log entry was applied. It returns 0
-// if that is unknown: after loading a snapshot from before version 3, until the next entry.
+// RulesVersion returns the version of the logic by which the last log entry was applied. Snapshots of old builds do not
+// store it, so after loading one it is 0 until the next entry.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ

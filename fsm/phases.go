@@ -97,7 +97,7 @@ func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
 	}
 	e.orderSweep = orderSweep{}
 	if e.isCancelledOrPostponed() && e.orderCount > 0 {
-		e.orderSweep, m.ordersToNotify = orderSweep{1, uint32(m.state.orders.Slots()) + 1}, true
+		e.orderSweep, m.orderSweepRunning = orderSweep{1, uint32(m.state.orders.Slots()) + 1}, true
 	}
 }
 
@@ -117,10 +117,10 @@ func (e *event) orderSweepMayContinue() bool {
 // continueOrderSweeps processes the next batch of orders of cancelled or postponed events. It notifies the buyers
 // and, if the event is cancelled, refunds them.
 func (m *Machine) continueOrderSweeps() {
-	if !m.ordersToNotify {
+	if !m.orderSweepRunning {
 		return
 	}
-	m.ordersToNotify = false
+	m.orderSweepRunning = false
 	changed, scanned := 0, 0
 	for _, e := range m.state.events {
 		for a := &e.orderSweep; e.orderSweepMayContinue() && changed < orderSweepChangesMax && scanned < orderSweepScansMax; a.next++ {
@@ -128,7 +128,7 @@ func (m *Machine) continueOrderSweeps() {
 				changed++
 			}
 		}
-		m.ordersToNotify = m.ordersToNotify || e.orderSweep.running()
+		m.orderSweepRunning = m.orderSweepRunning || e.orderSweep.running()
 	}
 }
 

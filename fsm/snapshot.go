@@ -362,7 +362,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
 		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
-		e.dueEffectCount, m.ordersToNotify = 0, m.ordersToNotify || e.orderSweep.running()
+		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweep.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {

@@ -75,11 +75,11 @@ func (p *proposer) scheduledChangeDue() bool {
 
 // mayPropose reports whether a new entry may be proposed now. The caller must hold p.mu.
 func (p *proposer) mayPropose(now time.Duration) bool {
-	activeLeader := p.leading && !p.pausedForTransfer && !p.fencedByDiskStall
+	steppingDown := p.pausedForTransfer || p.fencedByDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
 	awaitingBarrier := p.barrierProposed && !p.serving
 	backingOff := p.backOffUntil > now
-	return activeLeader && !pipelineFull && !awaitingBarrier && !backingOff
+	return p.leading && !steppingDown && !pipelineFull && !awaitingBarrier && !backingOff
 }
 
 // needsEmptyEntry reports whether an entry is needed even if no commands are queued: to answer a linearizable read, to
@@ -129,7 +129,8 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		}
 		p.emptyInFlight++
 	}
-	e.reads, p.pendingReads = p.pendingReads, e.reads // move the waiting reads into the entry
+	// The entry takes the waiting reads, and hands over its own empty slice for reuse.
+	e.reads, p.pendingReads = p.pendingReads, e.reads
 	e.clockDelta = p.stopwatch.NextDelta(now)
 	p.commitStats.recordPacked(now, e)
 	p.inFlight = append(p.inFlight, e)

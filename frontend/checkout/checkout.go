@@ -26,9 +26,10 @@ type Service struct {
 type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
-	// OnPromoAccepted is optional. Begin calls it as soon as it knows that PromoCode is valid or empty, before the slow
-	// call to the provider.
-	OnPromoAccepted func()
+
+	// AfterPromoCheck is an optional hook for rate-limiting wrong codes. Begin calls it as soon as it knows that
+	// PromoCode is not wrong, so that the caller need not wait for the payment provider to learn that.
+	AfterPromoCheck func()
 }
 
 // BeginResult is the result of starting a checkout. It has either the ClientSecret that the browser needs in order to
@@ -57,7 +58,8 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 // Calls with the same idempotency key start at most one attempt: see retries.go. If that attempt has failed, a
 // repeated call returns ErrAttemptFailed, and the buyer needs a new key to try again.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
-	requestedAt, latencyStart := s.Now(), time.Now()
+	requestedAt := s.Now()
+	latencyStart := time.Now() // real time, even if a test has replaced s.Now
 	hold, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	if err != nil {
 		return BeginResult{}, err
@@ -69,7 +71,8 @@ func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer hold
 	p := purchase{Service: s, event: event, details: details}
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
-		Promo: hashPromoCode(details.PromoCode), MailHash: s.MailHash(event.Ref.ID, details.Mail)}
+		Promo: hashPromoCode(details.PromoCode)}
+	p.request.MailHash = s.MailHash(event.Ref.ID, details.Mail) // lets the buyer find the order by mail address later
 	err = p.begin(ctx)
 	return p.result, explainReusedKey(err)
 }
@@ -84,28 +87,29 @@ func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold 
 // purchase is the state of one call to Service.Begin.
 type purchase struct {
 	*Service
-	event   *eventcache.Event
-	details BuyerDetails
-	quote   Quote                 // what a new attempt would cost
-	request client.PaymentRequest // the command that starts a new attempt
-	result  BeginResult           // updated by each step
+	event    *eventcache.Event
+	details  BuyerDetails
+	newQuote Quote                 // what a new attempt would cost
+	request  client.PaymentRequest // the command that starts a new attempt
+	result   BeginResult           // updated by each step
 }
 
 // begin runs the steps of Service.Begin.
 func (p *purchase) begin(ctx context.Context) (err error) {
-	p.quote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
-	p.result.Quote, p.request.Amount = p.quote, p.quote.Total
+	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
+	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		return p.failQuote(ctx, err)
+		// Tell the shard that this call has failed, so that a delayed copy of the call starts no payment either.
+		return p.recordFailedQuote(ctx, err)
 	}
-	if p.details.OnPromoAccepted != nil {
-		p.details.OnPromoAccepted()
+	if p.details.AfterPromoCheck != nil {
+		p.details.AfterPromoCheck()
 	}
 	if p.needsNewAttempt() {
 		if err := p.prepareNewAttempt(ctx); err != nil {
 			return err
 		}
-	} else if hold := p.result.Hold; hold.State == holdfast.HoldPaying && hold.Amount != p.quote.Total {
+	} else if hold := p.result.Hold; hold.State == holdfast.HoldPaying && hold.Amount != p.newQuote.Total {
 		p.result.Quote = QuoteOfAmountDue(hold) // the attempt in progress keeps its amount
 	}
 	if p.result.Quote.Total.AmountMinor == 0 {
@@ -117,7 +121,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 // needsNewAttempt reports whether the hold has no attempt yet, or one that a promotion code has made obsolete.
 func (p *purchase) needsNewAttempt() bool {
 	hold := p.result.Hold
-	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.quote.Total != hold.Amount
+	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.newQuote.Total != hold.Amount
 	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
 }
 
@@ -142,12 +146,11 @@ func (p *purchase) prepareNewAttempt(ctx context.Context) error {
 
 // sellWithoutCharge turns a hold whose total is zero into an order.
 func (p *purchase) sellWithoutCharge(ctx context.Context) error {
-	// A retry might find a total above zero and send BeginPayment instead. IdempotencyScope lets the shard recognise
-	// it.
 	r := &p.request
-	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
-		Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge, Amount: p.result.Quote.Total,
-		Promo: r.Promo, MailHash: r.MailHash})
+	sale := client.SellRequest{Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge,
+		Amount: p.result.Quote.Total, Promo: r.Promo, MailHash: r.MailHash}
+	sale.UseKeyOf(r) // one call of Begin may sell or start a payment, but never both
+	order, err := p.Client.Sell(ctx, sale)
 	p.result.Order = &order
 	return err
 }
@@ -157,19 +160,19 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
 		return ErrUnavailable
 	}
-	p.request.Capture = p.Payments.ProviderInfo().Methods.CaptureMethod(p.quote.Total.Currency)
+	p.request.Capture = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
 	before := p.result.Hold
 	if before.State == holdfast.HoldHeld {
 		if err := p.recordNewAttempt(ctx); err != nil {
 			return err
 		}
 	}
-	// The quote that came with the hold names the provider account. Passing it on saves Create a read from the shard.
-	attempt := p.CurrentAttempt(p.event, p.result.Hold).withQuote(before.Quote, p.request.Capture)
+	attempt := p.CurrentAttempt(p.event, p.result.Hold)
+	attempt.setProviderSettings(before, p.request.Capture) // optional; saves Create a read from the shard
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && before.State == holdfast.HoldPaying {
-		// This call has reused an attempt, so the shard has not seen its idempotency key. Tell it, or a delayed copy of
-		// the call could start a new attempt after this one has ended.
+		// The attempt is from an earlier call, so this call has sent the shard nothing. Record its idempotency key
+		// anyway. Otherwise a delayed copy of the call could later start a payment that the buyer no longer wants.
 		return p.recordIdempotencyKey(ctx, p.request, before.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {
@@ -187,29 +190,10 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 // recordNewAttempt starts the hold's next attempt in the shard.
 func (p *purchase) recordNewAttempt(ctx context.Context) (err error) {
 	requestedAt := p.Now()
-	p.result.Quote, p.request.Attempt = p.quote, p.result.Hold.Attempt+1
+	p.result.Quote, p.request.Attempt = p.newQuote, p.result.Hold.Attempt+1
 	p.result.Hold, err = p.Client.BeginPayment(ctx, p.request)
 	p.result.Expires = requestedAt.Add(p.result.Hold.TimeLeft())
 	return err
-}
-
-// CurrentAttempt returns the current attempt to pay for a hold.
-func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
-	spec := event.Spec()
-	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
-}
-
-// attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
-func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	// The hold does not say when the attempt began, so compute that from the time left. The time left may include the
-	// grace period that follows the payment deadline.
-	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
-	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
-	if s.Payments != nil {
-		provider := s.Payments.ProviderInfo()
-		a.Methods, a.Mode = provider.Methods, provider.Mode()
-	}
-	return a
 }
 
 var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no payment has begun for this hold; begin it at the checkout")

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/frontend/apierror"
+	"github.com/holdfast-db/holdfast/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/payment"
 )
 
@@ -83,12 +84,32 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// withQuote returns a copy of the attempt that carries the quote and the capture method, which saves reading
-// them from the shard again. A nil quote changes nothing.
-func (a Attempt) withQuote(q *client.Quote, capture holdfast.CaptureMethod) Attempt {
-	if q != nil {
-		a.quote = new(*q)
+// setProviderSettings gives the attempt the provider account and the other settings that GetHold returned with the
+// hold, if any. Create then need not read them from the shard again.
+func (a *Attempt) setProviderSettings(hold client.Hold, capture holdfast.CaptureMethod) {
+	if hold.Quote != nil {
+		a.quote = new(*hold.Quote)
 		a.quote.CaptureMethod = capture
+	}
+}
+
+// CurrentAttempt returns the current attempt to pay for a hold.
+func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
+	// Payment methods that charge at once have a time limit of their own. The method is unknown here, so assume the
+	// longer.
+	spec := event.Spec()
+	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
+}
+
+// attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
+func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
+	// The hold does not say when the attempt began, so compute an upper bound on its age from the time left. After the
+	// payment deadline, the time left starts again at PaymentGracePeriod.
+	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
+	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
+	if s.Payments != nil {
+		provider := s.Payments.ProviderInfo()
+		a.Methods, a.Mode = provider.Methods, provider.Mode()
 	}
 	return a
 }

@@ -34,9 +34,9 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 // number, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
-// failQuote returns err, the reason why the hold could not be priced. If the shard refused the price, it first
+// recordFailedQuote returns err, the reason why the hold could not be priced. If the shard refused the price, it first
 // records the idempotency key.
-func (p *purchase) failQuote(ctx context.Context, err error) error {
+func (p *purchase) recordFailedQuote(ctx context.Context, err error) error {
 	if !errors.As(err, new(*client.Refusal)) {
 		return err
 	}

@@ -61,14 +61,14 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	// Comparing with the order's mail hash cannot tell: it may be missing, or hashed with a master key that was removed
 	// since. So a change of address is noted in TicketVersionMin, and the mail hash is passed until the order has
 	// reached that ticket version. This also works for a retry after the new address was stored.
-	contact := d.Vault.MailHash(d.Event.ID, buyer.Mail)
+	mailHash := d.Vault.MailHash(d.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
-	if hadAddress && contact != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
+	if hadAddress && mailHash != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
 		buyer.TicketVersionMin = o.TicketVersion + 1
 	}
-	firstContact := d.Event.Spec.PaymentRules.Enabled() && o.MailHash == holdfast.MailHash{}
-	if o.TicketVersion >= buyer.TicketVersionMin && !firstContact {
-		contact = holdfast.MailHash{}
+	firstAddress := d.Event.Spec.PaymentRules.Enabled() && o.MailHash == holdfast.MailHash{}
+	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
+		mailHash = holdfast.MailHash{}
 	}
 	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
 	if buyer != o.Person {
@@ -82,7 +82,7 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 		}
 		return nil
 	}
-	return d.StaffClient.MailOrder(ctx, d.Event.EventRef, id, contact)
+	return d.StaffClient.MailOrder(ctx, d.Event.EventRef, id, mailHash)
 }
 
 // Reseat moves an order's tickets to other seats. The buyer's answers to per-ticket checkout questions move with them.

@@ -152,7 +152,7 @@ func (r *auditReport) checkQueue(e evidence) {
 	r.check("every queue entry has exactly one outcome", sum == r.Joined, "%d entries, %d outcomes", r.Joined, sum)
 	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined, "buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
 	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist", e.lostEntries)
-	why := "recomputed from its public record; entries in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
+	why := "recomputed from its public record; visitors in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
 	if e.drawError != nil {
 		why = e.drawError.Error()
 	}
