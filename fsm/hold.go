@@ -153,7 +153,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	amount := e.totalPrice(h.PriceList, m.picker.Units)
 	oldTickets, newTickets := e.ticketCount(h), e.units.TicketsAmong(m.picker.Units)
 
-	for _, unit := range m.holdUnits {
+	for _, unit := range m.holdSeats {
 		if !slices.Contains(m.picker.Units, unit) {
 			m.transitionUnit(e, unit, holdfast.Held, holdfast.Free, slot)
 		}
@@ -172,11 +172,11 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // swapRequest converts a Swap command into a request for the seat picker. If the hold h is open, its current seats may
 // be picked again. h may be nil. codeSlot identifies the access code that the hold will use.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
-	m.holdUnits = m.holdUnits[:0]
+	m.holdSeats = m.holdSeats[:0]
 	if h != nil && h.State == holdfast.HoldHeld {
-		m.holdUnits = e.unitsOf(h, m.holdUnits)
+		m.holdSeats = e.unitsOf(h, m.holdSeats)
 	}
-	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdUnits}
+	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdSeats}
 }
 
 // fillSwapResult fills in the result of a Swap command. Only the hold's owner may see its details. Ownership is checked
@@ -334,8 +334,8 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	for _, s := range c.Seats {
 		e.units.SetPriceType(s.Seat, s.Type)
 	}
-	m.holdUnits = e.unitsOf(h, m.holdUnits[:0])
-	m.state.holds.Edit(slot).Amount = e.totalPrice(h.PriceList, m.holdUnits)
+	m.holdSeats = e.unitsOf(h, m.holdSeats[:0])
+	m.state.holds.Edit(slot).Amount = e.totalPrice(h.PriceList, m.holdSeats)
 	return holdfast.OK
 }
 
@@ -361,23 +361,23 @@ func (e *event) withinTypeLimits(h *holdRecord, changes []command.SeatPriceType)
 
 // transferPriceTypes copies price types (such as "child"), in order, from the seats that a swap releases to the seats
 // that it adds. If the swap adds more seats than it releases, the rest get the default type. The hold's old seats are
-// in m.holdUnits, and its new ones in m.picker.Units.
+// in m.holdSeats, and its new ones in m.picker.Units.
 func (m *Machine) transferPriceTypes(e *event) {
 	if e.priceTypeCount == 1 {
 		return
 	}
 	oldIndex := 0
 	for _, unit := range m.picker.Units {
-		if slices.Contains(m.holdUnits, unit) || e.units.IsExtra(unit) {
+		if slices.Contains(m.holdSeats, unit) || e.units.IsExtra(unit) {
 			continue
 		}
-		for oldIndex < len(m.holdUnits) && slices.Contains(m.picker.Units, m.holdUnits[oldIndex]) {
+		for oldIndex < len(m.holdSeats) && slices.Contains(m.picker.Units, m.holdSeats[oldIndex]) {
 			oldIndex++
 		}
-		if oldIndex == len(m.holdUnits) {
+		if oldIndex == len(m.holdSeats) {
 			return
 		}
-		e.units.SetPriceType(unit, e.units.PriceType(m.holdUnits[oldIndex]))
+		e.units.SetPriceType(unit, e.units.PriceType(m.holdSeats[oldIndex]))
 		oldIndex++
 	}
 }

@@ -75,8 +75,8 @@ type Machine struct {
 
 	state state // everything that a snapshot stores
 
-	// Indexes, derived from the state. Each finds a record's slot, which is its number in its table.
-	eventIndex          map[holdfast.EventID]uint16 // maps an event ID to its index in state.events
+	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
+	eventIndex          map[holdfast.EventID]uint16 // position in state.events
 	holdByID            container.Index
 	buyerByID           container.Index // by event and buyer ID
 	orderByProviderID   container.Index // by the provider's id of the order's payment
@@ -102,8 +102,9 @@ type Machine struct {
 	// inform their buyers.
 	orderSweepRunning bool
 
-	// rulesVersion is the version of the state machine's logic that the current log entry asks for. A condition such as
-	// m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as before.
+	// rulesVersion is the version of the state machine's logic. The leader writes it into each log entry. A condition
+	// such as m.rulesVersion >= 3 guards newer behaviour, so that replaying an old log gives the same results as
+	// before.
 	rulesVersion uint8
 
 	// The remaining fields can differ between replicas, or matter only while an entry is applied.
@@ -118,8 +119,8 @@ type Machine struct {
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder
-	picker              seating.Picker       // chooses seats; Pick leaves its result in picker.Units
-	holdUnits           []holdfast.SeatIndex // units of the hold that is being changed
+	picker              seating.Picker       // chooses the seats for a hold
+	holdSeats           []holdfast.SeatIndex // seats of the hold that is being changed
 	expiredSlots        []uint32             // slots returned by holdTimers or sessionTimers
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
@@ -136,7 +137,7 @@ type applyOutput struct {
 	result        command.Result // the current command's result; filled in only if wantResults
 }
 
-// Change tells watchers, such as frontends, that a unit or an event has changed.
+// Change tells watchers, such as frontends, that a seat or an event has changed.
 type Change struct {
 	Event    holdfast.EventID
 	Revision holdfast.Revision  // the event's revision; grows by one with each change
@@ -159,9 +160,8 @@ func (m *Machine) ExpiredHolds() uint64 { return m.expiredHoldCount }
 // clockFromMs converts milliseconds to the hold clock's microseconds.
 func clockFromMs(ms uint32) holdfast.Clock { return holdfast.Clock(ms) * 1000 }
 
-// orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. A
-// buyer with orders is never deleted. The counts are derived from the orders, and kept outside buyerRecord so that it
-// still fits in one cache line.
+// orderCounts holds each buyer's number of orders, including refunded and cancelled ones, indexed by buyer slot. The
+// counts are kept outside buyerRecord so that it still fits in one cache line.
 type orderCounts []uint32
 
 func (c orderCounts) get(buyerSlot uint32) uint32 {

@@ -83,9 +83,9 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) 
 	h := *m.state.holds.At(slot)
 	e := m.state.events[h.Event]
 	details := m.editDetails(h.Order)
-	m.holdUnits = e.unitsOf(&h, m.holdUnits[:0])
-	kept, refundedMask, amount, released := m.holdUnits[:0:len(m.holdUnits)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
-	for index, unit := range m.holdUnits {
+	m.holdSeats = e.unitsOf(&h, m.holdSeats[:0])
+	kept, refundedMask, amount, released := m.holdSeats[:0:len(m.holdSeats)], uint64(0), int64(0), []holdfast.SeatIndex(nil)
+	for index, unit := range m.holdSeats {
 		if selected(index) {
 			released = append(released, unit)
 			continue
@@ -150,10 +150,10 @@ func (m *Machine) fillRefundResult(c *command.Refund, o holdfast.Outcome) {
 // selectRefundUnits returns the seats to refund as a bitmask, in which bit i stands for the order's i-th seat. The
 // command may list a seat that is already refunded, in order to put it back on sale.
 func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *command.Refund) (chosen uint64, ok bool) {
-	m.holdUnits = e.unitsOf(h, m.holdUnits[:0])
+	m.holdSeats = e.unitsOf(h, m.holdSeats[:0])
 	refunded := m.state.detailsOf(o).RefundedUnits
 	if len(c.Seats) == 0 {
-		if all := ^uint64(0) >> (64 - len(m.holdUnits)); len(m.holdUnits) > 0 {
+		if all := ^uint64(0) >> (64 - len(m.holdSeats)); len(m.holdSeats) > 0 {
 			chosen = all &^ refunded
 			if c.ReturnSeats {
 				chosen = all
@@ -162,7 +162,7 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 		return chosen, true
 	}
 	for _, unit := range c.Seats {
-		index := slices.Index(m.holdUnits, unit)
+		index := slices.Index(m.holdSeats, unit)
 		if index < 0 || chosen>>index&1 != 0 || refunded>>index&1 != 0 && !c.ReturnSeats {
 			return 0, false
 		}
@@ -175,20 +175,20 @@ func (m *Machine) selectRefundUnits(e *event, h *holdRecord, o *orderRecord, c *
 // is a share of the order's remaining value, proportional to the seat's price. The shares are rounded half up and
 // subtracted one at a time, so the last seat gets exactly what is left. Some currencies need coarser rounding: for
 // example, card networks accept 11.840 KWD but not 11.837 KWD. The caller must have called selectRefundUnits, which
-// sets m.holdUnits.
+// sets m.holdSeats.
 func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdfast.RefundReason) int64 {
 	h := m.state.holds.At(slot)
 	details := m.editDetails(h.Order)
 	o := m.state.orders.At(h.Order)
 	unrefundedPrice := int64(0) // total price of the units that are not refunded
-	for index, unit := range m.holdUnits {
+	for index, unit := range m.holdSeats {
 		if details.RefundedUnits>>index&1 == 0 {
 			unrefundedPrice += e.unitPrice(h.PriceList, unit)
 		}
 	}
 	unitsLeft, owed, keptFees := m.unrefundedUnits(o), int64(0), int64(0)
 	currency, _ := e.spec.Currency.Rule()
-	for index, unit := range m.holdUnits {
+	for index, unit := range m.holdSeats {
 		if chosen>>index&1 == 0 || details.RefundedUnits>>index&1 != 0 {
 			continue
 		}

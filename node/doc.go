@@ -63,7 +63,7 @@
 //   - A vote is not saved atomically (#661, package storage).
 //   - A leadership transfer may never end (#696, leadertasks.go).
 //   - The same snapshot may be installed again and again (#697, snapshot.go).
-//   - A follower may notice a dead leader only after three timeouts (shard.go).
+//   - A follower can take up to three heartbeat timeouts to notice a dead leader (shard.go).
 //
 // # Subpackages
 //

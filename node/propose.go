@@ -50,7 +50,7 @@ func (p *proposer) untilNextEntry() time.Duration {
 	defer p.mu.Unlock()
 	now := p.clock.Monotonic()
 	switch {
-	case p.leading && p.backOffUntil > now:
+	case p.leading && p.backOffUntil > now: // Raft has just refused an entry
 		return p.backOffUntil - now
 	case !p.serving:
 		return time.Hour // nothing is due; p.wake interrupts the sleep
@@ -75,11 +75,11 @@ func (p *proposer) scheduledChangeDue() bool {
 
 // mayPropose reports whether a new entry may be proposed now. The caller must hold p.mu.
 func (p *proposer) mayPropose(now time.Duration) bool {
-	steppingDown := p.pausedForTransfer || p.fencedByDiskStall
+	suspended := p.pausedForTransfer || p.fencedByDiskStall
 	pipelineFull := len(p.inFlight) >= p.limits.inFlightMax
 	awaitingBarrier := p.barrierProposed && !p.serving
-	backingOff := p.backOffUntil > now
-	return p.leading && !steppingDown && !pipelineFull && !awaitingBarrier && !backingOff
+	backingOff := p.backOffUntil > now // Raft has just refused an entry
+	return p.leading && !suspended && !pipelineFull && !awaitingBarrier && !backingOff
 }
 
 // needsEmptyEntry reports whether an entry is needed even if no commands are queued: to answer a linearizable read, to

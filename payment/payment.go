@@ -91,7 +91,7 @@ type CreateRequest struct {
 	Key           Key
 	Amount        holdfast.Money
 	CaptureMethod holdfast.CaptureMethod // 0 means CaptureManual: authorise now, capture later
-	Methods       Methods                // the methods in the buyer's form; empty means the configured default
+	Methods       Methods                // payment methods to offer, such as cards; empty means the default
 	FirstSentAt   time.Time              // see Operation.FirstSentAt; must not be zero here
 }
 
@@ -142,7 +142,7 @@ type Payment struct {
 	CaptureBefore time.Time      // when the authorisation expires; zero if unknown
 	Created       time.Time      // by the provider's clock, in whole seconds
 	LastFailure   Failure        // why the last card or method for this payment was declined; zero if none was
-	Dispute       Dispute        // zero means none; List reports every dispute as open
+	Dispute       Dispute        // zero means none; List cannot tell its state, and always says open
 	ClientSecret  Secret         // lets a browser pay this payment, and nothing else
 }
 

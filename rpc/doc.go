@@ -1,5 +1,6 @@
 // Package rpc is the gRPC server through which clients use a node. Package api defines the services. Start with
-// server.go, then claim.go, which receives all commands. Clients send commands in batches; each batch is for one shard.
+// server.go, then commands.go, which receives all commands. Clients send commands in batches; each batch is for one
+// shard.
 //
 //   - The server checks everything that it receives: message sizes, every field of every command, and that each command
 //     belongs to its shard. The node then writes the commands to its log unchanged.

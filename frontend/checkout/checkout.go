@@ -27,8 +27,8 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// AfterPromoCheck is an optional hook for rate-limiting wrong codes. Begin calls it as soon as it knows that
-	// PromoCode is not wrong, so that the caller need not wait for the payment provider to learn that.
+	// AfterPromoCheck is optional. Begin calls it once PromoCode has passed its check, before the slow call to the
+	// payment provider. Until then, the frontend's rate limit counts the code as a wrong guess.
 	AfterPromoCheck func()
 }
 
@@ -55,8 +55,10 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 // the provider. If the total is zero, it sells the seats at once. If an attempt is already in progress, Begin returns
 // that one, unless a promotion code changes the total.
 //
-// Calls with the same idempotency key start at most one attempt: see retries.go. If that attempt has failed, a
-// repeated call returns ErrAttemptFailed, and the buyer needs a new key to try again.
+// Browsers and proxies repeat requests, sometimes minutes later, when the buyer has cancelled the payment or changed
+// the seats. Such a duplicate has the same idempotency key, and must not start a new attempt. So Begin records the key
+// in the shard even if it only reuses an attempt, or if the hold cannot be priced (see retries.go). If the original
+// call's attempt has failed, a duplicate returns ErrAttemptFailed.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
@@ -99,8 +101,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		// Tell the shard that this call has failed, so that a delayed copy of the call starts no payment either.
-		return p.recordFailedQuote(ctx, err)
+		return p.recordKeyAndFail(ctx, err)
 	}
 	if p.details.AfterPromoCheck != nil {
 		p.details.AfterPromoCheck()
@@ -149,7 +150,7 @@ func (p *purchase) sellWithoutCharge(ctx context.Context) error {
 	r := &p.request
 	sale := client.SellRequest{Event: r.Event, Hold: r.Hold, SaleKind: command.SoldWithoutCharge,
 		Amount: p.result.Quote.Total, Promo: r.Promo, MailHash: r.MailHash}
-	sale.UseKeyOf(r) // one call of Begin may sell or start a payment, but never both
+	sale.UseIdempotencyKeyOf(r)
 	order, err := p.Client.Sell(ctx, sale)
 	p.result.Order = &order
 	return err
@@ -168,11 +169,10 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		}
 	}
 	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	attempt.setProviderSettings(before, p.request.Capture) // optional; saves Create a read from the shard
+	attempt.setProviderAccount(before, p.request.Capture)
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && before.State == holdfast.HoldPaying {
-		// The attempt is from an earlier call, so this call has sent the shard nothing. Record its idempotency key
-		// anyway. Otherwise a delayed copy of the call could later start a payment that the buyer no longer wants.
+		// This call has reused an existing attempt, so no command has recorded the idempotency key yet.
 		return p.recordIdempotencyKey(ctx, p.request, before.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {

@@ -14,7 +14,7 @@ import (
 // the buyer has cancelled the payment or chosen other seats. That copy must not start a payment.
 //
 // The shard prevents this if it has seen the request's idempotency key, which it records with the BeginPayment command.
-// So a request that the shard has answered must leave its key there, even if it started no attempt.
+// So a request that reuses an attempt, or whose price the shard refuses, must leave its key there too.
 
 // recordIdempotencyKey makes the shard record the request's idempotency key, if it has one. It sends a BeginPayment
 // command that has no other effect: attempt must be the number of the attempt in progress, or invalidAttempt. The shard
@@ -34,9 +34,9 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 // number, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
-// recordFailedQuote returns err, the reason why the hold could not be priced. If the shard refused the price, it first
+// recordKeyAndFail returns err, the reason why the hold could not be priced. If the shard refused the price, it first
 // records the idempotency key.
-func (p *purchase) recordFailedQuote(ctx context.Context, err error) error {
+func (p *purchase) recordKeyAndFail(ctx context.Context, err error) error {
 	if !errors.As(err, new(*client.Refusal)) {
 		return err
 	}

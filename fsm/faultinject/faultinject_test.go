@@ -84,7 +84,7 @@ func TestAProductionBuildHasNoTrace(t *testing.T) {
 	}
 	// Search for the package name too: it would appear in the binary's function and file names.
 	traces := []string{EnvVar, "faultinject"}
-	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.previousView")
+	traces = append(traces, "node.wallClock.", "node.answerEarly", "node.savePreviousView", "node.swapForPreviousView")
 	for _, d := range All() {
 		traces = append(traces, d.What)
 	}

@@ -32,7 +32,7 @@ type panel struct {
 }
 
 var panels = []panel{
-	{"busy share of the commit path", 0.5, []curve{{"busy", "#b5432a", false, func(s Sample) float64 { return s.Busy }}}},
+	{"utilization of the shard", 0.5, []curve{{"busy", "#b5432a", false, func(s Sample) float64 { return s.Busy }}}},
 	{"people a second", 0, []curve{
 		{"called", "#2a6fb5", false, func(s Sample) float64 { return float64(s.Called) }},
 		{"came", "#3b9a57", false, func(s Sample) float64 { return float64(s.Arrived) }},

@@ -39,7 +39,7 @@ func Scenarios() []Scenario {
 		named("frontends", "a herd, an idle shard, and frontends that 400 people on the seat map would saturate", func(sc *Scenario) {
 			sc.FrontendCapacity = 400
 		}),
-		named("slow", "a herd, and the commit path becomes ten times slower for a minute", func(sc *Scenario) {
+		named("slow", "a herd, and the shard becomes ten times slower for a minute", func(sc *Scenario) {
 			sc.Faults = []Fault{{From: 300, To: 360, LatencyFactor: 10}}
 		}),
 		named("failover", "a herd; the leader is lost for two seconds, and the next one is told what the last one knew", func(sc *Scenario) {

@@ -80,7 +80,8 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// IdempotencyScope is optional: see UseKeyOf. It is the buyer whose BeginPayment commands share the IdempotencyKey.
+	// IdempotencyScope is optional: see UseIdempotencyKeyOf. It is the buyer whose BeginPayment commands share the
+	// IdempotencyKey.
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
@@ -101,8 +102,9 @@ type SellRequest struct {
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
 
-// UseKeyOf gives the sale the idempotency key of a payment request. The shard then executes only the first of the two.
-func (r *SellRequest) UseKeyOf(payment *PaymentRequest) {
+// UseIdempotencyKeyOf gives the sale the idempotency key of a payment request. The shard then executes only the first
+// of the two.
+func (r *SellRequest) UseIdempotencyKeyOf(payment *PaymentRequest) {
 	r.IdempotencyKey, r.IdempotencyScope = payment.IdempotencyKey, payment.Buyer
 }
 
