@@ -125,7 +125,7 @@ type Machine struct {
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
-	commandCopy         []byte               // a copy of the current command that may be modified
+	commandCopy         []byte               // a repeated request, given the command id of the original
 	activatedEffects    []uint32             // slots of the effects that became due
 }
 
@@ -140,7 +140,7 @@ type applyOutput struct {
 // Change tells watchers, such as frontends, that a seat or an event has changed.
 type Change struct {
 	Event    holdfast.EventID
-	Revision holdfast.Revision  // the event's revision; grows by one with each change
+	Revision holdfast.Revision  // numbers the event's Changes, without gaps
 	Seat     holdfast.SeatIndex // NoSeat if the event itself has changed
 	State    holdfast.SeatState // new state of the seat
 	Sale     holdfast.SaleState // current state of the event's sale

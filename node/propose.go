@@ -118,7 +118,8 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		return nil, nil
 	}
 	e = p.newEntry()
-	e.batches, expired = p.queue.takeBatches(p.limits, time.Now(), e.batches, nil)
+	// Callers set their deadlines in real time, so p.clock, which tests can replace, is not used here.
+	e.batches, expired = p.queue.takeBatches(p.limits, time.Now(), e.batches, expired)
 	for i := range e.batches {
 		e.commandCount += e.batches[i].Count
 	}

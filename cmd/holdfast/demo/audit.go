@@ -212,7 +212,7 @@ func (r *auditReport) checkOwners(e evidence) {
 		}
 	}
 	r.DoubleSells = len(soldTwice)
-	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d seats have two buyers", r.DoubleSells, len(owner))
+	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d sold seats have two buyers", r.DoubleSells, len(owner))
 }
 
 // checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
