@@ -56,9 +56,8 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 // that one, unless a promotion code changes the total.
 //
 // Browsers and proxies repeat requests, sometimes minutes later, when the buyer has cancelled the payment or changed
-// the seats. Such a duplicate has the same idempotency key, and must not start a new attempt. So Begin records the key
-// in the shard even if it only reuses an attempt, or if the hold cannot be priced (see retries.go). If the original
-// call's attempt has failed, a duplicate returns ErrAttemptFailed.
+// the seats. Such a duplicate has the same idempotency key, and the shard refuses to start a second attempt under that
+// key. The caller then gets ErrAttemptFailed. retries.go has the details.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
@@ -101,7 +100,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		return p.recordKeyAndFail(ctx, err)
+		return p.recordKeyAndFail(ctx, err) // for example, the promotion code is unknown
 	}
 	if p.details.AfterPromoCheck != nil {
 		p.details.AfterPromoCheck()
