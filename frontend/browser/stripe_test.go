@@ -35,7 +35,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 		{payment.Methods{"card", "ideal"}, []string{"card", "ideal"}, "automatic"},
 	} {
 		t.Run(strings.Join(c.methods, "+"), func(t *testing.T) {
-			shop := testShop(t, nil, func(p *checkout.Provider) { p.Name, p.Methods = "stripe", c.methods })
+			shop := testShop(t, nil, func(p *checkout.ProviderInfo) { p.Name, p.Methods = "stripe", c.methods })
 			v := visit(t, shop.URL, desktop)
 			v.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 			v.joinAndWait()
@@ -55,7 +55,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			}
 			must(t, json.Unmarshal([]byte(eval[string](v, `JSON.stringify(window.confirming)`)), &form))
 			id, _, _ := strings.Cut(form.ClientSecret, "_secret_")
-			intent, ok := shop.Provider.Intent(payment.Ref(id))
+			intent, ok := shop.Provider.IntentSettings(payment.Ref(id))
 			if f := form.Options; !ok || f.Amount != intent.Amount || f.Currency != intent.Currency || f.CaptureMethod != intent.CaptureMethod ||
 				!slices.Equal(f.PaymentMethodTypes, intent.Methods) {
 				t.Errorf("the form has %+v, the payment %+v", f, intent)
@@ -63,7 +63,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			if !slices.Equal(intent.Methods, c.offered) || intent.CaptureMethod != c.capture {
 				t.Errorf("the payment is %+v, want %v and %s", intent, c.offered, c.capture)
 			}
-			must(t, shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.Arguments{Method: "pm_card_visa"}))
+			must(t, shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 			v.eval("Stripe has confirmed", `void window.confirming.done({})`)
 			v.do("see the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
 			v.wellBehaved()

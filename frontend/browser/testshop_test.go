@@ -13,7 +13,7 @@ import (
 const eventName = "moonlight"
 
 // testShop starts a real frontend backed by an in-memory cluster. The optional callback modifies the event first.
-func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*checkout.Provider)) *frontendtest.Shop {
+func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*checkout.ProviderInfo)) *frontendtest.Shop {
 	t.Helper()
 	skipIfExternal(t)
 	spec := moonlight()

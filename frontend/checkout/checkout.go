@@ -168,7 +168,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		}
 	}
 	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	attempt.setProviderAccount(before, p.request.Capture)
+	attempt.prefill(before, p.request.Capture) // with what we have read already, so that Create need not read it again
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && before.State == holdfast.HoldPaying {
 		// This call has reused an existing attempt, so no command has recorded the idempotency key yet.
@@ -178,7 +178,7 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		return err
 	}
 	// The provider has cancelled the current attempt's payment. The buyer still has the seats, so start another
-	// attempt.
+	// attempt. If this call is a duplicate, the shard refuses that.
 	if err := p.recordNewAttempt(ctx); err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun", "no pay
 // the order.
 func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID) (PaymentStatus, time.Time, error) {
 	requestedAt := s.Now()
-	// Try a cheap stale read first. If it shows a sale, it can be trusted, because sales are final.
+	// Try a cheap stale read first. If it shows a sale, it can be trusted, because a sold hold never changes its state.
 	staleHold, err := s.Client.GetHold(ctx, event.Ref, id, client.AllowStale())
 	var status PaymentStatus
 	switch {

@@ -84,9 +84,9 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// setProviderAccount gives the attempt the provider account and the other settings that GetHold returned with the
+// prefill gives the attempt the provider account and the other settings that GetHold returned with the
 // hold, if any. Create then need not read them from the shard again.
-func (a *Attempt) setProviderAccount(hold client.Hold, capture holdfast.CaptureMethod) {
+func (a *Attempt) prefill(hold client.Hold, capture holdfast.CaptureMethod) {
 	if hold.Quote != nil {
 		a.quote = new(*hold.Quote)
 		a.quote.CaptureMethod = capture

@@ -104,7 +104,7 @@ func newEvent(event client.Event, leaderTimeout time.Duration, now time.Time) *E
 	return e
 }
 
-// Settings returns the event's cached settings and prices. Callers must not modify the result.
+// Settings returns the cached event: its Spec, seat layout and current prices. Callers must not modify the result.
 func (e *Event) Settings() *client.Event { return &e.settings.Load().Event }
 
 // Spec returns the event's cached settings, including any limits and queue settings that the current sale phase

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"syscall"
 )
 
@@ -58,12 +57,9 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	return syncFolder(parent)
 }
 
-// syncFolder writes a folder's list of names to disk. Windows and some network shares cannot do that, which is no
+// syncFolder writes a folder's list of names to disk. Some network shares cannot do that, which is no
 // error.
 func syncFolder(path string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
 	folder, err := os.Open(path)
 	if err != nil {
 		return err
