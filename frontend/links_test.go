@@ -293,3 +293,22 @@ func TestDraftsAreNotPublic(t *testing.T) {
 		until(t, path+" shows the event", func() bool { return public(path) })
 	}
 }
+
+func TestDeletedDraftStaysHiddenAndItsNameCanBeReused(t *testing.T) {
+	t.Parallel()
+	draft := hallSpec("gala")
+	draft.Title = "The secret draft"
+	g := newDraft(t, draft)
+	s, b := g.serve(), newBrowser(t)
+	b.get(s, "/e/gala").want(http.StatusNotFound) // the frontend now has the draft in both of its caches
+	must(t, g.client.DeleteEvent(t.Context(), g.event))
+	again, err := g.client.ApplyEvent(t.Context(), hallSpec("gala"))
+	must(t, err)
+	must(t, g.client.OpenSale(t.Context(), again.EventRef))
+	until(t, "the new event has a page", func() bool {
+		time.Sleep(100 * time.Millisecond)
+		a := b.get(s, "/e/gala")
+		a.wantNoText("secret draft")
+		return a.status == http.StatusOK
+	})
+}

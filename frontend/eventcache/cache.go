@@ -177,7 +177,12 @@ func (c *Cache) watch(event client.Event) *Event {
 	e.lastUsedAt.Store(c.cfg.Now().Unix())
 	c.wg.Go(func() { e.followChanges(ctx, c.cfg.Client, c.cfg.Now) })
 	c.wg.Go(func() { e.watchLeader(ctx, c.cfg.Now) })
-	c.wg.Go(func() { e.refresh(ctx, c.cfg.Client, c.cfg.Now) })
+	c.wg.Go(func() {
+		e.refresh(ctx, c.cfg.Client, c.cfg.Now)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.evict(e) // if the event was deleted, a new one may take its name
+	})
 	return e
 }
 

@@ -2,6 +2,7 @@ package eventcache
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -128,6 +129,10 @@ func (e *Event) published() bool {
 	}
 	e.mu.RLock()
 	defer e.mu.RUnlock()
+	// Deleting a draft closes its sale. That must not make it public, so only refresh may report a closed sale.
+	if e.sale == holdfast.SaleClosed {
+		return s.Spec.Published(s.Sale, queue)
+	}
 	return s.Spec.Published(max(e.sale, s.Sale), queue)
 }
 
@@ -174,7 +179,8 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 }
 
 // refresh periodically reloads the event's settings and its queue's batch count, until ctx ends. It also applies
-// scheduled changes, such as the start of the next phase, when they are due.
+// scheduled changes, such as the start of the next phase, when they are due. It returns early if the event is a draft
+// that has been deleted.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.Tick(refreshInterval)
 	for {
@@ -192,6 +198,12 @@ func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.T
 		}
 		readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 		event, err := c.Event(readCtx, e.Ref, client.AllowStale())
+		if errors.Is(err, holdfast.NotFound) { // the node may be lagging, so ask the leader
+			if event, err = c.Event(readCtx, e.Ref); errors.Is(err, holdfast.NotFound) {
+				cancel()
+				return
+			}
+		}
 		if err == nil {
 			e.updateSettings(event, now())
 		}
@@ -210,7 +222,8 @@ func (e *Event) updateSettings(event client.Event, now time.Time) {
 	old := e.settings.Load()
 	changeDue := !old.nextChangeAt.IsZero() && !now.Before(old.nextChangeAt)
 	outdated := event.LogPosition.Shard == old.LogPosition.Shard && event.LogPosition.Index < old.LogPosition.Index
-	if outdated || event.Version == old.Version && slices.Equal(event.Prices, old.Prices) && !changeDue {
+	unchanged := event.Version == old.Version && event.Sale == old.Sale && slices.Equal(event.Prices, old.Prices)
+	if outdated || unchanged && !changeDue {
 		return // unchanged, or an older version from a lagging node
 	}
 	s := newSettings(event, now)

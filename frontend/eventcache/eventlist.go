@@ -112,14 +112,14 @@ func (l *EventList) read() ([]client.EventSummary, error) {
 		return nil, err
 	}
 	if leaderErr == nil {
-		l.lastLeaderRead = sequence
+		l.lastLeaderRead, l.list = sequence, nil // the leader's list is complete, so any other event was deleted
 	}
 	l.list, l.loadedAt, l.failure = mergeEvents(fresh, l.list), l.now(), nil
 	return l.list, nil
 }
 
-// mergeEvents returns the freshly read list plus any previously known events that it lacks. Events are never deleted,
-// so a missing event only means that the list came from a lagging node.
+// mergeEvents returns the freshly read list plus any previously known events that it lacks, because a lagging node may
+// not know the newest events. The result is never nil.
 func mergeEvents(fresh, known []client.EventSummary) []client.EventSummary {
 	all := append([]client.EventSummary{}, fresh...)
 	for _, e := range known {
