@@ -37,10 +37,11 @@ var currencyRules = map[Currency]CurrencyRule{
 	"bif": {}, "clp": {}, "djf": {}, "gnf": {}, "kmf": {}, "krw": {}, "mga": {}, "pyg": {}, "rwf": {}, "vnd": {},
 	"vuv": {}, "xaf": {}, "xof": {}, "xpf": {}, "jpy": {ChargeMin: 50, ChargeMax: 9_999_999_999},
 
-	// These no longer have decimals. Stripe still counts them in hundredths, and accepts multiples of 100 only.
+	// These currencies no longer have decimals. Stripe still counts them in hundredths, and accepts only multiples of
+	// 100.
 	"isk": {ProviderUnitsPerMinor: 100}, "ugx": {ProviderUnitsPerMinor: 100},
 
-	// Card networks accept only amounts whose third decimal is 0.
+	// These currencies have three decimals, but card networks accept only amounts whose third decimal is 0.
 	"bhd": {Decimals: 3, ChargeStep: 10}, "iqd": {Decimals: 3, ChargeStep: 10}, "jod": {Decimals: 3, ChargeStep: 10},
 	"kwd": {Decimals: 3, ChargeStep: 10}, "lyd": {Decimals: 3, ChargeStep: 10}, "omr": {Decimals: 3, ChargeStep: 10},
 	"tnd": {Decimals: 3, ChargeStep: 10},

@@ -237,9 +237,9 @@ const (
 	HoldClosing HoldState = 3
 	// HoldSold: the hold has become an order.
 	HoldSold HoldState = 4
-	// HoldCancelling: the grace period has passed too, and the payment is being cancelled. This state is only for
-	// payment methods that charge immediately. The buyer may already have been charged, so the seats stay reserved
-	// until the payment provider answers.
+	// HoldCancelling: the payment deadline and the grace period after it have both passed, and the payment is being
+	// cancelled. This state is only for payment methods that charge immediately. The buyer may already have been
+	// charged, so the seats stay reserved until the payment provider answers.
 	HoldCancelling HoldState = 5
 )
 

@@ -61,8 +61,8 @@ const (
 	// PersonBytesMax is the maximum size of the encrypted personal data of a hold or an order.
 	PersonBytesMax = 16 << 10
 
-	// AttemptsMax is the maximum number of payment attempts for one hold. It is limited because each attempt may
-	// reserve money on the buyer's card, which must later be released.
+	// AttemptsMax is the maximum number of payment attempts for one hold. There is a limit because each attempt may
+	// reserve money on the buyer's card, and that money must later be released.
 	AttemptsMax = 16
 
 	// NameBytesMax is the maximum length of the names of events, sections, tiers, allocations and rows.

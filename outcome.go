@@ -41,7 +41,8 @@ const (
 	EventPaused Outcome = 12
 	// EventClosed: the event's sale has ended.
 	EventClosed Outcome = 13
-	// EventChanged: the command edits a version of the event that someone else has changed in the meantime.
+	// EventChanged: the command edits an outdated version of the event; someone else has changed the event in the
+	// meantime.
 	EventChanged Outcome = 14
 	// EventConflict: the edit to the event would remove existing seats, or change a setting that cannot be changed,
 	// such as the currency.
@@ -84,8 +85,8 @@ const (
 	// BeaconPending: the draw is still waiting for its random value from a beacon, a public randomness service such as
 	// drand. Retry with that value, or after the time limit for waiting has passed.
 	BeaconPending Outcome = 76
-	// BeaconInvalid: the command's random value is not signed by the beacon, or is not the one that the beacon
-	// published at the time announced for this draw.
+	// BeaconInvalid: the command's random value for the draw is not signed by the beacon (the public randomness
+	// service). Or it is not the value that the beacon published at the time announced for this draw.
 	BeaconInvalid Outcome = 77
 	// QueueProofInvalid: the proof that the visitor received on joining the queue is invalid (see command.Proof).
 	QueueProofInvalid Outcome = 78
@@ -218,8 +219,8 @@ const (
 	// RefundPending: the command must wait for the result of a refund that is still being retried, or that the bank has
 	// not completed yet.
 	RefundPending Outcome = 107
-	// ReturnNotAllowed: the buyer asked for a refund because of a new date, but the event was not postponed, the return
-	// period is over, or the order was not paid through the payment provider.
+	// ReturnNotAllowed: the buyer asked to return tickets for a refund after a postponement, but may not. Either the
+	// event was not postponed, the return period is over, or the order was not paid through the payment provider.
 	ReturnNotAllowed Outcome = 150
 	// MoveMixesPrices: moving the order to the new seats would leave it with two different prices for tickets of the
 	// same tier and price type.

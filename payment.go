@@ -128,8 +128,8 @@ const (
 	PaymentFailed      PaymentState = 4 // the provider reported a permanent failure
 	PaymentCapturing   PaymentState = 5 // authorised, and the seats are sold; the capture is pending
 	PaymentCaptured    PaymentState = 6 // the money was received
-	// PaymentReturned means that money arrived without an order and was refunded in full. The payment of a refunded
-	// order stays PaymentCaptured.
+	// PaymentReturned means that money arrived without an order and was refunded in full. By contrast, if an order is
+	// refunded, its payment stays in the state PaymentCaptured.
 	PaymentReturned PaymentState = 7
 )
 
@@ -197,7 +197,7 @@ var refundReasonNames = []string{"", "buyer", "organizer"}
 
 func (r RefundReason) String() string { return enumName(refundReasonNames, "refund_reason_", uint8(r)) }
 
-// LineItemKind is what one line item of an order is for.
+// LineItemKind says what a line item of an order charges or credits, such as seats or a discount.
 type LineItemKind uint8
 
 // The kinds of line items, in the order in which an order lists them.
@@ -215,7 +215,7 @@ func (k LineItemKind) String() string {
 	return enumName(lineItemKindNames, "line_item_kind_", uint8(k))
 }
 
-// NotificationReason is the reason for a receipt or a webhook notification.
+// NotificationReason says why a receipt or a webhook notification is sent.
 type NotificationReason uint8
 
 const (
@@ -238,30 +238,30 @@ func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
-// RefundProgress says how far the refunds and emails have got after an event was cancelled or postponed.
+// RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
 type RefundProgress struct {
-	// Orders: all orders of the event.
+	// Orders counts all orders of the event.
 	Orders int64 `json:"orders"`
-	// Unprocessed: orders to which the event's cancellation or postponement has not been applied yet.
+	// Unprocessed counts the orders to which the event's cancellation or postponement has not been applied yet.
 	Unprocessed int64 `json:"waiting"`
-	// Refunded: orders whose refund is complete.
+	// Refunded counts the orders whose refund is complete.
 	Refunded int64 `json:"refunded"`
-	// RefundsPending: orders with a refund that is still to be sent to the provider.
+	// RefundsPending counts orders with a refund that is still to be sent to the provider.
 	RefundsPending int64 `json:"refunds_pending"`
-	// RefundsAtBank: orders with a refund that the provider has accepted and the bank has not completed.
+	// RefundsAtBank counts orders with a refund that the provider has accepted and the bank has not completed.
 	RefundsAtBank int64 `json:"refunds_at_bank"`
-	// RefundsFailed: orders with a failed refund that the organizer must resolve.
+	// RefundsFailed counts orders with a failed refund that the organizer must resolve.
 	RefundsFailed int64 `json:"refunds_failed"`
-	// Disputed: orders with a refund that waits for the end of a dispute.
+	// Disputed counts orders with a refund that waits for the end of a dispute.
 	Disputed int64 `json:"disputed"`
-	// PaidElsewhere: orders that were paid without the provider, such as by invoice, and still have to be refunded by
-	// the organizer.
+	// PaidElsewhere counts orders that were paid without the provider, such as by invoice, and that the organizer still
+	// has to refund.
 	PaidElsewhere int64 `json:"outside"`
-	// MailsPending: mails that are still to be sent.
+	// MailsPending counts mails that are still to be sent.
 	MailsPending int64 `json:"mails_pending"`
-	// MailsFailed: mails that the mail server has refused.
+	// MailsFailed counts mails that the mail server has refused.
 	MailsFailed int64 `json:"mails_failed"`
-	// RefundedMinor: completed refunds, in minor units of the event's currency.
+	// RefundedMinor is the sum of the completed refunds, in minor units of the event's currency.
 	RefundedMinor int64 `json:"refunded_minor"`
 }
 

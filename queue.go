@@ -126,8 +126,8 @@ type Beacon struct {
 	PublicKey [32]byte // Ed25519, for BeaconChain
 	GenesisMs int64    // when round 1 was published, in Unix milliseconds
 	PeriodMs  uint32
-	// Round selects the random value that the draw uses. If Round is 0, or was already public at the queue's cut-off,
-	// the draw uses the first round after the cut-off instead.
+	// Round is the number of the beacon's round whose random value the draw uses. If Round is 0, or that round was
+	// already published when entry to the draw closed, the draw uses the first round after the closing time.
 	Round uint64
 }
 
@@ -166,11 +166,13 @@ const (
 	// command.JoinBatch), and each batch permanently uses 40 bytes of the shard's memory. As the limit approaches,
 	// frontends make the batches larger.
 	JoinBatchesMax = 1 << 16
-	// JoinLeavesMax limits the size of a batch that lists its visitors one by one (command.JoinBatch.Leaves). The
-	// result contains a proof for each visitor, and this many proofs fill about half of the largest result.
+	// JoinLeavesMax is the maximum number of visitors that a JoinBatch command can list individually (in its field
+	// Leaves). The command's result contains a Merkle proof for each of them, and this many proofs fill about half of
+	// the maximum result size.
 	JoinLeavesMax = 128
-	// ListedJoinsMax limits how many visitors can join one queue through batches that list them. The shard stores about
-	// 100 bytes for each. Further visitors are refused with QueueFull.
+	// ListedJoinsMax limits how many visitors can join one queue through JoinBatch commands that list each visitor
+	// individually. The shard stores about 100 bytes for each such visitor. Further visitors are refused with
+	// QueueFull.
 	ListedJoinsMax = 4_000_000
 	// JoinBatchEntriesMax is the maximum number of queue entries that one JoinBatch creates.
 	JoinBatchEntriesMax = 4096

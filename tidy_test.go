@@ -208,7 +208,7 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// checkFileCycles reports files of one package that use each other, directly or indirectly: see decision 61.
+// checkFileCycles reports dependency cycles among the files of one package. Decision 61 in docs/decisions forbids them.
 func checkFileCycles(fset *token.FileSet, files []*ast.File, imports types.Importer) (violations []string) {
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	pkg, err := (&types.Config{Importer: imports}).Check("checked", fset, files, info)

@@ -20,14 +20,14 @@ import (
 type roles uint16
 
 const (
-	// Roles of programs.
+	// The following roles are for programs rather than human users.
 	member     roles = 1 << iota // a node
 	edge                         // a public frontend, without the payment provider's secret key
 	settlement                   // a frontend that has this key, and moves money
 	operator                     // the command line and automation
 	leader                       // the shard leader proposes the command itself; no client may send it
 
-	// Roles of users.
+	// The following roles are for human users rather than programs.
 	owner
 	boxOffice
 	checkIn
@@ -98,7 +98,7 @@ var methodRoles = map[string]roles{
 	"/holdfast.v1.Events/GetOrder": frontendOrOperator | anyUser,
 	// Edge frontends may list only one buyer's orders, not everyone's: see CheckAllOrders.
 	"/holdfast.v1.Events/Orders": frontendOrOperator | anyUser&^checkIn,
-	// Edge frontends may look up a single access code, but not list them all: see CheckAllCodes.
+	// Edge (public) frontends may look up a single access code, but may not list all codes: see CheckAllCodes.
 	"/holdfast.v1.Events/Codes":            frontendOrOperator | owner | auditor,
 	"/holdfast.v1.Events/Watch":            frontendOrOperator | anyUser,
 	"/holdfast.v1.Events/Audit":            operator | owner | auditor,
@@ -236,9 +236,9 @@ func CheckBatch(caller Caller, d *command.Decoder, batch []byte, organizationOf 
 	return nil
 }
 
-// checkSale returns an error if the caller may not make this kind of sale. Edge frontends may not complete a paid sale,
-// because they cannot verify the payment with the payment provider. Only operators, owners and box office staff may
-// sell by invoice.
+// checkSale returns an error if the caller may not make this kind of sale. Edge frontends lack the payment provider's
+// secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office
+// staff may sell by invoice.
 func checkSale(caller Caller, kind command.SaleKind) error {
 	switch role := caller.role(); {
 	case kind == command.SoldByPayment && role&settlementOrOperator == 0:

@@ -67,7 +67,8 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
 		if kind == command.KindSell || kind == command.KindPutUser || kind == command.KindAssignEvent {
-			// Skip these kinds: their access check reads the command's body, which bare omits.
+			// Skip these kinds: their access check reads the command's body, and the test's commands have only a
+			// header.
 			continue
 		}
 		for _, caller := range everybody() {

@@ -59,7 +59,8 @@ func start(t testing.TB, cfg node.Config) server {
 	}}
 }
 
-// startThree starts a cluster of the nodes n1, n2 and n3, with folders of these names in dir. They stop with the test.
+// startThree starts a cluster of three nodes, n1 to n3, each with its own folder in dir. The nodes stop when the test
+// ends.
 func startThree(t testing.TB, dir string) (last server) {
 	var reserved []net.Listener // each port stays taken until its node starts
 	var peers []string
@@ -137,8 +138,8 @@ func newKey(t testing.TB) *age.X25519Identity {
 	return key
 }
 
-// The cluster loses all its data and is restored from a backup in S3, both to the end of the backup and to an earlier
-// point in time.
+// The cluster loses all its data. It must be possible to restore it from a backup in S3, both to the backup's latest
+// state and to an earlier point in time.
 func TestClusterIsRestoredFromS3(t *testing.T) {
 	server, address := newBucket(t)
 	to, err := backup.Open(address)
@@ -152,7 +153,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	kept := s.sell(t, 1, 3)
 	time.Sleep(20 * time.Millisecond)
 	between := time.Now()
-	// Backups are named after the current second, so the next one must start over a second after the first.
+	// A backup's name is its time in whole seconds, so the second backup must start more than a second after the first.
 	time.Sleep(max(20*time.Millisecond, time.Until(first.Time.Add(1100*time.Millisecond))))
 	erased := s.sell(t, 2, 7)
 	m, err := backup.Create(t.Context(), s.Client, to, options)
@@ -194,8 +195,8 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 	time.Sleep(20 * time.Millisecond)
 	before := time.Now()
-	// A restore replays the event directory up to two seconds past the requested time. Wait longer than that, so that a
-	// restore to the time noted above does not include AddShard.
+	// A restore replays the event directory's log up to two seconds past the requested time. Wait longer than that, so
+	// that a restore to the time `before` does not include AddShard.
 	time.Sleep(2100 * time.Millisecond)
 	if shard, err := s.AddShard(t.Context()); err != nil || shard != 2 {
 		t.Fatalf("shard %s, %v", shard, err)
@@ -223,8 +224,9 @@ func TestAddedShardIsRestored(t *testing.T) {
 	}
 }
 
-// After a restore, a moved event is on its new shard and can be moved again. A restore to just before the move is
-// refused, because the restored directory would already point to the new shard.
+// An event was moved to another shard before the backup. After a restore, it must be on the new shard and be movable
+// again. A restore to a time just before the move must be refused, because the restored directory would already point
+// to the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
 	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
 	to, err := backup.Open(filepath.Join(dir, "backups"))
@@ -279,8 +281,8 @@ func (s server) openHall(t testing.TB, shard holdfast.ShardID) {
 	must(t, s.OpenSale(t.Context(), event.EventRef))
 }
 
-// checkRestored checks the sold seats and the personal-data keys, and that sales are suspended until payments are
-// reconciled.
+// checkRestored checks a restored cluster: the seats in want are sold, only the hold `kept` still has its key to
+// personal data, and sales are paused until payments are reconciled.
 func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, erased holdfast.HoldID) {
 	t.Helper()
 	defer s.stop()
@@ -364,7 +366,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// pausedLocation calls beforeManifest when all files of a backup are stored, except its manifest.
+// pausedLocation is a backup location that calls beforeManifest just before it stores a backup's manifest, which is the
+// last file.
 type pausedLocation struct {
 	backup.Location
 	beforeManifest func()

@@ -25,8 +25,8 @@ import (
 // Options configure Create.
 type Options struct {
 	Recipient age.Recipient // public key to which the backup is encrypted
-	// PersonalRecipient is the public key to which the personal-data keys are encrypted. If it is nil, those keys are
-	// not backed up, and names and addresses are unreadable after a restore.
+	// PersonalRecipient is the public key that protects the backup of the keys for buyers' personal data. If it is nil,
+	// those keys are not backed up, and names and addresses are unreadable after a restore.
 	PersonalRecipient age.Recipient
 	PersonalRetention time.Duration // how long to keep those keys; 0 means PersonalRetentionDefault
 	KeepCount         int           // number of backups to keep; 0 keeps all

@@ -82,8 +82,8 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 		t.Fatalf("without a good member: %v; backups %v; skipped %v", err, all, skipped)
 	}
 
-	// Repair one member; the next backup must succeed with it. Which others are skipped first is not checked, because a
-	// new leader may change the order.
+	// Repair one member's archive; the next backup must succeed by copying it. The test does not check which damaged
+	// members are tried first, because a new leader may change that order.
 	good := skipped[1]
 	flip(good)
 	skipped = nil

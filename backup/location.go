@@ -121,7 +121,7 @@ func (f folder) Delete(_ context.Context, name string) error {
 	if err := os.Remove(f.path(name)); err != nil {
 		return err
 	}
-	// Also remove the parent folder if it is now empty. Otherwise this fails harmlessly.
+	// Also remove the parent folder if it is now empty. If it is not empty, Remove fails, which is harmless.
 	_ = os.Remove(filepath.Dir(f.path(name)))
 	return nil
 }

@@ -66,7 +66,8 @@ func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
 			// This shard has the event. No other shard may have recorded a later move.
 			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool { return m.Moves().Of(assignment.Event).Number > move.Number })
 		case to == shard:
-			// The move is unfinished. The event is safe if this shard is the source, which can send the data again.
+			// The move is unfinished. The event is safe if this shard is the source of the move, because the source can
+			// send the event's data again.
 			return move.To != shard
 		}
 		shard, expectedMove = to, move.Number

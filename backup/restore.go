@@ -46,15 +46,17 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	return reports, nil
 }
 
-// directoryReplayMargin is how far past the requested time a point-in-time restore replays the event directory. The
-// margin ensures that the directory lists every event on the other shards, even if the nodes' clocks differed slightly.
+// directoryReplayMargin is how much further than the other shards the event directory is replayed in a point-in-time
+// restore. The margin ensures that the directory lists every event on those shards, even if the nodes' clocks differed
+// slightly.
 const directoryReplayMargin = 2 * time.Second
 
 // Restore fills a node's empty data folder from a backup. It restores the state at the given time or, if that time is
 // zero, at the end of the backup.
 //
-// The `key` argument decrypts the shards' files, and personalKey decrypts the encryption keys of buyers' personal data.
-// If personalKey is nil, names and addresses are unreadable after the restore. Data that was erased stays erased.
+// The `key` argument decrypts the shards' files. personalKey decrypts the keys with which buyers' personal data is
+// encrypted. If personalKey is nil, names and addresses are unreadable after the restore. Data that was erased stays
+// erased.
 //
 // The node becomes the cluster's only member; other nodes can then join with empty data folders. Sales are suspended
 // until payments have been reconciled: see node.Restore.
@@ -155,7 +157,7 @@ func extract(from io.Reader, dir string) error {
 	}
 }
 
-// download is a reader for a shard's backup file. If the connection breaks, it resumes at the same offset.
+// A download reads a shard's backup file. If the connection breaks, it reconnects and continues where it stopped.
 type download struct {
 	ctx      context.Context
 	from     Location

@@ -27,7 +27,7 @@ type Plan struct {
 	Next    command.EventSpec // the event's spec after the change
 	Refusal *Refusal          // why ApplyEvent would refuse the change, or nil
 	// Reallocated lists the held and sold seats that would move to another allocation (pool of seats). Their buyers
-	// would keep them.
+	// would keep these seats.
 	Reallocated []holdfast.SeatIndex
 	// RevokedCodes is the number of access codes that would be revoked, because the change removes the sale phase,
 	// allocation, price type or seat that they refer to. This can happen only to a draft event.
@@ -79,7 +79,8 @@ func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 			return refuse(field, "the event is published, and buyers need to know this: keep it")
 		}
 	}
-	// New time zone rules change only the instant. The local time on the tickets is then still right.
+	// Allow the start instant to change if the local time stays the same, as happens when time zone rules change. The
+	// time printed on the tickets is then still right.
 	was, now := e.Spec.Details.Starts, next.Details.Starts
 	if e.Orders > 0 && was.IsSet() && was.UnixMs != now.UnixMs && (was.Local == "" || was.Local != now.Local) {
 		return refuse("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
@@ -88,8 +89,8 @@ func (e *Event) checkDetails(op string, next *command.EventSpec) *Refusal {
 	return nil
 }
 
-// completePlan completes the plan p. It adds how the planned change would affect seats and access codes, or why the
-// shard would refuse the change. Pass refused=true if the shard has already refused it.
+// completePlan adds to p how the planned change would affect seats and access codes, or why the shard would refuse the
+// change. Pass refused=true if the shard has already refused it.
 func (c *Client) completePlan(ctx context.Context, p *Plan, refused bool) error {
 	e := &p.Current
 	seats, err := c.Seats(ctx, e.EventRef)
@@ -231,7 +232,8 @@ func (c *Client) correctEvent(ctx context.Context, op string, current *Event, ne
 	result, err := c.submit(ctx, op, current.EventRef, &command.CorrectEvent{ExpectedVersion: current.Version, Spec: next})
 	if refused := (*Refusal)(nil); errors.As(err, &refused) && refused.Outcome == holdfast.EventConflict {
 		p := Plan{Current: *current, Next: next}
-		// The shard does not say why it refused. This is the default reason, used if completePlan finds no other.
+		// The shard does not say why it refused, so completePlan looks for the reason. If it finds none, this default
+		// applies.
 		p.Refusal = &Refusal{Field: "tiers", Reason: "the prices have changed too often"}
 		// If completePlan fails, return the refusal without an explanation.
 		if c.completePlan(ctx, &p, true) == nil {
@@ -257,8 +259,8 @@ func (e *Event) conflict(next *command.EventSpec, seats *SeatMap, refused bool) 
 }
 
 // blockingUnits returns the held and sold seats that prevent a new spec from removing seats. The `removed` map says how
-// many seats the spec removes at each location, such as a general-admission section. A location with at least that many
-// free seats is not blocked. The function modifies the map.
+// many seats the spec removes at each location, such as a general-admission section. If a location has at least that
+// many unused seats, none of its seats are returned. The function modifies the map.
 func (e *Event) blockingUnits(removed map[command.SeatLocation]int, seats *SeatMap) (units []holdfast.SeatIndex) {
 	for unit := range holdfast.SeatIndex(len(seats.States)) {
 		switch at := e.Layout.RemovalKey(unit); {
@@ -371,8 +373,8 @@ func (c *Client) DeleteEvent(ctx context.Context, event EventRef) error {
 	return err
 }
 
-// successor returns spec adjusted to replace the event's current spec. It keeps the event's Stage and Postponed fields
-// and, if the event is already in use, its seat indexes.
+// successor returns a copy of spec that can replace the event's current spec. The copy takes Stage and Postponed from
+// the current spec. If the event is already in use, existing seats also keep their indexes.
 func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	spec.Stage, spec.Postponed = e.Spec.Stage, e.Spec.Postponed
 	if !e.isUntouched() {
@@ -388,17 +390,18 @@ func (e *Event) successor(spec command.EventSpec) command.EventSpec {
 	return spec
 }
 
-// isUntouched reports whether the event has not gone on sale and no buyer has used it. The spec of such an event can be
-// replaced completely.
+// isUntouched reports whether the event is still unused: it has not gone on sale, and has no holds, orders or waiting
+// visitors. The spec of such an event can be replaced completely.
 func (e *Event) isUntouched() bool {
 	return e.Sale == holdfast.SaleDraft && (e.Queue == nil || e.Queue.Commitment == draw.Hash{}) &&
 		e.Holds == 0 && e.Orders == 0 && e.Waitlisted == 0 && len(e.Spec.RemovedUnits()) == 0
 }
 
-// fixedRule checks whether the new spec changes a setting that is locked by now, such as the stage of a cancelled
-// event. It returns the first such field and the reason, or an empty reason if there is none. Pass refused=true if the
-// shard has already refused the change: fixedRule then assumes that the event has had payments, which lock more
-// settings.
+// fixedRule checks whether the new spec changes a setting that can no longer be changed, such as the stage of a
+// cancelled event. It returns the first such field and the reason, or an empty reason if there is none.
+//
+// More settings are locked once buyers have paid. Pass refused=true if the shard has already refused the change:
+// fixedRule then assumes that they have.
 func (e *Event) fixedRule(next *command.EventSpec, refused bool) (field, reason string) {
 	before := &e.Spec
 	if before.Stage == command.StageCancelled && next.Stage != before.Stage {

@@ -18,8 +18,9 @@ type AuditRecord struct {
 	// Author is who made the change, such as operator/anna. In a cluster without certificates it is "local".
 	Author  string
 	Outcome holdfast.Outcome
-	// Command is the change that the author made. Before shows the previous values, in the form of a command of the
-	// same kind. Before is nil if there were no previous values, or if they are not needed to understand the change.
+	// Command is the change that the author made. Before holds the values that the change replaced, in the form of a
+	// command of the same kind. Before is nil if there were no previous values, or if they are not needed to understand
+	// the change.
 	Command, Before command.Command
 	LogPosition     holdfast.LogPosition // where the command is in the log
 }

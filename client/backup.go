@@ -16,9 +16,9 @@ import (
 // BackupShard downloads a shard's archive from the member at address, and writes it to w as a tar file. The archive
 // consists of a snapshot and all log entries after it. BackupShard does not retry.
 //
-// The arguments since and index are log indexes. The archive begins at or before `since` if the member still has that
-// entry; 0 means the newest snapshot. The member waits until it has applied the log up to `index`, which should come
-// from HashState.
+// The arguments `since` and `index` are log indexes. The archive begins at or before `since` if the member still has
+// that entry. If `since` is 0, the archive begins at the newest snapshot. The member waits until it has applied the log
+// up to `index`, which should come from HashState.
 func (c *Client) BackupShard(ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer) error {
 	const op = "backup"
 	conn, err := c.conn(address)
@@ -73,7 +73,8 @@ func (c *Client) ExportPersonKeys(ctx context.Context, keys bool) (all PersonKey
 	return all, nil
 }
 
-// exportPersonKeys downloads one member's personal-data keys and the ids of its erased holds, and adds them to *all.
+// exportPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
+// personal data was erased. It adds both to *all.
 func exportPersonKeys(ctx context.Context, conn *grpc.ClientConn, keys bool, all *PersonKeys, erased map[holdfast.HoldID]bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -14,11 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// These benchmarks measure the cost of a command in the client, gRPC, loopback TCP and an unreplicated shard, to show
-// how much of the latency is left for replication. Each operation holds or releases one ticket of a general-admission
-// section that never sells out.
+// These benchmarks measure how long a command takes without replication: in the client, gRPC, loopback TCP and a single
+// copy of the shard. This shows how much of the latency is left for replication. Each operation holds or releases one
+// ticket of a general-admission section that never sells out.
 //
-// 	go test ./client -run '^$' -bench . -benchtime 3s
+//	go test ./client -run '^$' -bench . -benchtime 3s
 
 func floor(b *testing.B) (*clienttest.Cluster, client.EventRef) {
 	cluster := clienttest.New(b, clienttest.Config{Loopback: true})

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// execute sends commands that have ids, and decodes their results.
+// execute sends the commands to the shard, and decodes the answers into results. The commands must already have ids.
 func (sc *shardConn) execute(ctx context.Context, deadline time.Time, cmds []command.Command, results []Result) (err error) {
 	call, inUse := sc.client.newCall(deadline), false
 	defer func() {
@@ -63,8 +63,9 @@ type call struct {
 	currency holdfast.Currency // currency of the last decoded amount, cached to avoid an allocation
 }
 
-// Values of call.state. A try normally goes from queued to sent to ended; it skips sent if it fails in the queue.
-// A caller that stops waiting sets the state to abandoned, and the sending or receiving goroutine then frees the call.
+// Values of call.state. Each try of a call normally passes through the states queued, sent and ended. If it fails while
+// queued, it goes straight to ended. A caller that stops waiting sets the state to abandoned, and the sending or
+// receiving goroutine then frees the call.
 const (
 	queued uint32 = iota
 	sent
@@ -124,7 +125,8 @@ func (call *call) unpack(cmds []command.Command, results []Result) (err error) {
 	return nil
 }
 
-// complete hands the result of a try to its caller, or frees the call if the caller has stopped waiting.
+// complete ends one try of a call and hands the result to the waiting caller. If the caller has stopped waiting, it
+// frees the call instead.
 func (c *Client) complete(call *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
 	call.err, call.results, call.logPosition = err, results, logPosition
 	if call.state.CompareAndSwap(from, ended) {
@@ -208,8 +210,8 @@ func (sc *shardConn) callWithRetries(ctx context.Context, call *call) (inUse boo
 	}
 }
 
-// try enqueues the call and waits until it completes or its deadline passes. If inUse is true, the wait was cut
-// short and the queue or a batch still refers to the call, so the caller must not reuse it.
+// try makes one try of a call: it enqueues the call and waits until the call completes or its deadline passes. If inUse
+// is true, the wait was cut short and the queue or a batch still refers to the call, so the caller must not reuse it.
 func (sc *shardConn) try(ctx context.Context, call *call) (inUse bool, err error) {
 	timeLeft := time.Until(call.deadline)
 	if err := ctx.Err(); err != nil || timeLeft <= 0 {

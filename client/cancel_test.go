@@ -86,14 +86,14 @@ func (q *cancellingCaller) call(name string, shard holdfast.ShardID, do func(con
 	}
 }
 
-// plain is like call, for a method that takes no command id and returns only an error.
+// plain cancels and then retries a client method that takes no command id and returns only an error. It wraps q.call.
 func (q *cancellingCaller) plain(name string, event client.EventRef, do func(context.Context) error) {
 	q.t.Helper()
 	q.call(name, event.Shard, func(ctx context.Context, _ holdfast.CommandID) (any, error) { return nil, do(ctx) })
 }
 
-// This test also detects leaks. A shard connection limits its batches in flight, and the test makes far more calls than
-// that limit, so it would hang if cancelled calls kept counting against it.
+// This test also detects leaks. A connection to a shard allows only a limited number of unanswered batches, and the
+// test cancels far more calls than that. It would hang if cancelled calls kept counting towards the limit.
 func TestCancelledCallsCanBeRepeated(t *testing.T) {
 	for _, when := range []moment{beforeSending, inFlight, afterCommit} {
 		t.Run(string(when), func(t *testing.T) {
@@ -238,9 +238,9 @@ func (q *cancellingCaller) runWaitingRoom() {
 	})
 }
 
-// A settlement worker leases an effect (a background job, such as a capture), but the response is lost. The worker's
-// next request shows that it holds no effects, so it must get the same one again without waiting for the lease to
-// expire.
+// A settlement worker leases an effect (a background job, such as a capture), but the response is lost. In its next
+// request, the worker says that it has no effects. The shard must then give it the same effect again, without waiting
+// for the lease to expire.
 func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	cluster := clienttest.New(t, clienttest.Config{})
 	ctx, cancel := context.WithCancel(t.Context())

@@ -79,9 +79,9 @@ func (userToken) RequireTransportSecurity() bool { return true }
 // Tracer adds a span for each client call to the trace in the call's context. Package tracing implements it with
 // OpenTelemetry. It is an interface so that programs without tracing do not depend on OpenTelemetry.
 type Tracer interface {
-	// Commands starts a span just before the encoded commands are sent. It returns the W3C traceparent header to send
-	// to the leader, and a function that ends the span with the encoded results or an error. That function is nil if
-	// the call is not traced.
+	// The Commands method starts a span just before the encoded commands are sent. It returns the W3C traceparent
+	// header to send to the leader, and a function that ends the span with the encoded results or an error. That
+	// function is nil if the call is not traced.
 	Commands(ctx context.Context, packed []byte) (parent string, end func(results []byte, err error))
 	// Invoke is a grpc.UnaryClientInterceptor that traces unary RPCs, such as reads.
 	Invoke(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
@@ -106,7 +106,8 @@ const (
 	receiveBytesMax = 16 << 20 // fits the largest responses: the event list, and seat maps of up to 2 MiB
 	sendBytesMax    = holdfast.BatchBytesMax + 1<<10
 
-	// Fixed flow-control windows, large enough for several batches. Setting them disables gRPC's bandwidth probes.
+	// These flow-control windows are large enough for several batches. With fixed sizes, gRPC sends no pings to
+	// estimate the bandwidth.
 	streamWindowBytes = 4 << 20
 	connWindowBytes   = 8 << 20
 	bufferBytes       = 128 << 10 // large enough to send most batches in one write
@@ -119,7 +120,8 @@ const (
 	connectTimeout = time.Second
 )
 
-// connectBackoff reconnects to a restarted member faster than gRPC's default, which waits a second or more.
+// connectBackoff has short delays, so that the client reconnects quickly to a restarted member. gRPC's default backoff
+// waits a second or more.
 var connectBackoff = grpcbackoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond}
 
 // New returns a client for one cluster. The endpoints are the addresses (host:port) on which members serve clients. At

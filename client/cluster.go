@@ -156,8 +156,8 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 	return nil
 }
 
-// Leave tells the member at the given address that it is being removed from the cluster, so that it is not added back
-// automatically.
+// Leave tells the member at the given address that it is being removed from the cluster. Without this notice, the
+// member would be added back automatically.
 func (c *Client) Leave(ctx context.Context, address string) error {
 	_, err := callMember(ctx, c, "leave", address, api.ClusterClient.Leave, &api.LeaveRequest{})
 	return err

@@ -110,8 +110,8 @@ func toError(err error) *holdfast.Error {
 				e.Kind = kind
 			}
 		}
-		// Drop any context error that was derived from the status code above. The server sent this status, so it does
-		// not mean that the caller's context has ended.
+		// The code above may have set e.Err to a context error, based on the gRPC status code. Clear it: this status
+		// came from the server, so it does not mean that the caller's context has ended.
 		e.Err = nil
 		meta := info.GetMetadata()
 		shard, _ := strconv.ParseUint(meta["shard"], 10, 32)

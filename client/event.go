@@ -251,7 +251,7 @@ func (c *Client) Event(ctx context.Context, event EventRef, opts ...ReadOption) 
 	return e, err
 }
 
-// event is like Event, but also returns deleted events.
+// event reads an event's current state. Unlike Event, it also returns deleted events.
 func (c *Client) event(ctx context.Context, event EventRef, opts []ReadOption) (Event, error) {
 	const op = "get event"
 	e, err := readEvent(ctx, c, op, &event, opts, func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.Event, error) {
@@ -294,8 +294,8 @@ func eventOf(op string, event EventRef, e *api.Event) (Event, error) {
 	return found, nil
 }
 
-// uncountRemoved subtracts the seats that the organizer has removed from the event's counts. The shard keeps such seats
-// and reports them as blocked.
+// uncountRemoved corrects the event's counts of blocked seats. The shard keeps seats that the organizer has removed and
+// reports them as blocked, so they must be subtracted.
 func (e *Event) uncountRemoved() {
 	for r, units := range e.Spec.RemovedUnits() {
 		counts := []*Counts{&e.Total, &e.Sections[r.Section], &e.Tiers[e.Spec.TierAt(r)]}

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A visitor who joins again, even through another client, keeps the first entry.
+// A visitor who joins the queue again, even through another client, keeps their first queue entry.
 func ExampleClient_JoinOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()
@@ -37,8 +37,8 @@ func ExampleClient_JoinOnce() {
 	// bob: 1 ada: 0
 }
 
-// To change seats during a payment, cancel the payment first. If the whole request is repeated later, it must not
-// cancel the buyer's next payment.
+// To change seats during a payment, first cancel the payment and then swap, using one idempotency key for both. If the
+// two steps are retried later, the key keeps them from cancelling a newer payment of the buyer.
 func ExampleClient_CancelPaymentOnce() {
 	tb := &exampleTB{}
 	defer tb.cleanup()

@@ -80,8 +80,8 @@ type PaymentRequest struct {
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
-	// IdempotencyScope is optional: see UseIdempotencyKeyOf. It is the buyer whose BeginPayment commands share the
-	// IdempotencyKey.
+	// IdempotencyScope is optional, and is set by UseIdempotencyKeyOf. If it names a buyer, the shard treats
+	// IdempotencyKey as the key of a BeginPayment command of that buyer.
 	IdempotencyScope holdfast.BuyerID
 	Event            EventRef
 	Hold             holdfast.HoldID
@@ -102,8 +102,8 @@ type SellRequest struct {
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
 }
 
-// UseIdempotencyKeyOf gives the sale the idempotency key of a payment request. The shard then executes only the first
-// of the two.
+// UseIdempotencyKeyOf gives this SellRequest the idempotency key of a PaymentRequest. Of these two requests, the shard
+// then executes only the one that arrives first.
 func (r *SellRequest) UseIdempotencyKeyOf(payment *PaymentRequest) {
 	r.IdempotencyKey, r.IdempotencyScope = payment.IdempotencyKey, payment.Buyer
 }
@@ -117,17 +117,17 @@ type Hold struct {
 	Seats []holdfast.SeatIndex
 	// Prices are the price types and prices of the seats, without fees and tax. Only GetHold sets them.
 	Prices []command.SeatPrice
-	// Amount is the price of the seats. While a payment is in progress, it also includes the event's discount, fees and
-	// tax, if any.
+	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
+	// tax.
 	Amount holdfast.Money
 	// Deadline is the time on the shard's hold clock at which the hold expires. A payment in progress must be
 	// authorised by then. Remaining is how much time was left when the shard answered.
 	Deadline  holdfast.Clock
 	Remaining time.Duration
 	Attempt   holdfast.Attempt // number of the latest payment attempt, or 0 if there has been none
-	// Quote is the price without a promotion code. HasPerson is true if the buyer's personal data is stored. GetHold
-	// includes both so that the checkout page needs only one read. They are set only if the hold is open and the event
-	// has payment rules.
+	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
+	// GetHold sets both fields, so that the checkout page needs only one read, but only if the hold is open and the
+	// event has payment rules.
 	Quote     *Quote
 	HasPerson bool
 	// Extended is true if the deadline has been extended (set only by GetHold).
@@ -139,8 +139,9 @@ type Hold struct {
 	LogPosition    holdfast.LogPosition
 }
 
-// TimeLeft returns the time to show in the buyer's countdown. It equals Remaining until the time to pay is over. Then
-// it is 0, although the seats stay held for a grace period, so that a payment in progress can finish.
+// TimeLeft returns the time to show in the buyer's countdown. The result equals h.Remaining until the time to pay is
+// over, and is 0 after that. The seats then still stay held for a grace period, so that a payment in progress can
+// finish.
 func (h *Hold) TimeLeft() time.Duration {
 	if h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling {
 		return 0
@@ -209,24 +210,25 @@ func unixMilli(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
-// CancelPayment cancels a hold's payment attempt, so that its seats can be changed or released. If the payment goes
-// through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
+// CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
+// goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (Hold, error) {
 	result, err := c.submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// CancelPaymentOnce is CancelPayment for a request that has two steps: cancel the payment, and then send a command of
-// the kind next with req.IdempotencyKey. If the shard has already seen that second command, the request is a
-// repetition. CancelPaymentOnce then changes nothing and is refused with holdfast.CommandReused, so it cannot cancel a
-// newer payment.
+// CancelPaymentOnce cancels a hold's payment as the first of two steps. In the second step, the caller sends a command
+// of the kind given by next, with req.IdempotencyKey. If the shard has already seen that second command, the whole
+// request is a repetition. CancelPaymentOnce then changes nothing and is refused with holdfast.CommandReused, so that
+// it cannot cancel a newer payment.
 func (c *Client) CancelPaymentOnce(ctx context.Context, next command.Kind, req HoldRef) (Hold, error) {
 	result, err := c.submitOnce(ctx, "cancel payment", next, req, &command.CancelPayment{Buyer: req.Buyer, Hold: req.Hold})
 	return result.hold(req.Buyer, holdfast.HoldHeld), err
 }
 
-// submitOnce sends cmd with the idempotency key of the command that follows it: see command.Kind.IsPreparatory. Until
-// an upgrade is finalized, the cluster cannot check and execute in one step, so this then takes two round trips.
+// submitOnce sends cmd, the first of a request's two commands, unless the shard has already seen the second one. It
+// recognises the second command by its idempotency key: see command.Kind.IsPreparatory. During an upgrade that is not
+// finalized yet, the shard cannot check the key and execute cmd in one step, so submitOnce does both separately.
 func (c *Client) submitOnce(ctx context.Context, op string, next command.Kind, req HoldRef, cmd command.Command) (eventResult, error) {
 	*cmd.Head() = buyerHeader(req.CommandID, req.IdempotencyKey, next, req.Buyer, req.Hold)
 	result, err := c.submit(ctx, op, req.Event, cmd)
@@ -240,9 +242,10 @@ func (c *Client) submitOnce(ctx context.Context, op string, next command.Kind, r
 	return c.submit(ctx, op, req.Event, cmd)
 }
 
-// IdempotencyKeyUsed reports whether the shard has decided a command of this kind under req.IdempotencyKey for
-// req.Buyer and req.Hold. It changes nothing and does not use up the key. Call it before a step outside the shard that
-// a repeated request must skip. Another copy of the request may still use the key right afterwards.
+// IdempotencyKeyUsed reports whether the shard has already stored an outcome for req.IdempotencyKey, for a command of
+// the given kind with req.Buyer and req.Hold. It changes nothing and does not use up the key. Use it to recognise a
+// repeated request before doing work outside the shard. A false result can be outdated at once, because a concurrent
+// copy of the request may use the key right afterwards.
 func (c *Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req HoldRef) (used bool, err error) {
 	if req.IdempotencyKey == "" {
 		return false, nil
@@ -260,8 +263,11 @@ func (c *Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req 
 	if err != nil {
 		return false, withOp(op, err)
 	}
-	// The shard looks up a command's key before its id. So it answers a command with an invalid id with CommandReused
-	// if it knows the key, and never executes it. No id has expired yet on a shard whose clock has not started.
+	// Find out whether the shard knows the idempotency key by sending a command with an invalid id. The shard never
+	// executes such a command, but it checks the key before the id, and answers CommandReused if it knows the key.
+	//
+	// An expired id is normally used. If the shard's clock has not started, no id has expired yet, so use one that lies
+	// too far in the future.
 	id := newID(0)
 	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
 		id = newID(validUntil.Add(24 * time.Hour))

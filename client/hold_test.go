@@ -150,13 +150,13 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 	}
 }
 
-// If the outcome of the first attempt is unknown, and the retry is refused because the command id has expired, the
-// client must still report the outcome as unknown: the first attempt may have been executed.
+// If the outcome of the first try is unknown, and the retry is refused because the command id has expired, the client
+// must still report the outcome as unknown: the first try may have been executed.
 func TestUnknownOutcomeStaysUnknownAfterIDExpired(t *testing.T) {
 	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)
 
-	// The command's id expires while its first attempt waits for an answer that never comes.
+	// Let the command's id expire while the first try waits for an answer that never comes.
 	cluster.Stall(1)
 	go func() {
 		cluster.AwaitStalled()

@@ -43,8 +43,8 @@ func (s *script) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 	return nil
 }
 
-// The watcher reconnects several times, to simulated members that lag behind, repeat changes, or have lost their
-// leader. It must still deliver each change once and in order.
+// The watcher reconnects several times, each time to a simulated member that lags behind, repeats changes, or has lost
+// its leader. The watcher must still deliver each change once and in order.
 func TestWatchRevisionsNeverDecrease(t *testing.T) {
 	changes := func(revision uint64, stale uint32, seats ...uint32) *api.Changes {
 		return &api.Changes{LogPosition: &api.LogPosition{StaleMs: stale}, Revision: revision, Seats: seats, SeatStates: make([]byte, len(seats))}
@@ -56,7 +56,7 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 		{cut(5), changes(6, 0, 1)},
 		// A member that lags behind sends an outdated full state.
 		{cut(4)},
-		// Revision 6 arrives a second time.
+		// A member repeats the changes of revision 6, which the watcher has already delivered.
 		{changes(6, 0, 1), changes(8, 0, 2, 3)},
 		// A member that has lost its leader sends changes that are 60 seconds stale.
 		{changes(9, 60_000, 1)},

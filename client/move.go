@@ -81,8 +81,8 @@ func (c *Client) checkMoveTarget(ctx context.Context, source *api.MoveState, to 
 	return nil
 }
 
-// completeMove copies an event that its source shard has already exported to the target shard, and finishes the move.
-// The MoveState must have been read from the source shard.
+// completeMove copies an event to the target shard and finishes the move. The source shard must already have exported
+// the event, and move must have been read from that shard.
 func (c *Client) completeMove(ctx context.Context, source EventRef, move *api.MoveState) (err error) {
 	head, number, to := command.Header{Event: source.ID}, uint16(move.GetNumber()), holdfast.ShardID(move.GetTo())
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
@@ -123,8 +123,8 @@ func (c *Client) MoveProgress(ctx context.Context, shard holdfast.ShardID) (uint
 	return state.GetProgress(), err
 }
 
-// copyRestoreEpoch copies the restore epoch, a number that changes with each restore from a backup, from shard 1 to a
-// newly added shard. Events can move only between shards that have the same epoch.
+// copyRestoreEpoch gives a newly added shard the restore epoch of shard 1. The epoch is a number that changes with each
+// restore from a backup. Events can move only between shards that have the same epoch.
 func (c *Client) copyRestoreEpoch(ctx context.Context, to holdfast.ShardID) error {
 	first, err := c.readMove(ctx, 1, 0, 0)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file contains the commands for payments, orders and effects (see Effect). The
-// shard recognises a retry of these commands by its contents, and answers OK even if the retry has a new command id.
+// This file contains the commands for payments, orders and background tasks (see Effect). The shard recognises a retry
+// of such a command by its contents, and answers OK even if the retry has a new command id.
 
 // AttemptRef identifies a payment attempt for a hold.
 type AttemptRef struct {
@@ -77,7 +77,7 @@ func shortCode(code string) string {
 	return strings.ToValidUTF8(code[:min(len(code), command.ErrorCodeBytesMax)], "")
 }
 
-// RetryEffect makes settlement workers try again a capture, refund or other Effect that they had given up on. The event
+// RetryEffect restarts a capture, refund or other Effect that the settlement workers have given up on. The event
 // argument only selects the shard.
 func (c *Client) RetryEffect(ctx context.Context, event EventRef, id holdfast.EffectID) error {
 	_, err := c.submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
@@ -211,8 +211,9 @@ func (c *Client) PutPerson(ctx context.Context, event EventRef, hold holdfast.Ho
 	return err
 }
 
-// PutPersonOnce is PutPerson as the first step of a request that may be repeated, so that a repetition cannot
-// overwrite newer data. See CancelPaymentOnce for next, req and the refusal.
+// PutPersonOnce stores a buyer's encrypted personal data as the first of two steps of a request. The second step is a
+// command of kind next with req.IdempotencyKey. If the shard has already seen that command, the request is a repeat.
+// PutPersonOnce is then refused with holdfast.CommandReused, so that it cannot overwrite newer data.
 func (c *Client) PutPersonOnce(ctx context.Context, next command.Kind, req HoldRef, blob []byte) error {
 	_, err := c.submitOnce(ctx, "put person", next, req, &command.PutPerson{Hold: req.Hold, Ciphertext: blob})
 	return err

@@ -17,7 +17,7 @@ import (
 // majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
 // stored key, or learns that it was erased. An erasure is complete only when every member has confirmed it.
 
-// memberTimeout is the time limit for the answer of one member.
+// memberTimeout is how long the client waits for one cluster member to answer.
 const memberTimeout = readTimeout
 
 // PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
@@ -83,20 +83,21 @@ type Erasure struct {
 	Members []MemberErasure
 }
 
-// MemberErasure says whether one member has destroyed the keys.
+// MemberErasure says whether one cluster member has destroyed the keys that encrypt the personal data to be erased.
 type MemberErasure struct {
 	ID, Name, Address string // Address is empty if the member's client address is not known
 	Err               error  // nil if the member has destroyed the keys
 }
 
-// Complete reports whether every member has destroyed the keys.
+// Complete reports whether every member has destroyed the keys that encrypt the erased personal data.
 func (f Erasure) Complete() bool {
 	return len(f.Members) > 0 && !slices.ContainsFunc(f.Members, func(m MemberErasure) bool { return m.Err != nil })
 }
 
 // ErasePersons permanently erases the buyers' personal data for the given holds and their orders, by destroying the
 // encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
-// learns of the erasure from the others later. To confirm that it has, call ErasePersons again or use AwaitErasure.
+// learns of the erasure from the others later. To confirm that all members have erased the keys, call ErasePersons
+// again or use AwaitErasure.
 func (c *Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	const op = "erase persons"
 	q := &api.ErasePersonsRequest{}
@@ -169,8 +170,8 @@ func (c *Client) PersonHolds(ctx context.Context, event holdfast.EventID) (holds
 // PersonHoldsMax is the maximum number of holds that PersonHolds returns.
 const PersonHoldsMax = 1 << 18
 
-// PersonsSummary says how many personal-data keys one member stores, and how many erasures it has recorded. Two members
-// with the same Digest store the same keys.
+// PersonsSummary says how many encryption keys for personal data one member stores, and how many erasures it has
+// recorded. Two members with the same Digest store the same keys.
 type PersonsSummary struct {
 	ID, Name, Address string
 	Keys, Erased      int

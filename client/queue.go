@@ -32,7 +32,7 @@ func (p *QueueEntryRef) proof() command.Proof {
 	return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
 }
 
-// JoinBatchRequest adds Count visitors to a queue. Root is the Merkle root over their keys.
+// A JoinBatchRequest adds Count visitors to a queue. Root is the root of a Merkle tree of the visitors' keys.
 type JoinBatchRequest struct {
 	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	Event     EventRef
@@ -47,12 +47,12 @@ type JoinWaitlistRequest struct {
 	Section holdfast.SectionIndex // the wanted section, or holdfast.AnySection
 	Tier    holdfast.TierIndex    // the wanted tier, or holdfast.AnyTier
 
-	// WithoutEntry lets a buyer join the waitlist without having been in the queue. Key then identifies the buyer, and
-	// Offer must be set.
+	// WithoutEntry lets a buyer join the waitlist without having been in the waiting room. In that case the Key field
+	// identifies the buyer, and the Offer field must be set.
 	WithoutEntry bool
 	// Set Offer and Person to have the buyer emailed when seats become available. Offer is the id for the hold that
-	// will reserve those seats; create it with holdfast.NewOfferID. Person is the buyer's email address, encrypted as
-	// for PutPerson with the key of that hold.
+	// will reserve those seats; create it with holdfast.NewOfferID. Person is the buyer's email address. Encrypt it
+	// with that hold's key, in the same way as the data passed to PutPerson.
 	Offer  holdfast.HoldID
 	Person []byte
 }
@@ -70,7 +70,8 @@ type EntryStatus struct {
 	Number     holdfast.QueueNumber
 	Position   holdfast.QueuePosition
 	CalledUpTo holdfast.QueuePosition // every visitor before this position has been given a turn
-	// Until is when the visitor's turn or shopping session expires if they stay idle, on the hold clock. 0 means never.
+	// Until is the time, on the hold clock, at which the visitor's turn or shopping session expires if they stay idle.
+	// 0 means never.
 	Until       holdfast.Clock
 	Remaining   time.Duration // how far away Until was when the shard answered
 	LogPosition holdfast.LogPosition
@@ -119,7 +120,8 @@ type Queue struct {
 	DrawnWithoutBeacon bool   // true if the draw was made without the beacon
 	Rate               uint32 // maximum number of visitors admitted per second; 0 means no limit
 
-	// The following fields show the state of the leader's admission controller.
+	// The following fields show the state of the leader's admission controller, which decides how fast visitors are
+	// admitted to the shop.
 	Target            uint32
 	Busy              float64       // fraction of time that the leader spends committing log entries, 0 to 1
 	ProviderPerMinute uint32        // payments per minute that the provider accepts; 0 means no limit
@@ -154,9 +156,10 @@ type Visitor struct {
 	Number   holdfast.QueueNumber
 	State    holdfast.QueueEntryState
 	Position holdfast.QueuePosition
-	// Session is when the session expires if the visitor stays idle, and SessionLimit is when it expires regardless of
-	// activity. Both are on the shard's hold clock. They are 0 if there is no session, or while the visitor has a hold.
-	// SessionRemaining and SessionLimitRemaining say how far away these deadlines were when the shard answered.
+	// Session is the time at which the shopping session expires if the visitor stays idle. SessionLimit is the time at
+	// which it expires regardless of activity. Both are on the shard's hold clock. They are 0 if there is no session,
+	// or while the visitor has a hold. SessionRemaining and SessionLimitRemaining say how far away these deadlines were
+	// when the shard answered.
 	Session, SessionLimit                   holdfast.Clock
 	SessionRemaining, SessionLimitRemaining time.Duration
 	Holds                                   []holdfast.HoldID // the visitor's unsold holds, newest first
@@ -194,9 +197,9 @@ func (c *Client) JoinBatch(ctx context.Context, req JoinBatchRequest) (holdfast.
 	return result.QueueNumber, result.LogPosition, err
 }
 
-// JoinOnce adds 1 to holdfast.JoinLeavesMax visitors to a queue, and returns the entry of each key. A key that was
-// passed to JoinOnce before gets its first entry again, so the call is always safe to repeat. Unlike JoinBatch, it
-// costs the shard memory for each visitor: see holdfast.ListedJoinsMax.
+// JoinOnce adds between 1 and holdfast.JoinLeavesMax visitors to a queue, and returns the queue entry for each
+// visitor's key. A key that was passed to JoinOnce before gets its first entry again, so the call is always safe to
+// repeat. Unlike JoinBatch, it uses memory on the shard for each visitor: see holdfast.ListedJoinsMax.
 func (c *Client) JoinOnce(ctx context.Context, event EventRef, keys ...holdfast.QueueKey) ([]command.JoinedEntry, error) {
 	const op = "join once"
 	if len(keys) < 1 || len(keys) > holdfast.JoinLeavesMax {

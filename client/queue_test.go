@@ -31,7 +31,7 @@ func joined(t *testing.T, c *client.Client, event client.EventRef, names ...stri
 	return entries
 }
 
-// openQueue is like evening, but the event has an open queue without a schedule.
+// openQueue starts a test cluster with one event, whose queue has no schedule and is already open.
 func openQueue(t *testing.T) (*clienttest.Cluster, client.EventRef, *client.Client) {
 	cluster, spec := clienttest.New(t, clienttest.Config{}), hall("evening", 10, 10)
 	spec.Queue = command.QueueRules{Enabled: true}
@@ -132,7 +132,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		t.Errorf("opening an open queue returned %v", err)
 	}
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	// Draw itself closes entry to the lottery, so the test does not need to freeze the queue first.
+	// Draw also freezes the queue (closes the lottery to new visitors), so the test needs no separate step for that.
 	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
 	for _, s := range []struct {
 		change command.QueueChange

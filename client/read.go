@@ -57,7 +57,7 @@ func (c *Client) newRead(ctx context.Context, shard holdfast.ShardID, opts []Rea
 	return r
 }
 
-// newEventRead is like newRead, for the shard that stores the event. It fills in the event's ID and Shard. If a try
+// newEventRead prepares a read from the shard that stores the event. It fills in the event's ID and Shard. If a try
 // finds that the event has moved, event.Shard is updated before the next try.
 func (c *Client) newEventRead(ctx context.Context, event *EventRef, opts []ReadOption) (r *readState, err error) {
 	if *event, err = c.resolve(ctx, *event); err != nil {
@@ -87,7 +87,7 @@ func (r *readState) nextMember(ctx context.Context) (address string, conn *grpc.
 }
 
 // tryContext returns the context for a call to one member. The context ends on timeout, or as soon as another member is
-// found to be the leader, so that the read does not keep waiting for a dead one.
+// found to be the leader, so that the read does not keep waiting for a dead leader.
 func (r *readState) tryContext(ctx context.Context, address string) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, min(r.timeout, time.Until(r.deadline)))
 	if r.stale {
@@ -141,13 +141,14 @@ func isFinal(err error) bool { return retry.PolicyFor(toError(err).Kind) == retr
 // query sends one read to a member, with the given consistency. It may be called several times.
 type query[T any] func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (T, error)
 
-// read asks a shard. It retries, possibly with other members, until it succeeds, fails with an error that cannot be
-// retried, or the deadline passes. op names the operation in errors.
+// read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
+// that cannot be retried, or the deadline passes. op names the operation in errors.
 func read[T any](ctx context.Context, c *Client, op string, shard holdfast.ShardID, opts []ReadOption, ask query[T]) (T, error) {
 	return askWithRetries(ctx, c.newRead(ctx, shard, opts), op, ask)
 }
 
-// readEvent is like read, for the shard that stores the event. It keeps *event up to date: see newEventRead.
+// readEvent sends a read request, with retries, to the shard that stores the event. It fills in the ID and Shard of
+// *event, and updates Shard if the event has moved.
 func readEvent[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption, ask query[T]) (none T, err error) {
 	r, err := c.newEventRead(ctx, event, opts)
 	if err != nil {
@@ -210,7 +211,8 @@ func messages[T any](stream grpc.ServerStreamingClient[T], err error) iter.Seq2[
 	}
 }
 
-// readPagesOnce asks one member for a list, and passes each page to use until that returns false.
+// readPagesOnce asks one member for a list, without retries. It passes each page to the callback use, and stops if the
+// callback returns false.
 func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.ServerStreamingClient[T]],
 	use func(*T) bool) error {
 	address, conn, err := r.nextMember(ctx)
@@ -240,8 +242,8 @@ func readPagesOnce[T any](ctx context.Context, r *readState, open query[grpc.Ser
 	}
 }
 
-// readPages is like readEvent, for a list that comes in pages. It passes each page to use, until that returns false.
-// It retries only until the first page has arrived.
+// readPages reads a list in pages from the shard that stores the event. It passes each page to the callback use, and
+// stops if the callback returns false. Failures are retried only until the first page has arrived.
 func readPages[T any](ctx context.Context, c *Client, op string, event *EventRef, opts []ReadOption,
 	open query[grpc.ServerStreamingClient[T]], use func(*T) bool) error {
 	r, err := c.newEventRead(ctx, event, opts)

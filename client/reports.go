@@ -51,9 +51,10 @@ type OrderPage struct {
 	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
 }
 
-// OrderPages is like Orders, but yields the orders in pages and allows 20 minutes for the whole listing. With
-// persons=true, the pages also contain the buyers' encrypted personal data, which package frontend/report decrypts.
-// Only settlement frontends and operators may request that data.
+// OrderPages lists all orders of an event, in pages, and allows 20 minutes for the whole listing. If the iterator
+// yields an error, the listing is incomplete. With persons=true, the pages also contain the buyers' encrypted personal
+// data, which package frontend/report decrypts. Only operators and settlement frontends (those that have the payment
+// provider's secret key) may request that data.
 func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	opts ...ReadOption) iter.Seq2[OrderPage, error] {
 	return func(yield func(OrderPage, error) bool) {
@@ -75,8 +76,9 @@ func (c *Client) OrderPages(ctx context.Context, event EventRef, persons bool,
 	}
 }
 
-// FillPersonKeys is like PersonKey, but reads up to 1,000 keys at once. The caller sets Hold and Salt in each element,
-// and FillPersonKeys fills in the other fields. It leaves those zero if the key is erased or unknown.
+// FillPersonKeys reads up to 1,000 encryption keys of personal data at once (PersonKey reads one). The caller sets Hold
+// and Salt in each element, and FillPersonKeys fills in the other fields. It leaves those zero if the key is erased or
+// unknown.
 func (c *Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
 	if len(keys) == 0 {
 		return nil

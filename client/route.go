@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// routes caches the addresses of the members and of each shard's leader. It is refreshed by asking all members; if they
-// disagree about a leader, the answer with the highest Raft term wins. It is safe for concurrent use.
+// A routes value caches the addresses of the members and of each shard's leader. It is refreshed by asking all members;
+// if they disagree about a leader, the answer with the highest Raft term wins. It is safe for concurrent use.
 type routes struct {
 	c         *Client
 	endpoints []string
@@ -40,7 +40,7 @@ type refreshRound struct {
 }
 
 const (
-	// refreshInterval is the minimum time between two refresh rounds, whatever the number of callers.
+	// refreshInterval is the minimum time between two refreshes of the routes, however many callers ask for one.
 	refreshInterval = 10 * time.Millisecond
 	// routesTimeout is the time limit for one member's answer.
 	routesTimeout = time.Second
@@ -64,7 +64,7 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 	return address, address != ""
 }
 
-// awaitLeader is like leader, but first asks the members if the leader is not known.
+// awaitLeader returns the client address of the shard's leader. If the leader is not known, it asks the members first.
 func (r *routes) awaitLeader(ctx context.Context, shard holdfast.ShardID, deadline time.Time) (address string, err error) {
 	if address, ok := r.leader(shard); ok {
 		return address, nil
@@ -125,11 +125,12 @@ func (r *routes) recordRedirect(shard holdfast.ShardID, address string) {
 	}
 }
 
-// refresh starts asking all members for their routes, unless such a round is still running or started very recently. It
-// returns the latest round without waiting for it.
+// refresh starts a round of requests that ask all members for their routes, unless a round is still running or started
+// very recently. It returns the latest round without waiting for it to finish.
 func (r *routes) refresh() *refreshRound { return r.refreshAfter(refreshInterval) }
 
-// refreshAfter is like refresh, with a custom minimum interval between rounds.
+// refreshAfter starts a round of asking all members for their routes, unless a round is still running or started less
+// than interval ago. It returns the latest round.
 func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -206,7 +207,8 @@ func fetchRoutes(ctx context.Context, c *Client, address string) (*api.RoutesRes
 	return answer, nil
 }
 
-// merge records a member's answer and returns the shards whose leader changed. The caller must hold r.mu.
+// merge records the shard leaders that a member has reported, and returns the shards whose leader changed. The caller
+// must hold r.mu.
 func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfast.ShardID, err error) {
 	if r.cluster == "" {
 		r.cluster = answer.GetCluster()

@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file contains the methods for settlement workers and operators. They lease effects (see Effect), share
-// the payment provider's rate limit, and read an event's payment records.
+// This file contains the client methods for settlement workers and operators. With them, a caller can lease effects
+// (background jobs such as captures and refunds), share the payment provider's rate limit with other workers, and read
+// an event's payment records.
 
 // Effect is a task, such as a capture or refund, that a shard has recorded for a settlement worker to carry out.
 type Effect struct {
@@ -49,7 +50,7 @@ type ClusterIdentity struct {
 	RestoreEpoch holdfast.RestoreEpoch
 }
 
-// LeaseRequest is a settlement worker's request for effects from one shard.
+// A LeaseRequest is a settlement worker's request for effects (jobs such as captures and refunds) from one shard.
 type LeaseRequest struct {
 	Shard    holdfast.ShardID
 	Worker   string                // unique name of the worker
@@ -224,7 +225,8 @@ type EventPayments struct {
 	ClusterIdentity
 	Event     EventRef
 	WallClock time.Time // the shard's wall clock
-	// Suspended is true after a restore, until payments are reconciled. No payment can start meanwhile.
+	// Suspended is true after the cluster was restored from a backup, until its payments have been reconciled with the
+	// provider. No payment can start meanwhile.
 	Suspended   bool
 	Ledger      Ledger
 	Payments    []Payment

@@ -34,8 +34,8 @@ const (
 type shardConn struct {
 	client *Client
 	shard  holdfast.ShardID
-	// clockBase is the reference point for local time: methods of `clock` get time.Since(clockBase). It is set slightly
-	// in the past, because ShardClock takes a local time of 0 to mean "no reading yet".
+	// clockBase is the zero point of the local times that are passed to the clock field's methods. It is set slightly
+	// in the past, because ShardClock interprets a local time of 0 as "no reading yet".
 	clockBase     time.Time
 	clock         retry.ShardClock
 	leaderChanged chan struct{} // wakes sendLoop from its backoff when the leader changes; capacity 1
@@ -105,8 +105,8 @@ func (sc *shardConn) sendLoop() {
 		}
 		backoff = retry.Backoff{}
 		// A response from the leader wakes this goroutine and many callers at once. Yield, so that those callers can
-		// queue their next commands before the batch is built. With 256 callers on two cores, this raises throughput by
-		// about 20%.
+		// queue their next commands before the next batch is built. With 256 callers on two cores, this raises
+		// throughput by about 20%.
 		runtime.Gosched()
 		b := sc.nextBatch(stream)
 		if b == nil {
@@ -314,8 +314,8 @@ func (sc *shardConn) retire(stream *leaderStream) {
 	}
 }
 
-// followLeader reacts to a change of leader. If the current stream or connection attempt goes to a different member, it
-// gives that up, so that sendLoop connects to the new leader.
+// followLeader reacts to a change of leader. It aborts any stream or connection attempt to a different member, so that
+// sendLoop connects to the new leader.
 func (sc *shardConn) followLeader(leader string) {
 	sc.mu.Lock()
 	stream := sc.stream

@@ -45,8 +45,8 @@ func TestBatchSizeIsLimited(t *testing.T) {
 	}
 }
 
-// Priority commands, such as payments, must not wait behind a flood of new holds. They must also be sent in batches of
-// their own, because the server reserves capacity only for such batches.
+// Priority commands, such as payments, must not wait behind a flood of new holds. They must also be sent in separate
+// batches, because the server's reserved capacity is only for batches that contain nothing but priority commands.
 func TestPriorityCommandsAreSentFirst(t *testing.T) {
 	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for i := range 6 {
@@ -79,7 +79,8 @@ func TestFullQueueIsOverloaded(t *testing.T) {
 	}
 }
 
-// Calls whose caller has stopped waiting are not sent and do not stay in memory.
+// If a caller stops waiting before its call has been sent, the call is dropped: it is never sent, and does not stay in
+// memory.
 func TestAbandonedCallsAreDropped(t *testing.T) {
 	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
 	for range 3 {

@@ -63,7 +63,8 @@ func (c *Client) submit(ctx context.Context, op string, event EventRef, cmd comm
 	return eventResult{results[0], event}, results[0].refusal(op, cmd)
 }
 
-// submitToShard is like submit, for a command that must go to one particular shard.
+// submitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
+// returns an error.
 func (c *Client) submitToShard(ctx context.Context, op string, shard holdfast.ShardID, cmd command.Command) (Result, error) {
 	var results [1]Result
 	if err := c.sendToShard(ctx, shard, c.deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
@@ -73,8 +74,8 @@ func (c *Client) submitToShard(ctx context.Context, op string, shard holdfast.Sh
 }
 
 // sendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
-// has moved, it sends them again to the new shard, with new ids. Ids that the caller has set are never replaced, so
-// that caller gets the outcome holdfast.EventMoved.
+// has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
+// replaced, so the commands get the outcome holdfast.EventMoved instead.
 func (c *Client) sendToEvent(ctx context.Context, event *EventRef, cmds []command.Command, results []Result) (err error) {
 	if *event, err = c.resolve(ctx, *event); err != nil {
 		return err
@@ -128,8 +129,8 @@ func (c *Client) sendToShard(ctx context.Context, shard holdfast.ShardID, deadli
 }
 
 // newID returns a command id that expires at validUntil. Its random part must be unique, which math/rand/v2 (ChaCha8,
-// seeded by the system) ensures. The id also serves as the id of a new hold, but it need not be secret: using a hold
-// requires the buyer's id too.
+// seeded by the system) ensures. If the command creates a hold, the id also becomes the hold's id. It need not be
+// secret even then, because using a hold also requires the buyer's id.
 func newID(validUntil holdfast.Clock) holdfast.CommandID {
 	var random [10]byte
 	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
@@ -142,16 +143,16 @@ func (sc *shardConn) observeClock(clock holdfast.Clock) {
 	sc.clock.Observe(clock, time.Since(sc.clockBase))
 }
 
-// correctClock resets the cached shard clock if the shard refused a generated id for expiring too far in the future.
-// That refusal means that the cached clock is ahead of the shard's.
+// correctClock resets the client's estimate of the shard's clock if the shard refused a command id because it expires
+// too far in the future. Such a refusal means that the estimate is ahead of the shard's real clock.
 func (sc *shardConn) correctClock(outcome holdfast.Outcome, clock holdfast.Clock) {
 	if outcome == holdfast.CommandIDInFuture {
 		sc.clock.Reset(clock, time.Since(sc.clockBase))
 	}
 }
 
-// validUntil returns the expiry for new command ids. If the cached reading of the shard's clock is too old, it first
-// fetches a new one from the members, giving up at the deadline.
+// validUntil returns the expiry time to put into new command ids, on the shard's clock. If the client's last reading of
+// that clock is too old, it first fetches a new one from the members. It gives up at deadline.
 func (sc *shardConn) validUntil(ctx context.Context, deadline time.Time) (holdfast.Clock, error) {
 	for backoff := (retry.Backoff{}); ; {
 		if validUntil, fresh := sc.clock.ValidUntil(time.Since(sc.clockBase)); fresh {

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// upgrading makes a stream of commands behave as it does before an upgrade is finalized. It serves one batch at a time.
+// The upgrading type wraps a stream of commands, and makes it behave as it would before a cluster upgrade is finalized.
+// It handles one batch of commands at a time.
 type upgrading struct {
 	grpc.ClientStream
 	withheld chan []int
@@ -35,8 +36,8 @@ func (s upgrading) RecvMsg(m any) (err error) {
 	return err
 }
 
-// Until an upgrade is finalized, the shard cannot check the key itself. A repeated request must still leave a later
-// payment alone.
+// Until a cluster upgrade is finalized, the shard cannot check the idempotency key of a request to cancel a payment.
+// Even so, repeating such a request must not cancel a payment that began later.
 func TestPaymentIsCancelledOnceDuringAnUpgrade(t *testing.T) {
 	cluster, event, _ := evening(t)
 	c := cluster.Client(client.WithDialOptions(grpc.WithChainStreamInterceptor(func(ctx context.Context, d *grpc.StreamDesc,

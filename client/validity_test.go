@@ -11,8 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This test retries one successful and one refused hold, and expects the original outcomes: after leader changes, while
-// the shard's clock is stopped, and just before the command ids expire.
+// Retrying a successful hold and a refused hold must return their original outcomes for as long as the command ids are
+// valid. The test retries both after leader changes, while the shard's clock is stopped, and just before the ids
+// expire.
 func TestRepeatReturnsFirstOutcomeWhileIDIsValid(t *testing.T) {
 	cluster, event, c := evening(t)
 	clock := func() (now holdfast.Clock) {

@@ -14,8 +14,8 @@ import (
 
 var image = flag.String("image", "", "the image that buildah has built; the test needs root")
 
-// machines emulates containers without a container runtime. Each one sees the image's files read-only, runs as the
-// image's user and has its own network namespace.
+// The machines fixture emulates containers without a container runtime. Each container sees the image's files
+// read-only, runs as the image's user and has its own network namespace.
 type machines struct {
 	*testing.T
 	root, user string
@@ -70,7 +70,7 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 	cmd.Stderr = &log
 	must(m.T, cmd.Start())
 	m.Cleanup(func() {
-		// Signal fails only if the process has already exited, and Wait checks its exit status.
+		// Ignore Signal's error: it means that the process has already exited, and Wait checks the exit status anyway.
 		_ = cmd.Process.Signal(os.Interrupt)
 		if err := cmd.Wait(); err != nil || m.Failed() {
 			m.Errorf("%s: %v\n%s", name, err, &log)
@@ -89,8 +89,8 @@ func (m *machines) await(command func() *exec.Cmd) {
 	}
 }
 
-// Runs the Helm chart's pods from the real image, with the chart's flags, mounts and file modes. They must form a
-// cluster and pass their probes.
+// This test runs the Helm chart's pods from the real image, with the chart's flags, mounts and file modes. The pods
+// must form a cluster and pass their probes.
 func TestPodsRunInTheImage(t *testing.T) {
 	if *image == "" {
 		t.Skip("needs -image: see .ci/deploy")
@@ -132,8 +132,9 @@ func TestPodsRunInTheImage(t *testing.T) {
 		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
 			"--identity=/identity", "--endpoints=10.0.0.1:7400")
 	})
-	// Check that the time zone database embedded in the binary is current. "holdfast version" prints the version in
-	// use: the embedded one inside the image, but the system's on this host if that is newer.
+	// Check that the time zone database embedded in the binary is current. "holdfast version" prints the release of the
+	// database in use. Inside the image that is the embedded one; on this host it is the system's, if that is newer. So
+	// the two outputs must be equal.
 	if inside, err := m.command("hub", nil, "version").Output(); err != nil ||
 		string(inside) != run(t, "holdfast", "version") {
 		t.Errorf("the zone data of the image is older than this machine's: run timezone/update.sh: %s, %v", inside, err)

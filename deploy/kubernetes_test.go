@@ -87,8 +87,8 @@ func TestWrongCapitalsAreFound(t *testing.T) {
 
 func TestHelm(t *testing.T) {
 	run(t, "helm", "lint", "--strict", "helm/holdfast")
-	// Use a values file instead of --set: Helm parses numbers in files as floats, and the templates must cope with
-	// that.
+	// Use a values file instead of --set, because Helm parses the numbers in a file as floats, and the templates must
+	// work with floats.
 	values := filepath.Join(t.TempDir(), "values.yaml")
 	must(t, os.WriteFile(values, []byte(`
 otlpEndpoint: http://collector:4318

@@ -9,12 +9,13 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/page"
 )
 
-// access is one row of accessTable. It gives the response that each kind of visitor must get when they use a route to
-// reach the data of another buyer, the owner.
+// An access is one row of accessTable. It lists the response that each kind of visitor must get from a route when they
+// try to reach another buyer's data. That buyer is called the owner.
 type access struct {
 	stranger expected // a visitor without any cookie or token
 	other    expected // a visitor with their own identity and queue entry in the same event
-	// token is for an API client that has only its own queue token. If it is unset, the field `other` applies.
+	// The token field is the expected response for an API client that has only its own queue token. If it is unset, the
+	// field `other` applies.
 	token    expected
 	signedIn expected // a visitor without a queue entry who signed in on the owner's browser
 	// newcomer, if set, is used instead of the field `stranger` for events that require no sign-in.
@@ -23,7 +24,7 @@ type access struct {
 	body any        // the API request body, or a function that builds it for an owner
 	form url.Values // the form fields to post; nil if the route takes no form
 
-	// shows names an entry of seatOwner.secrets that this route may reveal without failing the test.
+	// If set, this field names the one entry of seatOwner.secrets that the route may reveal without failing the test.
 	shows string
 }
 
@@ -32,7 +33,7 @@ func (x access) forOther() expected    { return x.other }
 func (x access) forToken() expected    { return cmp.Or(x.token, x.other) }
 func (x access) forSignedIn() expected { return x.signedIn }
 
-// expected is the class and HTTP status that a response must have.
+// An expected value describes the response that a test requires: its answerClass, such as refused, and its HTTP status.
 type expected struct {
 	class  answerClass
 	status int
@@ -50,8 +51,9 @@ func public(status int) expected  { return expected{isPublic, status} }
 func own(status int) expected     { return expected{isOwn, status} }
 func refused(status int) expected { return expected{isRefused, status} }
 
-// is reports whether got has the expected status and class. A rejected form submission gets a redirect rather than an
-// error status, so this also looks at the cookie that carries the error message to the next page.
+// The method reports whether got has the expected status, and was accepted or refused as expected. A refused form
+// submission gets a redirect rather than an error status, so the method also checks the cookie that carries the error
+// message to the next page.
 func (e expected) is(got answer, isPageRoute bool) bool {
 	no := got.status >= http.StatusBadRequest
 	for _, c := range (&http.Response{Header: got.header}).Cookies() {
@@ -94,7 +96,8 @@ var accessTable = map[string]access{
 	"GET /api/v1/keys":           everybody(public(200)),
 	"GET /api/v1/events":         everybody(public(200)),
 	"GET /api/v1/events/{event}": everybody(public(200)),
-	// The test normally treats the label of an owner's row as a secret, but the seat map has to list every row.
+	// The test normally checks that no response reveals the row of another buyer's seats. The seat map is exempt,
+	// because it lists every row.
 	"GET /api/v1/events/{event}/map":    {stranger: public(200), other: public(200), signedIn: public(200), shows: rowOfSeats},
 	"GET /api/v1/events/{event}/seats":  everybody(public(200)),
 	"GET /api/v1/events/{event}/stream": everybody(public(200)),
@@ -131,7 +134,7 @@ var accessTable = map[string]access{
 	"POST /holdfast.v1.Queue/":          everybody(refused(404)),
 	"POST /holdfast.v1.Cluster/":        everybody(refused(404)),
 	"POST /holdfast.v1.Reports/":        everybody(refused(404)),
-	// Only visitors are tested here. Package dashboard tests these routes with each staff role.
+	// Only ordinary visitors are tested here. The tests in package dashboard cover these routes with each staff role.
 	"GET /dashboard/":               everybody(refused(401)),
 	"POST /dashboard/":              everybody(refused(405)),
 	"POST /holdfast.v1.Settlement/": everybody(refused(404)),

@@ -52,7 +52,7 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 	}
 }
 
-// seatOwner is a person whose data the other visitors try to reach.
+// A seatOwner is a buyer whose private data the other visitors in the test try to access.
 type seatOwner struct {
 	what    string // describes the owner in failure messages, such as "paid order"
 	browser *browser
@@ -121,10 +121,10 @@ func (a *accessTest) enter(count int) {
 	must(a, err)
 }
 
-// noCard tells buy to begin a payment without completing it.
+// noCard is passed to accessTest.buy as the card, to begin a payment without completing it.
 const noCard = "none"
 
-// addOwner signs a new owner in and adds a queue entry.
+// addOwner creates a seatOwner, signs them in, and puts them in the queue.
 func (a *accessTest) addOwner(what string) *seatOwner {
 	a.Helper()
 	o := &seatOwner{what: what, browser: newBrowser(a), paths: map[string]string{"{event}": a.s.g.event.Name}, secrets: map[string]string{}}
@@ -179,7 +179,7 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 }
 
-// path fills in a pattern's wildcards. ok is false if the owner has no value for one of them.
+// path fills in the wildcards of a route pattern with the seat owner's ids. ok is false if an id is missing.
 func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 	method, path, _ = strings.Cut(strings.TrimSuffix(pattern, "{$}"), " ")
 	for name, value := range o.paths {
@@ -188,7 +188,8 @@ func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
 	return method, path, !strings.Contains(path, "{")
 }
 
-// sameKey is the Idempotency-Key of all requests, to check that reusing an owner's key reveals nothing.
+// sameKey is the Idempotency-Key of all requests. This checks that a visitor learns nothing by reusing another buyer's
+// key.
 const sameKey = "the-same-for-all"
 
 // call sends an API request from browser b, filling the wildcards in pattern with the owner's ids.
@@ -229,7 +230,7 @@ func (a *accessTest) text(got answer) string {
 	return fmt.Sprintln(got.status, got.header, html.UnescapeString(string(got.body)))
 }
 
-// owned is what the cluster and the payment provider store about an owner.
+// owned is the data that the cluster and the payment provider store about one seatOwner.
 type owned struct {
 	hold     client.Hold
 	order    client.Order
@@ -266,8 +267,8 @@ type visitorKind struct {
 	name   string
 	answer func(access) expected
 	open   func(a *accessTest, o *seatOwner) *browser
-	// ofOwner is true if the visitor has the owner's cookies. Such visitors are skipped for events without sign-in,
-	// where the cookies alone identify the owner.
+	// ofOwner is true if the visitor has the seat owner's cookies. The test skips such visitors at events without
+	// sign-in, because there anyone with those cookies counts as the owner.
 	ofOwner bool
 	apiOnly bool
 }
@@ -299,7 +300,8 @@ func (a *accessTest) signInOther(b *browser) {
 	a.signIn(b, fmt.Sprintf("other%d@example.org", a.others))
 }
 
-// takeOver returns a browser with all cookies of an owner, in which another person has signed in.
+// takeOver simulates a shared computer. It returns a browser that has all of o's cookies, but in which another person
+// has since signed in.
 func (a *accessTest) takeOver(o *seatOwner) *browser {
 	b := newBrowser(a)
 	u, _ := url.Parse(a.s.base)
@@ -332,7 +334,7 @@ func (a *accessTest) try(pattern string, row access) {
 
 func isPageRoute(path string) bool { return isPage(&http.Request{URL: &url.URL{Path: path}}) }
 
-// tryAs sends one request, and checks the answer and that the owner's data is unchanged.
+// tryAs sends one request as a visitor of kind v. It checks the response, and that the seat owner's data is unchanged.
 func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row access) {
 	b, before, want := v.open(a, o), a.read(o), v.answer(row)
 	if v.name == stranger && a.identity == command.Anonymous && row.newcomer.class != "" {
@@ -341,7 +343,7 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	method, path, _ := o.path(pattern)
 	address := path
 	if strings.Contains(pattern, "{order}") && v.name != stranger {
-		// Attach a token that is valid for a different order. It must not open this one.
+		// Attach a token that is valid for a different order. It must not give access to the requested order.
 		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
 	}
 	var got answer
@@ -365,8 +367,8 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	}
 }
 
-// findSecrets fails the test if the response contains an owner's secret. Two exceptions are allowed: secrets that were
-// part of the request (`sent`), and the secret that this route may reveal (`shown`).
+// findSecrets fails the test if the response contains private data of a seat owner. There are two exceptions: data that
+// was part of the request (`sent`), and the one item that this route may reveal (`shown`).
 func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 	a.Helper()
 	text := a.text(got)

@@ -45,9 +45,9 @@ func storedCode(r *request) string {
 	return r.cookie(codeCookie(r.event.Ref.ID))
 }
 
-// accessCode returns the visitor's credential for a restricted sale phase. It is derived from code if that is not
-// empty. In a phase for invited email addresses, it is otherwise derived from the visitor's verified address. It is
-// zero if the visitor has neither.
+// accessCode returns the visitor's credential for a restricted sale phase. If code is not empty, the credential is
+// derived from it. Otherwise, in a phase for invited email addresses, it is derived from the visitor's verified
+// address. If the visitor has neither, the result is zero.
 func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 	if code != "" {
 		return command.AccessCodeOf(code)
@@ -63,8 +63,8 @@ func (s *Server) accessCode(r *request, code string) holdfast.AccessCode {
 // wrongCode reports whether err means that the visitor entered an invalid access code.
 func wrongCode(err error) bool { return errors.Is(err, holdfast.CodeInvalid) }
 
-// checkAudience refuses visitors who may not buy in the current phase. code is what the visitor has entered; if it is
-// empty, the code in the cookie is used.
+// checkAudience refuses visitors who may not buy in the current phase of the sale. code is the access code that the
+// visitor has entered; if it is empty, the code in their cookie is used.
 func (s *Server) checkAudience(r *request, code string) error {
 	refused := func(o holdfast.Outcome) error { return &client.Refusal{Op: "check code", Outcome: o} }
 	phase := r.event.Phase()
@@ -74,7 +74,8 @@ func (s *Server) checkAudience(r *request, code string) error {
 	if len(code) > codeCharsMax {
 		return apierror.Invalid("code", "%d characters, at most %d", len(code), codeCharsMax)
 	}
-	// A cookie can be forged, so a stored code is checked and rate-limited like a typed one.
+	// A cookie can be forged, so an access code from a cookie is checked and rate-limited like one that the visitor
+	// types.
 	code = cmp.Or(code, storedCode(r))
 	proof := s.accessCode(r, code)
 	switch {

@@ -195,7 +195,8 @@ func (b *browser) confirm(s *testFrontend, h holdResponse) answer {
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil)
 }
 
-// awaitOrder waits until an order has the given state. order is the order's id, optionally followed by "?t=<token>".
+// awaitOrder waits until an order has the given state. The order is given by its id, optionally followed by
+// "?t=<token>".
 func (b *browser) awaitOrder(s *testFrontend, order, state string) {
 	b.t.Helper()
 	until(b.t, "the order is "+state, func() bool {

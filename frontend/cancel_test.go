@@ -146,7 +146,7 @@ func TestCancelledRequestsCanBeRepeated(t *testing.T) {
 	}
 }
 
-// buyAndLeave holds seats, changes and releases them, and leaves queue and waitlist.
+// buyAndLeave holds seats, changes and releases them, and then leaves the queue and the waitlist.
 func (q *cancellingBrowser) buyAndLeave() {
 	q.t.Helper()
 	event := "/api/v1/events/evening"

@@ -81,7 +81,8 @@ func (s *Server) beginCheckout(r *request, ref client.HoldRef) error {
 	return r.json(http.StatusOK, s.checkoutResponse(r.event, p, s.buyerLinkToken(r, ref.Hold.Order())))
 }
 
-// beginPayment begins the payment for a hold, and counts it under the limits for wrong codes and failed payments.
+// beginPayment begins the payment for a hold. It also updates the counters that limit wrong promotion codes and failed
+// payments.
 func (s *Server) beginPayment(r *request, ref client.HoldRef, body *checkoutRequest) (checkout.BeginResult, error) {
 	details, err := body.buyer(s.locale(r))
 	if err != nil {
@@ -195,8 +196,8 @@ func (s *Server) webhook(r *request) error {
 	return r.noContent()
 }
 
-// serveSettlement handles the payment requests that edge frontends forward, because they lack the provider's secret
-// key.
+// serveSettlement handles payment requests forwarded by edge frontends, which face the internet and therefore do not
+// have the provider's secret key.
 func (s *Server) serveSettlement(r *request) error {
 	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.now(), func(id holdfast.EventID) (client.EventRef, error) {
 		event, err := s.events.Get(r.Context(), id.String())

@@ -16,8 +16,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// The checkout pages. With JavaScript, the page begins the payment through the API. Without JavaScript, checkoutForm
-// begins the payment, the buyer pays on a page of the sandbox provider, and then returns to see the result.
+// This file serves the checkout pages. With JavaScript, the page begins the payment through the API. Without
+// JavaScript, the handler checkoutForm begins it; the buyer then pays on the sandbox provider's page and returns to see
+// the result.
 
 func (s *Server) checkoutPage(p *pageRequest) error {
 	h, held := p.openHold()
@@ -41,7 +42,8 @@ func (s *Server) checkoutPage(p *pageRequest) error {
 	return p.writeCheckout(v, h)
 }
 
-// checkPayment checks the payment when the buyer returns to the page. If it failed, it adds a notice to the page.
+// checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
+// If the payment has failed, it adds a notice to the page.
 func (p *pageRequest) checkPayment(h client.Hold) (sold bool) {
 	status, expires, err := p.s.checkout.Status(p.Context(), p.event, h.Buyer, h.ID)
 	if err != nil {
@@ -68,7 +70,7 @@ func (p *pageRequest) lastOrder() string {
 	return p.s.cfg.Secret.OrderPath(p.event.Ref.ID, order.ID, order.TicketVersion)
 }
 
-// writeCheckout fills in the rest of v and writes the page.
+// writeCheckout completes the view v with the details of hold h, and renders the checkout page.
 func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	s, ctx := p.s, p.Context()
 	var quote checkout.Quote
@@ -95,13 +97,14 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 		v.Hold.Seats = p.withPriceTypeChoices(slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
-		// The payment in progress has a different amount, for example because of a promotion code. Show that amount.
+		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
+		// Show the payment's amount.
 		v.Total, v.LineItems = h.Amount, p.lineItems(checkout.QuoteOfAmountDue(h).LineItems)
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
 		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
-			// The attempt already has a payment, so Begin returns it instead of creating one.
+			// The attempt already has a payment, so Create returns that payment instead of making a new one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.Create(ctx, s.checkout.CurrentAttempt(p.event, h))
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The attempt has failed. Show the details form again, so that the buyer can start a new one.
@@ -115,8 +118,8 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h client.Hold) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
-// checkoutForm handles a submitted checkout form. It starts the payment, unless the buyer applied a promotion code or
-// changed the order; then it shows the form again with the new total.
+// checkoutForm handles a submitted checkout form. Normally it starts the payment. If the buyer applied a promotion code
+// or changed the order, it shows the form again with the new total instead.
 func (s *Server) checkoutForm(p *pageRequest) error {
 	h, held := p.openHold()
 	if !held {
@@ -133,8 +136,8 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 	if err != nil {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
 	}
-	// Show the form again instead of starting the payment if the total may have changed or the hold cannot be paid.
-	// This applies even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
+	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
+	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
 	if action := p.PostFormValue("action"); action == "promo" || action == "prices" || changed || err != nil || h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		return p.writeCheckout(v, h)
 	}
@@ -232,8 +235,8 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 	return groups
 }
 
-// ticketAnswers returns the buyer's answers to the event's questions, by seat. On a read error it returns no answers,
-// so that the tickets can still be shown.
+// ticketAnswers returns the buyer's answers to the event's questions, by seat. If the answers cannot be read, it
+// returns none, so that the tickets can still be shown.
 func (p *pageRequest) ticketAnswers(order *client.Order) map[holdfast.SeatIndex][]page.Question {
 	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
 	if len(questions) == 0 || p.s.cfg.Persons == nil {
@@ -321,7 +324,7 @@ func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay 
 	return pay
 }
 
-// priceTypeField is the name of the form field with the price type of a seat.
+// priceTypeField returns the name of the form field in which the buyer picks a seat's price type, such as "child".
 func priceTypeField(seat holdfast.SeatIndex) string {
 	return "type-" + strconv.FormatUint(uint64(seat), 10)
 }

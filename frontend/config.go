@@ -48,15 +48,15 @@ type Config struct {
 	ReturnTo []string
 
 	// Identity is the certificate with which this frontend authenticates to the cluster, or nil if the cluster runs
-	// without certificates. If it is set, staff can sign in here only if it has the role "settlement".
+	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "settlement".
 	Identity *identity.Identity
 
 	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
 	Shops   []ShopConfig   // outside shops that may sign their customers in
 	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
 	Mail    Mailer         // nil means that no mails are sent
-	// Persons stores names and mail addresses, encrypted; nil means they are not stored, and orders cannot be found by
-	// mail address.
+	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
+	// be found by mail address.
 	Persons *person.Vault
 	// Payments processes payments. If nil, only free orders are possible.
 	Payments checkout.Payments
@@ -238,8 +238,8 @@ const (
 	idleTimeout       = 75 * time.Second
 )
 
-// settingsFile is the schema of the settings file, which configures outside services and limits. It contains no
-// secrets, only the paths of files that do.
+// settingsFile is the schema of the settings file, which configures outside services and limits. The file contains no
+// secrets, only the paths of the files in which they are stored.
 type settingsFile struct {
 	OIDC *struct {
 		Issuer     string `yaml:"issuer"`

@@ -82,7 +82,7 @@ func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	form := url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, "answers.guest.0": {"Ben"}, "extra-1": {"2"}}
 	b.form(s, at, at, form).wantText("Not enough of this extra is left", `value="Ben"`)
 	form.Set("extra-1", "1")
-	// The first submission only adds the parking and shows the new total. The second one tries to pay.
+	// The first submission of the form only adds parking and shows the new total. The second submission tries to pay.
 	b.form(s, at, at, form).wantText("Parking × 1", "€29.00")
 	b.form(s, at, at, form).wantText("Please tick this box", `value="Ben"`)
 }

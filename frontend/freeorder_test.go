@@ -105,8 +105,8 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 		b, h, first := declined(t)
 		b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 		next := b.hold(s, bestSeats(1))
-		// Releasing the hold cancels its payment asynchronously, so a late attempt to pay may still succeed. If it
-		// does, the buyer must get the money back.
+		// Releasing the hold cancels its payment asynchronously, so a late attempt to pay may still succeed. In that
+		// case the buyer must get the money back.
 		if money.pay(first.ClientSecret, "pm_card_visa") == 200 {
 			until(t, "the late payment is returned", func() bool {
 				for _, p := range money.Payments() {

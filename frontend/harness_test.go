@@ -84,7 +84,7 @@ func queuedSpec(name string) command.EventSpec {
 	return spec
 }
 
-// signInSpec returns queuedSpec for visitors who need the given kind of identity.
+// signInSpec returns an event with a waiting room that requires visitors to sign in by the given method.
 func signInSpec(who command.Identity) command.EventSpec {
 	spec := queuedSpec("evening")
 	spec.Queue.Identity = who

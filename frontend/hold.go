@@ -22,8 +22,8 @@ import (
 // createHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
 // and General (general admission). Either all requested seats are held, or none.
 //
-// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may set
-// only Extras.
+// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
+// consist of Extras alone; a new hold needs seats.
 type createHoldRequest struct {
 	Best       *bestRequest         `json:"best"`
 	Seats      []holdfast.SeatIndex `json:"seats"`
@@ -105,8 +105,8 @@ func parseHoldOrOrderName(r *request, prefix, text string) (id [16]byte, event s
 	return id, event, nil
 }
 
-// withBuyer adapts a handler that makes a new hold. It identifies the buyer. Without a queue, a browser's very first
-// request may be for seats, so it first sets the visitor cookie if that is missing.
+// withBuyer wraps a handler that creates a hold, and identifies the buyer for it. If the visitor cookie is missing, it
+// sets one first: without a waiting room, a request for seats can be a browser's very first request.
 func (s *Server) withBuyer(next func(*request, client.HoldRef) error) handler {
 	return func(r *request) error {
 		if r.visitor.token == "" && r.event.Spec().Queue.Identity == command.Anonymous {
@@ -133,12 +133,13 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 	return s.writeNewSeats(r, http.StatusCreated, hold)
 }
 
-// holdSeats holds the seats that body asks for. If ref names a hold, they replace its seats; otherwise they make a new
-// hold. The API and the pages both come through here, so that the same limits apply.
+// holdSeats reserves the seats that body asks for. If ref names an existing hold, it replaces that hold's seats;
+// otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
 func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldRequest) (hold client.Hold, err error) {
 	code := cmp.Or(body.Code, storedCode(r))
-	// If the event has a waiting room, only admitted visitors may try access codes. For a new hold, the shard checks
-	// admission first. For a swap, it checks the code first, so admission must be checked here.
+	// If the event has a waiting room, only admitted visitors may try out access codes. For a new hold, the shard
+	// ensures this by checking admission before the code. When a hold's seats are changed, the shard checks the code
+	// first, so admission must be checked here.
 	if code != "" && !ref.Hold.IsZero() && r.event.Spec().Queue.Enabled {
 		if err := s.requireSession(r.Context(), ref); err != nil {
 			return hold, err
@@ -205,7 +206,8 @@ func (body *createHoldRequest) seatCount() int {
 	return n
 }
 
-// claim validates the request, and converts it for the shard. It leaves the access code to the caller.
+// The claim method validates the HTTP request and converts it to a hold request for the cluster. The caller must add
+// the access code.
 func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim client.HoldRequest, err error) {
 	claim = client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event, Buyer: ref.Buyer}
 	if claim.Selections, err = body.selections(); err != nil {
@@ -289,7 +291,7 @@ func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 	return 0, apierror.Invalid("accessible", "the event has no wheelchair spaces")
 }
 
-// writeNewSeats answers a request that made a hold or changed its seats.
+// writeNewSeats sends the response to a request that created a hold or changed its seats.
 func (s *Server) writeNewSeats(r *request, status int, hold client.Hold) error {
 	// Seats of one tier can differ in price if the event has price types (such as "child") or prices that change during
 	// the sale. In that case, read the hold's actual prices from the cluster.
@@ -337,7 +339,7 @@ func describeSeat(event *client.Event, seat holdfast.SeatIndex, price command.Se
 	return out
 }
 
-// withHold adapts a handler for the hold in the path. It looks up the hold's event and identifies the buyer.
+// withHold wraps a handler whose URL path names a hold. It looks up the hold's event and identifies the buyer.
 func (s *Server) withHold(next func(*request, client.HoldRef) error) handler {
 	return func(r *request) error {
 		id, event, err := parseHoldOrOrderName(r, "hold_", r.PathValue("hold"))
@@ -423,7 +425,8 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
 }
 
-// seats validates the request and looks up each seat's price type by name in types.
+// The seats method validates the request, and converts the name of each seat's price type to its index in the list
+// types.
 func (body *priceTypesRequest) seats(types []command.PriceType) (seats []command.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)

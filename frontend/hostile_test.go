@@ -82,7 +82,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	if took := time.Since(began); took > time.Second {
 		t.Errorf("another visitor waits %v for seats", took)
 	}
-	// Seats that were exchanged or released no longer count towards the network's limit.
+	// Seats that were exchanged or released no longer count towards the limit on held seats per IP network.
 	for range 40 {
 		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").want(200)
 	}
@@ -92,7 +92,8 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 }
 
-// The per-IP limit counts only declined cards, not successful purchases. Each successful payment raises the allowance.
+// Each IP address may have only a limited number of declined cards. Successful payments do not count towards that
+// limit; each one raises it.
 func TestDeclinedCardsAreLimited(t *testing.T) {
 	s, money := newPaidShop(t, floorSpec(500), failedPaymentsPerHour(4))
 	pay := func(card string) int {
@@ -122,7 +123,7 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 	}
 }
 
-// If the event has a waiting room, only admitted visitors can try access codes. Otherwise, wrong guesses are
+// If the event has a waiting room, only admitted visitors can try access codes. If it has none, wrong guesses are
 // rate-limited.
 func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	with := func(code string) createHoldRequest {
@@ -151,7 +152,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	newBrowser(t).hold(s, bestSeats(1))
 }
 
-// watchedPayments calls begin when a request reaches the payment provider.
+// watchedPayments is a fake payment provider that calls its begin function whenever a payment is started.
 type watchedPayments struct {
 	unpaidPayments
 	begin func()
@@ -175,8 +176,8 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
 
-	// The bucket is empty now. Earn three tries with the valid code GOLD, then start lookups that never finish. GOLD
-	// costs no try, and a, b and c cost one each. After that, every code is refused.
+	// This address has no tries left for guessing codes. Using the valid code GOLD earns it three. Then start code
+	// lookups that never finish: GOLD costs no try, and a, b and c cost one each. After that, every code is refused.
 	r := &request{address: netip.MustParseAddr("127.0.0.1")}
 	s.creditOnce(s.wrongCodes, r.address, command.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
@@ -201,7 +202,7 @@ func TestEveryFailedAttemptCounts(t *testing.T) {
 	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = unpaidPayments{}, 2 })
 	b := newBrowser(t)
 	hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
-	// An unfinished attempt counts as failed when the next attempt begins.
+	// An unfinished payment attempt counts as a failed payment once the buyer begins the next attempt.
 	for _, status := range []int{200, 200, 200, 429} {
 		b.api(s, "POST", hold+"/checkout", annsDetails).want(status)
 		b.api(s, "PATCH", hold, oneGeneralTicket).want(200)
@@ -216,14 +217,16 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
 	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
 	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
-	// Asking for the status of the original hold reports "sold". That must not count as a successful payment.
+	// The order is unpaid, but its hold still has the status "sold". Asking for that status must not count as a
+	// successful payment, which would raise the limit on failed payments.
 	_, id, _ := strings.Cut(name, "_")
 	b.api(s, "POST", "/api/v1/holds/hold_"+id+"/confirm", nil).want(200)
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(429)
 }
 
-// A payment begins at frontend one, which never sees its result. At frontend two, either the same buyer pays, or they
-// release the seat and another buyer pays for it. Frontend one must count only the first case as a success.
+// A buyer begins a payment at the first frontend, which never sees the result. At the second frontend, either that
+// buyer pays, or they release the seat and another buyer pays for it. For its limit on failed payments, the first
+// frontend must count the payment as successful only if the original buyer paid.
 func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
 		g := newTestCluster(t, pricedSpec())
@@ -247,8 +250,9 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	}
 }
 
-// One network may hold 20 of the event's 80 places. Each visitor holds 1 place, changes the hold to 8, and then repeats
-// the first request. The repeat must not make the hold count as 1 place again.
+// Visitors from one IP network may together hold at most 20 of the event's 80 places. Each visitor holds 1 place,
+// enlarges the hold to 8, and then repeats the first request. After that repeat, the hold must still count as 8 places
+// towards the limit.
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	s := newTestCluster(t, floorSpec(80)).serve()
 	for i, status := range []int{200, 200, 429} {
@@ -259,7 +263,7 @@ func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	}
 }
 
-// tokensLeft empties the loopback address's bucket, and returns how many tokens it had.
+// tokensLeft returns how many tokens the rate limiter has left for 127.0.0.1. It uses them all up.
 func tokensLeft(limit *overload.NetworkBuckets) int {
 	for n := 0; ; n++ {
 		if _, ok := limit.Take(netip.MustParseAddr("127.0.0.1")); !ok {
@@ -321,8 +325,8 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 	}
 }
 
-// Visitors may wait out a delay instead of solving the proof-of-work challenge. A bot could wait out many delays in
-// parallel, so each IP address gets only a few such joins per minute.
+// To join the queue, a visitor may wait for a while instead of solving the proof-of-work challenge. A bot could wait
+// for many entries in parallel, so each IP address may join in this way only a few times per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 8
@@ -431,8 +435,8 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 	}
 }
 
-// The proof-of-work difficulty rises with the number of joins from one network. Fetching all challenges in advance does
-// not avoid this. Other networks are not affected.
+// The proof-of-work difficulty rises with the number of visitors who join the queue from one IP network. Fetching all
+// challenges in advance does not avoid the rise. Other networks are not affected.
 func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Challenge, spec.Queue.WorkBits = command.ChallengeWork, 4
@@ -447,7 +451,7 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 		return c
 	}
 	bots, early := make([]*browser, 24), make([]challenge, 24)
-	// Fetch all challenges first, while the difficulty is still low.
+	// Fetch all proof-of-work challenges before any bot joins the queue, while their difficulty is still low.
 	for i := range bots {
 		bots[i] = newBrowser(t)
 		early[i] = get(bots[i], "192.0.2.7")

@@ -24,8 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// identityNames maps each way of identifying buyers to its name in the API. An event uses only one of them, because a
-// person with two identities could buy twice the limit.
+// identityNames maps each way of identifying buyers to its name in the API. An event uses only one of these ways,
+// because a person with two identities could buy twice the ticket limit.
 var identityNames = map[command.Identity]string{command.Anonymous: "anonymous", command.ByLink: "link", command.ByAccount: "oidc", command.ByAssertion: "assertion"}
 
 // identityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
@@ -94,8 +94,8 @@ func tokenCookie(event holdfast.EventID) string {
 	return cookieToken + strconv.FormatUint(uint64(event), 10)
 }
 
-// setToken stores a queue token in a cookie. If the browser would then have more than tokenCookiesMax such cookies, it
-// deletes those listed first in the request.
+// setToken stores a queue token in a cookie. If the browser would then have more than tokenCookiesMax token cookies,
+// setToken deletes the excess, starting with the first in the request.
 func (s *Server) setToken(r *request, text string) {
 	name := tokenCookie(r.event.Ref.ID)
 	var others []string
@@ -219,7 +219,7 @@ func (s *Server) buyerKey(r *request) (holdfast.QueueKey, error) {
 	return entry.token.Key, s.verifyToken(r, &entry)
 }
 
-// csrf returns the CSRF token for a browser's forms. Only pages of this site can read it.
+// csrf returns the CSRF token for a browser's forms. Other sites cannot read the token.
 func (s *Server) csrf(v *visitor) string {
 	return b64.EncodeToString(s.cookieKeys().Append(nil, []byte("csrf"), v.secret[:]))
 }
@@ -262,8 +262,8 @@ func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
 	return entry, err
 }
 
-// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, it asks
-// the leader.
+// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
+// asks the leader.
 func (s *Server) readEntry(r *request, entry *queueEntry) (client.QueueEntry, error) {
 	stored, err := s.cfg.Client.QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
@@ -272,8 +272,8 @@ func (s *Server) readEntry(r *request, entry *queueEntry) (client.QueueEntry, er
 	return stored, err
 }
 
-// confirmEntry asks the shard whether the visitor's queue entry is still valid. It works even if the token has expired.
-// It also resets the token's state and position, so that the next poll determines them again.
+// confirmEntry asks the shard whether the visitor's queue entry is still valid, even if the visitor's queue token has
+// expired. It also resets the state and position in the token, so that the visitor's next poll determines them again.
 func (s *Server) confirmEntry(r *request, entry *queueEntry) error {
 	stored, err := s.readEntry(r, entry)
 	if err == nil && stored.State == holdfast.EntryLeft {
@@ -285,9 +285,9 @@ func (s *Server) confirmEntry(r *request, entry *queueEntry) error {
 	return err
 }
 
-// verifyToken checks a queue token's public-key signature; the caller has already checked its MAC. If the frontend that
-// signed the token has not published its key, verifyToken asks the shard to confirm the queue entry instead, so that
-// the visitor does not lose their entry.
+// verifyToken checks a queue token's public-key signature; the caller has already checked the token's MAC. The frontend
+// that signed the token may not have published its key. In that case verifyToken asks the shard to confirm the queue
+// entry instead, so that the visitor does not lose it.
 func (s *Server) verifyToken(r *request, entry *queueEntry) error {
 	err := s.signingKeys.Verify(r.Context(), &entry.token, entry.tokenText)
 	if !errors.Is(err, queue.ErrSignerUnknown) {

@@ -30,7 +30,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 			mallory.poll(s)
 			link := s.base + "/e/evening/queue?" + url.Values{"token": {hers.Token}}.Encode()
 			victim.do("GET", link, nil).want(303)
-			// Plant the token in a cookie, as an earlier holdfast version could have done.
+			// Plant the attacker's token in the victim's cookie, as opening the link could have done in an earlier
+			// holdfast version.
 			victim.setCookie(s, &http.Cookie{Name: "hf_place_1", Value: hers.Token})
 			hold := bestSeats(1)
 			if a := victim.requestHold(s, hold); a.status < 400 {
@@ -77,11 +78,13 @@ func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	carol := newBrowser(t)
 	carol.signInByMail(s, "carol@example.org")
 	carol.get(s, path(0)).want(303)
-	// Carol is signed in, so someone else's link must not give her their queue entry.
+	// Carol is signed in to her own account, so opening another visitor's queue link must not give her that visitor's
+	// queue entry.
 	carol.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 }
 
-// A browser's queue token stops working once someone else signs in there with a different sign-in method.
+// The queue token stored in a browser must stop working once another person signs in on that browser, even with a
+// different sign-in method.
 func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	g := newTestCluster(t, signInSpec(command.ByLink))
 	s := g.serve(withMail(&mailbox{}))
@@ -97,7 +100,7 @@ func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	}
 }
 
-// A queue token must be signed to identify a buyer, and never grants access to an order.
+// A queue token identifies a buyer only if it is signed. Even then, it does not grant access to the buyer's order.
 func TestQueueTokenOpensNoOrder(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -117,7 +120,7 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	}
 	newBrowser(t).api(s, "DELETE", "/api/v1/events/evening/waitlist", nil, "Authorization", unsigned).want(401)
 	paid := owner.checkout(s, h, annsDetails)
-	// A queue token does not get the link to the order.
+	// A client that has only the queue token, and not the visitor's secret, must not get the order's link or tickets.
 	program.confirm(s, h).want(200).wantNoText("t=")
 	program.do("POST", s.base+hold+"/checkout", annsDetails).want(200).wantNoText("t=")
 	program.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(401)
@@ -146,7 +149,8 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	open(ann)
 	ann.join(s)
 	open(ann).wantNoText("Not possible") // opening the link again where it was used is no error
-	// Sign out, as if another person now used the browser. The used link must not sign them in.
+	// Sign out, as if another person were now using the browser. The sign-in link has already been used, so it must not
+	// work again.
 	ann.setCookie(s, &http.Cookie{Name: cookieAccount, MaxAge: -1})
 	open(ann)
 	ann.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)

@@ -25,7 +25,7 @@ type joinQueueRequest struct {
 	queue.ChallengeAnswer
 }
 
-// joinTimeout is how long a request waits until the new queue entry is committed.
+// joinTimeout is the longest that a request waits for its new queue entry to be committed.
 const joinTimeout = 10 * time.Second
 
 var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left", "you left this queue; each identity has one entry here, and yours was given up")
@@ -72,7 +72,7 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 		return nil
 	}
 	if hasToken {
-		// The token has expired, so ask the shard whether its entry is still valid.
+		// The queue token has expired, so ask the shard whether the visitor's queue entry is still valid.
 		if err := s.confirmEntry(r, entry); err == nil || !errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
@@ -97,7 +97,8 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 	entry.token = queue.Token{Event: r.event.Ref.ID, Number: added.QueueNumber, IndexInBatch: added.Index, Position: queue.NotRequeued, State: queue.TokenWaiting, Key: entry.token.Key, Proof: added.Path}
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, and was moved back in the queue after missing their turn or running out of time.
-		// Keep that position. The entry was added only because the new token needs a Merkle proof.
+		// Keep the position that they were moved to. A new queue entry was added above only to get the Merkle proof
+		// that a token needs.
 		entry.token.State, entry.token.Position = queue.TokenRequeued, earlier.Position
 	}
 	entry.justCreated = true
@@ -105,7 +106,8 @@ func (s *Server) join(r *request, entry *queueEntry, hasToken bool, body *joinQu
 }
 
 // addEntry adds the visitor to the queue. If the request has an Idempotency-Key, the shard remembers the visitor, so
-// that a retry at any frontend gets the same entry. During an upgrade, the shard may not support that yet.
+// that a retry at any frontend gets the same entry. If the shard does not support this yet, during an upgrade, the
+// visitor is added without being remembered.
 func (s *Server) addEntry(r *request, entry *queueEntry) (queue.Entry, error) {
 	added, err := r.event.Joins.Join(r.Context(), entry.token.Key, r.idempotencyKey != "")
 	if errors.Is(err, holdfast.UpgradePending) {
@@ -139,7 +141,8 @@ func (s *Server) mayJoin(r *request, entry *queueEntry, body *joinQueueRequest) 
 	}
 	address, rules := r.address, s.challengeRules(r)
 	if rules.WorkBits > r.event.Spec().Queue.WorkBits {
-		// The difficulty may have risen since the visitor fetched the challenge, so accept one bit less.
+		// The proof-of-work difficulty may have risen since the visitor fetched the challenge, so accept a solution
+		// that is one bit easier.
 		rules.WorkBits--
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {

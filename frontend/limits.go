@@ -24,16 +24,18 @@ import (
 )
 
 const (
-	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. Each paid order,
-	// and each valid presale code, earns it creditTokens more tries.
+	// wrongCodesPerHour is how many invalid access or promotion codes one IP address may try per hour. The address gets
+	// creditTokens extra tries for each paid order and each valid presale code.
 	wrongCodesPerHour = 60
 	// unusedLinksPerHour is how many sign-in links one IP address may request per hour without anyone opening them.
-	// This keeps a bot from flooding other people's mailboxes. Each opened link earns creditTokens more, so many real
-	// visitors can share an address.
+	// This keeps a bot from flooding other people's mailboxes. Each link that is opened allows creditTokens more
+	// requests, so that many real visitors can share an IP address.
 	unusedLinksPerHour = 300
-	// creditTokens is how many extra attempts an IP address earns for each success under the two limits above.
+	// creditTokens is how many extra tries an IP address earns for a success, such as a valid code or an opened sign-in
+	// link. See wrongCodesPerHour and unusedLinksPerHour.
 	creditTokens = 3
-	// creditInterval is how often the same code or mailbox earns creditTokens.
+	// creditInterval is how long the same code or mailbox must wait before it can again earn extra tries
+	// (creditTokens).
 	creditInterval = time.Hour
 	// A visitor can join a queue by waiting out a delay instead of solving the proof-of-work challenge.
 	// delayedJoinsPerMinute limits such joins per IP address, because a bot could wait out many delays in parallel.
@@ -48,7 +50,8 @@ const (
 	// holdsRetry is how long visitors are told to wait when their IP network holds too many seats. By then, some of
 	// those seats have probably been paid for and no longer count.
 	holdsRetry = 5 * time.Second
-	// overdueInterval is how often a frontend looks up the payments whose result it has not seen.
+	// overdueInterval is how often a frontend asks the cluster about payments whose deadline has passed without a known
+	// result.
 	overdueInterval = 5 * time.Second
 )
 
@@ -65,8 +68,8 @@ func (s *Server) limitMails(from netip.Addr, address string) error {
 }
 
 // challengeRules returns the queue rules with the proof-of-work difficulty adjusted for the visitor's network, to make
-// mass joining expensive. The difficulty rises by one bit when the network's joins in the last minute reach a sixth of
-// the limit (200 by default), and by another bit each time they double.
+// mass joining expensive. The difficulty rises by one bit when the network has used a sixth of its limit on joins per
+// minute (by default, after 200 joins). It rises by another bit each time that count doubles.
 func (s *Server) challengeRules(r *request) command.QueueRules {
 	rules := r.event.Spec().Queue
 	if rules.Challenge == command.ChallengeWork {
@@ -76,9 +79,10 @@ func (s *Server) challengeRules(r *request) command.QueueRules {
 	return rules
 }
 
-// limitSeats returns an error if the visitor's IP network would hold more than its share of the free seats. Otherwise
-// the caller asks the shard for count seats, and passes the result to done. id is the hold whose seats are replaced, or
-// zero. The limit applies only to events without a waiting room, where one person could pose as many visitors.
+// limitSeats returns an error if count more seats would give the visitor's IP network more than its share of the free
+// seats. Otherwise the caller must request the seats from the shard, and pass the result to done. For a swap, id is the
+// hold whose seats are replaced; otherwise it is zero. The limit applies only to events without a waiting room, where
+// one person could pose as many visitors.
 func (s *Server) limitSeats(r *request, id holdfast.HoldID, count int) (done func(client.Hold, error), err error) {
 	if count == 0 || r.event.Spec().Queue.Enabled {
 		return func(client.Hold, error) {}, nil
@@ -113,14 +117,16 @@ func (s *Server) useCode(r *request, code string, wrong func(error) bool, f func
 	return err
 }
 
-// tryCode returns an error if the visitor's IP network has tried too many invalid codes. Otherwise the caller looks the
-// code up, and calls done as soon as it knows the result. Only the first call of done counts.
+// tryCode applies the rate limit on guessing access and promotion codes. It returns an error if the visitor's IP
+// network has tried too many invalid codes. Otherwise the caller must look the code up, and call done as soon as it
+// knows the result. Further calls of done are ignored.
 func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err error) {
 	if code == "" {
 		return func(bool) {}, nil
 	}
-	// Count the try before it runs, so that parallel guesses cannot exceed the limit. A presale code that was valid
-	// within creditInterval is no guess. It is still refused at the limit, or the refusal would reveal wrong codes.
+	// Count the try before the code is looked up, so that parallel guesses cannot exceed the limit. Do not count a
+	// presale code that was accepted within the last creditInterval. Once the limit is reached, refuse even such a
+	// code; otherwise the answers would still tell valid codes from invalid ones.
 	admit := s.wrongCodes.Check
 	_, counted := s.recentCredits.Check(command.AccessCodeOf(code))
 	if counted {
@@ -141,8 +147,9 @@ func (s *Server) tryCode(r *request, code string) (done func(wrong bool), err er
 	}, nil
 }
 
-// creditOnce allows the visitor's network creditTokens more tries under the given limit. key identifies the valid code
-// or the mailbox that earned them, so that a bot cannot refill the limit by repeating one success.
+// creditOnce rewards a success, such as a valid code, by allowing the visitor's network creditTokens more tries under
+// the given rate limit. The key identifies the code or mailbox. A recently used key earns nothing, so that a bot cannot
+// gain tries by repeating one success.
 func (s *Server) creditOnce(limit *overload.NetworkBuckets, from netip.Addr, key [16]byte) {
 	if _, first := s.recentCredits.Take(key); first {
 		limit.Credit(from, creditTokens)
@@ -158,8 +165,8 @@ func (s *Server) limitPayments(r *request) error {
 	return nil
 }
 
-// paymentBegun registers a new payment with the failed-payment limit (see limitPayments). It counts as a failure unless
-// it later succeeds. again is true for the payment of an unpaid order.
+// paymentBegun records a new payment for the limit on failed payments (see limitPayments). The payment counts as failed
+// unless it later succeeds. The flag `again` is true if the payment is for an existing, unpaid order.
 func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 	if p.Order != nil {
 		s.paymentEnded(p.Hold.ID, p.Order)
@@ -169,8 +176,9 @@ func (s *Server) paymentBegun(r *request, p *checkout.BeginResult, again bool) {
 		ForUnpaidOrder: again, Deadline: p.Expires.Add(holdfast.PaymentGracePeriod)}, s.now())
 }
 
-// paymentEnded counts a hold's payment as succeeded or failed. o is the hold's order, or zero if it has none. The state
-// of the seats would not tell: another buyer may have bought them.
+// paymentEnded records whether a hold's payment succeeded, for the limit on failed payments. It decides from o, the
+// hold's order, which is the zero value if there is none. Sold seats would not prove success, because another buyer may
+// have bought them.
 func (s *Server) paymentEnded(id holdfast.HoldID, o *client.Order) {
 	if o.SaleKind == command.SoldByPayment && o.State != holdfast.OrderUnpaid && o.State != holdfast.OrderCancelled {
 		s.holds.Paid(id)
@@ -186,7 +194,8 @@ func (s *Server) watchOverduePayments() {
 	}
 }
 
-// countOverduePayments looks up the payments whose time is over. After an error, the next call asks again.
+// countOverduePayments asks the cluster for the result of each payment whose deadline has passed, and records it for
+// the limit on failed payments. A lookup that fails is repeated by the next call.
 func (s *Server) countOverduePayments() {
 	for id, event := range s.holds.Overdue(s.now()) {
 		o, err := s.cfg.Client.GetOrder(s.ctx, client.EventRef{ID: event}, id.Order(), client.AllowStale())
@@ -196,7 +205,8 @@ func (s *Server) countOverduePayments() {
 	}
 }
 
-// paymentChecked updates the count of failed payments after the status of a payment was read.
+// paymentChecked is called after the status of a hold's payment was read. It records a failed payment. For a paid
+// order, it allows the buyer's network more tries at entering codes.
 func (s *Server) paymentChecked(id holdfast.HoldID, status checkout.PaymentStatus) {
 	switch {
 	case status.State == checkout.PaymentSold:
@@ -244,8 +254,8 @@ func (s *Server) guard(c overload.Class, next handler) http.HandlerFunc {
 	}
 }
 
-// shed responds to a request that was rejected because of overload. The page is rendered once for all visitors and sets
-// no cookie, because rejecting must be cheaper than serving.
+// shed responds to a request that was rejected because of overload. Rejecting must be cheaper than serving, so the
+// error page is cached for all visitors and sets no cookie.
 func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 	if !isPage(r.Request) || r.Method != http.MethodGet {
 		return refusal
@@ -269,8 +279,8 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 
 var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid", "the request did not arrive completely in time; nothing was changed: send it again")
 
-// bufferedBody replays a request body from memory. After the last byte, Read returns io.EOF, or the error that
-// interrupted the upload.
+// bufferedBody is a request body that has already been read into memory. After the last byte, Read returns io.EOF, or
+// the error that interrupted the upload.
 type bufferedBody struct {
 	*bytes.Reader
 	end error

@@ -47,7 +47,8 @@ func TestTrustedProxies(t *testing.T) {
 	}
 }
 
-// TestClassesAreShedInOrder checks over HTTP which classes of requests are refused at which load.
+// An overloaded frontend refuses less important requests first. This test checks over HTTP which classes of requests
+// are refused at which load.
 func TestClassesAreShedInOrder(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(func(c *Config) { c.Limits.InFlightMax = 100 })

@@ -20,7 +20,8 @@ import (
 // entry on any device. The link does not expire. Frontends do not store the address for this mail: it is encrypted in
 // the visitor's sign-in link and cookie.
 
-// mailRecoveryLink mails the visitor a link that restores their new queue entry.
+// mailRecoveryLink mails a link to a visitor who has just joined the queue. The link restores their queue entry on any
+// device.
 func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 	if kind := r.event.Spec().Queue.Identity; s.cfg.Mail == nil || kind != command.ByLink && kind != command.ByAccount {
 		return
@@ -125,8 +126,8 @@ const (
 // canFindOrders reports whether this shop can mail links to orders.
 func (s *Server) canFindOrders() bool { return s.cfg.Mail != nil && s.cfg.Persons != nil }
 
-// requestOrderLinks queues a search for the orders of a mail address. The links are then mailed to that address. The
-// search reads the orders of all events, so it runs in the background, for one address at a time.
+// requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
+// address. The search reads the orders of all events, so it runs in the background, for one address at a time.
 func (s *Server) requestOrderLinks(address string, l *locale.Locale) error {
 	if !s.canFindOrders() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")

@@ -84,7 +84,7 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 		t.Errorf("the order's address is %s, want %s", order.URL, link)
 	}
 
-	// The buyer corrects the address on the order's page, and finds the order by the new one.
+	// The buyer corrects their mail address on the order's page, and can then find the order by the new address.
 	at := "/o/" + k.Order
 	mailed := s.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, k.Order), 0)
 	newBrowser(t).get(s, mailed).want(200)
@@ -104,7 +104,8 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 	newBrowser(t).get(s, link).want(200)
 	g.clock.advance(foundLinkLife + time.Second)
 	newBrowser(t).get(s, link).want(401)
-	// A link that expires while its request is being served must not lead to a permanent one.
+	// If a temporary order link expires while its request is being served, the response must not contain the order's
+	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
 	if s.linkToken(&request{Request: late}, client.Order{Event: client.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1}) !=
 		late.FormValue("t") {

@@ -28,13 +28,14 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, called)
 	s.sees("five are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo == called })
 	event := s.cachedEvent()
-	// Feed the estimator a known admission rate. Future timestamps make these samples supersede the real ones.
+	// Give the wait estimator a known admission rate. The samples are dated in the future so that they take precedence
+	// over the real ones.
 	late := time.Now().Add(time.Hour)
 	event.WaitEstimator.Observe(late.Add(-20*time.Second), 0, queue.WaitNormal)
 	event.WaitEstimator.Observe(late, called, queue.WaitNormal)
 
 	for i, b := range crowd {
-		// Load the page first: polling would move an admitted visitor on to choosing seats.
+		// Load the queue page before polling, because a poll would move an admitted visitor on to choosing seats.
 		page := b.get(s, "/e/evening/queue").want(200)
 		p := b.poll(s)
 		if i < called {

@@ -63,7 +63,7 @@ func (s *Secrets) orderToken(event holdfast.EventID, id holdfast.OrderID, ticket
 		appendTicketVersion(id[:], ticketVersion)))
 }
 
-// orderTokenUntil returns an order token that expires.
+// orderTokenUntil returns a signed token for the link to an order's page. The token expires at the time until.
 func (s *Secrets) orderTokenUntil(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time) string {
 	head := appendTicketVersion(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
@@ -109,12 +109,12 @@ func orderPath(event holdfast.EventID, id holdfast.OrderID, token string) string
 	return "/o/" + orderName(event, id) + "?t=" + token
 }
 
-// payAgainPath is the path of the page on which an unpaid order is paid.
+// payAgainPath returns the path of the page on which the buyer can pay for an unpaid order.
 func payAgainPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
 	return "/o/" + orderName(event, id) + "/pay?t=" + token
 }
 
-// mailOrderPath is the form action that sends an order's tickets by mail again.
+// mailOrderPath returns the path to which a form is posted to resend an order's tickets by mail.
 func mailOrderPath(event holdfast.EventID, id holdfast.OrderID, token string) string {
 	return "/o/" + orderName(event, id) + "/mail?t=" + token
 }
@@ -127,8 +127,8 @@ func (s *Server) orderURL(event holdfast.EventID, id holdfast.OrderID, token str
 // linkToken returns the token to use in links on the order's pages. It reuses the request's token if that is valid, so
 // that a temporary link cannot be exchanged for a permanent one.
 func (s *Server) linkToken(r *request, o client.Order) string {
-	// readOrder has accepted the token, but it may have expired since. So check it as of a time before this request
-	// began.
+	// readOrder accepted the token earlier in this request, but it may have expired since. To get the same result,
+	// check its expiry against a time from before the request began.
 	t, earlier := r.FormValue("t"), s.now().Add(-2*writeTimeout)
 	if ticketVersion, ok := s.cfg.Secret.verifyOrderToken(t, o.Event.ID, o.ID, earlier); ok && ticketVersion == o.TicketVersion {
 		return t
@@ -148,7 +148,8 @@ func (s *Server) buyerLinkToken(r *request, id holdfast.OrderID) string {
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
 	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined")
 
-// withOrder adapts a handler for the order in the path. It looks up the event and reads the order.
+// withOrder wraps a handler that needs an order. It looks up the event and the order that the URL path names, and
+// passes the order to next.
 func (s *Server) withOrder(next func(*request, client.Order) error) handler {
 	return func(r *request) error {
 		id, event, err := parseHoldOrOrderName(r, "ord_", r.PathValue("order"))
@@ -180,7 +181,7 @@ func (s *Server) readOrder(r *request, id holdfast.OrderID) (client.Order, error
 	return s.ownOrder(r, id)
 }
 
-// ownOrder reads an order of the visitor.
+// ownOrder reads an order, provided that it belongs to the visitor who sent the request.
 func (s *Server) ownOrder(r *request, id holdfast.OrderID) (client.Order, error) {
 	key, err := s.queueKey(r)
 	if err != nil {
@@ -276,8 +277,8 @@ func (s *Server) ticketsOf(event *client.Event, o client.Order) ([]ticketRespons
 	return tickets, nil
 }
 
-// returnForm returns the URL of the form with which a buyer gives back the tickets of a postponed event, and the
-// deadline for doing so. Both are empty if the order cannot be returned.
+// returnForm returns the URL of the form for returning the tickets of a postponed event, and the deadline for doing so.
+// Both are empty if the order cannot be returned.
 func (p *pageRequest) returnForm(o client.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
 	summary := ordersummary.New(o, *spec, p.view.Event.Layout)

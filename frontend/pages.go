@@ -16,12 +16,13 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// page adapts a handler that renders a page.
+// page wraps a function that renders an HTML page, so that it can be used as a handler.
 func (s *Server) page(next func(*pageRequest) error) handler {
 	return func(r *request) error { return next(s.pageRequest(r)) }
 }
 
-// form is like page, but for a submitted form: it also checks the form's CSRF token.
+// form wraps the handler of a submitted form. It does the same setup as Server.page, and also checks the form's CSRF
+// token.
 func (s *Server) form(next func(*pageRequest) error) handler {
 	return s.page(func(p *pageRequest) error {
 		if err := s.checkCSRF(p.request); err != nil {
@@ -227,8 +228,8 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	if err != nil && !p.frame.IsShared() {
 		return form
 	}
-	// A challenge is valid only for one visitor's key. If this page is cached for all visitors, its challenge is only a
-	// placeholder, and each browser later fetches its own.
+	// A challenge (the check against bots) is valid only for one visitor's queue key. If this page is cached for all
+	// visitors, its challenge is only a placeholder, and each browser later fetches its own.
 	challenge := p.event.Challenger.Issue(&rules, key, now)
 	switch rules.Challenge {
 	case command.ChallengeWork:
@@ -246,7 +247,7 @@ func (p *pageRequest) joinFormView() page.JoinForm {
 	return form
 }
 
-// phases returns the current and the next phases of the sale.
+// phases returns the sale's current phase and all later ones.
 func (p *pageRequest) phases() (phases []page.Phase) {
 	spec, now, zone := &p.view.Event.Spec, p.s.now().UnixMilli(), p.eventHead().Zone
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {

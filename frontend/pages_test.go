@@ -109,7 +109,7 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	post("/e/evening/hold", url.Values{"count": {"1"}, "csrf": {token}}).want(403)
 	in := theSeats(0)
 	b.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.test").want(403)
-	// Even a site listed in Config.Origins is refused if its request relies on cookies.
+	// A cross-site request that relies on cookies is refused, even if the site is listed in Config.Origins.
 	b.requestHold(s, in, "Sec-Fetch-Site", "cross-site", "Origin", "https://shop.test").want(403)
 	guest := newBrowser(t)
 	secret := "Visitor " + strings.Repeat("ab", 32)

@@ -69,8 +69,8 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	b.confirm(s, h).wantPayment("sold")
 }
 
-// A request to pay again may find an attempt in progress and return that. If the request is repeated after the attempt
-// has failed, it must not begin a new one.
+// If a payment attempt is already in progress, a request to pay again returns that attempt. Repeating the request (with
+// the same idempotency key) after the attempt has failed must not begin a new attempt.
 func TestRepeatedRequestToPayAgainBeginsNoAttempt(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec())
 	b := newBrowser(t)

@@ -56,7 +56,8 @@ func newBank(g *testCluster) *bank {
 	return b
 }
 
-// settlement returns the bank's checkout.DirectPayments. The first call starts its settlement worker.
+// settlement returns the checkout.DirectPayments that talks to this sandbox provider. The first call also starts the
+// worker that makes captures and refunds.
 func (b *bank) settlement() *checkout.DirectPayments {
 	b.g.t.Helper()
 	if b.shared != nil {
@@ -77,14 +78,15 @@ func (b *bank) settlement() *checkout.DirectPayments {
 // payments configures a frontend to use the bank as its payment provider.
 func (b *bank) payments(c *Config) { c.Payments = b.settlement() }
 
-// newPaidShop starts a cluster with the event, a bank, and a frontend that takes payments there.
+// newPaidShop starts a cluster with the event, a sandbox payment provider (the bank), and a frontend that uses both.
 func newPaidShop(t *testing.T, spec command.EventSpec, change ...func(*Config)) (*testFrontend, *bank) {
 	t.Helper()
 	money := newBank(newTestCluster(t, spec))
 	return money.g.serve(append(change, money.payments)...), money
 }
 
-// serveEdge starts a frontend without the provider's key, which forwards payments to the given frontends.
+// serveEdge starts a frontend that has no API key for the payment provider. It forwards payment requests to the
+// frontends at the given addresses.
 func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...string) *testFrontend {
 	g.t.Helper()
 	edge, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, addresses, provider)
@@ -93,7 +95,7 @@ func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...str
 	return g.serve(func(c *Config) { c.Payments = edge })
 }
 
-// clientSecretField matches the secret of the payment that a page asks for.
+// clientSecretField matches the form field that carries the payment's client secret on the checkout page.
 const clientSecretField = `name="client_secret" value="([^"]+)"`
 
 func pricedSpec() command.EventSpec {
@@ -259,8 +261,8 @@ func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	b.confirm(s, h).wantPayment("sold")
 }
 
-// The checkout form begins the payment, the buyer pays on the sandbox's page, and the checkout page picks up the
-// result.
+// Without JavaScript, submitting the checkout form begins the payment. The buyer then pays on the sandbox provider's
+// page, and returns to the checkout page for the result.
 func TestPayingWithoutJavaScript(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec())
 	b := newBrowser(t)
@@ -291,7 +293,7 @@ func TestWebhookResponses(t *testing.T) {
 	}
 }
 
-// slow wraps checkout.Payments to simulate a payment provider that takes 4 s for each request.
+// The slow type wraps checkout.Payments to simulate a payment provider that takes 4 s for each request.
 type slow struct {
 	checkout.Payments
 	clock *testClock
@@ -320,8 +322,8 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	if c.RemainingMs > 6000 || c.RemainingMs < 4000 {
 		t.Errorf("4 s after the payment began, %d ms of 10 s are left", c.RemainingMs)
 	}
-	// The shard's clock stands still in this test, so it still reports 10 s. The frontend must subtract the 4 s that
-	// this call took.
+	// The shard's clock is stopped in this test, so the shard still reports 10 s left to pay. The frontend must
+	// subtract the 4 s that the call to the provider took.
 	if k := b.confirm(s, h).wantPayment("pending"); k.RemainingMs > 6000 {
 		t.Errorf("after 4 s without the shard's clock: %+v", k)
 	}

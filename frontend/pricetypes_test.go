@@ -50,7 +50,8 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	children.Set(fields[0], "1")
 	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", children), "More tickets at this price than an order may have", "Total €47.00")
 
-	// A buyer who changes a price and presses Pay in the same submission sees the new total first.
+	// A buyer who changes a price type and presses Pay in the same form submission is shown the new total before
+	// paying.
 	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, fields[1]: {"0"}}), "Total €55.00")
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// TestQueueToTickets runs a whole purchase over HTTP: join, draw, turn, hold, payment, order and tickets.
+// TestQueueToTickets runs a whole purchase over HTTP. A visitor joins the queue, is admitted after the lottery, holds
+// seats, pays, and gets the order and its tickets.
 func TestQueueToTickets(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
@@ -130,14 +131,15 @@ func TestFrontendDiesDuringTheSale(t *testing.T) {
 	}
 	g.cluster.AdvanceQueue(g.event, int(*w.Position-*a.Position))
 	two.sees("the second is called", func(l *client.QueueSummary) bool { return uint32(l.CalledUpTo) > *w.Position })
-	// The frontend that signed this token has stopped, but the other one can verify it with the published key.
+	// The frontend that signed this token has stopped, but the other frontend can verify the token with the published
+	// key.
 	if p := second.poll(two); p.Page != "admitted" {
 		t.Errorf("called after the frontend was stopped: %+v", p)
 	}
 	first.checkout(two, h, annsDetails)
 }
 
-// Tokens that are forged, altered, expired, or of another event are refused.
+// Queue tokens are refused if they are forged, altered or expired, or belong to another event.
 func TestInvalidTokensAreRefused(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := queuedSpec("matinee")
@@ -190,8 +192,8 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": "short"}).want(400)
 }
 
-// If an event requires sign-in by mailed link, visitors cannot join without it. A person who joins again from another
-// device gets the same queue entry.
+// If an event requires sign-in through an emailed link, visitors cannot join its queue before they sign in. A person
+// who joins again from another device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.Queue.Identity, spec.Rules.SeatsPerBuyer = command.ByLink, 4
@@ -254,7 +256,7 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
 	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).want(403)
-	// A correct solution is refused if the challenge was issued to a different visitor.
+	// A correct proof of work is refused if its challenge was issued to a different visitor.
 	newBrowser(t).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(403)
 	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).want(200)
 
@@ -294,7 +296,8 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 		queue := g.queue()
 		one.sees("visitors are called", func(l *client.QueueSummary) bool { return l.DrawnMs > 0 && l.CalledUpTo >= queue.CalledUpTo })
 	}
-	// The first visitor gets a turn and buys. Some others miss their turn, and the rest never get one.
+	// The first visitor is admitted to the shop and buys a ticket. Some others miss their turn, and the rest never get
+	// one.
 	call(func() bool { return truth(0) == holdfast.EntryCalled })
 	buyer := people[0]
 	if p := buyer.poll(one); p.State != "admitted" {
@@ -334,7 +337,8 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	}
 }
 
-// proof converts the response to a join into a QueueEntryRef, including the Merkle proof that the shard verifies.
+// The proof method converts the HTTP response for joining a queue into a QueueEntryRef, including the Merkle proof that
+// the shard verifies.
 func (g *testCluster) proof(t *testing.T, p queueEntryResponse) client.QueueEntryRef {
 	t.Helper()
 	ref := client.QueueEntryRef{Event: g.event, Number: holdfast.QueueNumber(p.Number), Key: holdfast.QueueKey(decodeHex(t, p.Key))}
@@ -380,7 +384,8 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	b.join(s)
 	must(t, g.client.SetQueue(t.Context(), g.event, command.QueuePause, 0))
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
-	// To the frontend, a clock jump looks like 2 s of silence from the cluster, unless a heartbeat follows at once.
+	// Advance the frontend's clock by 2 s, so that the cluster seems to have been silent for that long. Repeat if
+	// necessary, because a heartbeat may arrive before the poll.
 	until(t, "the lost leader is shown, and the visitor keeps the entry", func() bool {
 		g.clock.advance(2 * time.Second)
 		p := b.poll(s)

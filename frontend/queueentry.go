@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/queue"
 )
 
-// queueResponse is the public state of a queue. queue.StatusDocument explains the fields that both have.
+// queueResponse is the public state of a queue. Fields that also exist in queue.StatusDocument are documented there.
 type queueResponse struct {
 	State        string `json:"state"`
 	Paused       bool   `json:"paused"`
@@ -144,8 +144,8 @@ func (s *Server) issueToken(r *request, entry *queueEntry) string {
 	return text
 }
 
-// advanceEntry returns the entry's current status. If it is the visitor's turn, it starts their session. changed
-// reports whether entry.token has changed, in which case the caller must issue the token again.
+// advanceEntry returns the queue entry's current status. If it is the visitor's turn, it starts their session. If the
+// result `changed` is true, entry.token was updated, and the caller must send the new token to the visitor.
 func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Status, changed bool, err error) {
 	view, before := r.event.Summary(s.now()), entry.token
 	status = entry.token.Status(view.Queue)
@@ -164,7 +164,8 @@ func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Statu
 	}
 	switch status.State {
 	case holdfast.EntryCalled:
-		// Starting a session requires the token's signature, not just its MAC. The shard then checks the Merkle proof.
+		// Polls check only the queue token's MAC, which is cheap. Before starting a session, check its public-key
+		// signature too. The shard then checks the Merkle proof.
 		if err := s.verifyToken(r, entry); err != nil {
 			return status, false, err
 		}
@@ -186,7 +187,7 @@ func (s *Server) advanceEntry(r *request, entry *queueEntry) (status queue.Statu
 	return status, before.State != entry.token.State || before.Position != entry.token.Position, err
 }
 
-// finalStatus reads an entry's final state from the shard after the queue has closed. The event cache does not have it.
+// finalStatus asks the shard what became of an entry after the queue has closed. The frontend's cache cannot tell.
 func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
 	stored, err := s.readEntry(r, entry)
 	if errors.Is(err, holdfast.NotFound) {
@@ -213,11 +214,12 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 	case holdfast.TurnMissed:
 		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
 	case holdfast.TurnPending:
-		// A different position means that the shard requeued the entry after this token was issued.
+		// If the shard reports another position, it has moved the visitor back in the queue since their token was
+		// issued.
 		if refused.Entry.Position != status.Position {
 			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
 		} else {
-			// The leader says that the turn has not come yet, which overrides the cache.
+			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
 			status.State = holdfast.EntryWaiting
 		}
 	case holdfast.SessionsFull, holdfast.QueuePaused:
@@ -273,8 +275,8 @@ func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.
 	view := r.event.Summary(s.now())
 	document, screen := r.event.QueueDocument(&view, s.now(), s.pollBudget(&view)), chooseScreen(status, &view)
 	if !status.Drawn {
-		// status was computed before the draw and has no position, but the document may be newer. Clear its seed, so
-		// that Outlook also treats the draw as not yet made.
+		// status was computed before the draw, so it has no position. But the draw may have happened before document
+		// was read. Clear the document's seed, so that document.Outlook also treats the draw as not yet made.
 		document.Seed = ""
 	}
 	outlook, number := document.Outlook(status.Position), uint32(entry.token.Number)
@@ -309,10 +311,11 @@ const (
 	pollAfterEnd   = 30 * time.Second
 )
 
-// nextPoll returns how long the visitor should wait before the next poll. planned is the interval for their position.
+// nextPoll returns how long the visitor should wait before the next poll. planned is the normal polling interval for
+// the visitor's position in the queue.
 func nextPoll(view *eventcache.View, entry *queueEntry, status queue.Status, screen page.Screen, planned time.Duration) time.Duration {
-	// Derive the jitter from the key and the revision, so that it differs between visitors and changes over time. The
-	// factor is that of Knuth's multiplicative hash.
+	// Derive the jitter from the visitor's key and the seat map's revision, so that it differs between visitors and
+	// changes over time. The constant comes from Knuth's multiplicative hash.
 	random := binary.LittleEndian.Uint32(entry.token.Key[len(entry.token.Key)-4:]) ^ uint32(view.Revision)*2654435761
 	switch {
 	case status.RetryAfter > 0:
@@ -329,7 +332,7 @@ func nextPoll(view *eventcache.View, entry *queueEntry, status queue.Status, scr
 	return queue.Jitter(max(planned, pollDuringTurn), random)
 }
 
-// getQueue serves the document that all waiting visitors poll.
+// getQueue serves the queue's public status, a JSON document that all waiting visitors poll.
 func (s *Server) getQueue(r *request) error {
 	doc, err := r.event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
 		v := r.event.Summary(s.now())
@@ -352,7 +355,7 @@ func (entry *queueEntry) isStillWaiting(event *eventcache.Event) bool {
 // leave removes the visitor from the queue. If the visitor is still waiting, the shard has no record of them, so no
 // command is sent. Their turn simply goes unused, as it would if they had closed the tab.
 func (s *Server) leave(r *request, entry *queueEntry) error {
-	// Check this first, because verifyToken may reset the token's state.
+	// Call isStillWaiting before verifyToken, which may reset the token's state.
 	shardHasRecord := !entry.isStillWaiting(r.event)
 	err := s.verifyToken(r, entry)
 	if err == nil && shardHasRecord {

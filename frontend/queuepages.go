@@ -28,8 +28,8 @@ func (p *pageRequest) ownEntry() (queueEntry, bool) {
 	return entry, err == nil || errors.Is(err, errTokenExpired)
 }
 
-// renewedEntry is like ownEntry, but renews an expired token if the shard confirms the entry. Visitors therefore keep
-// their position while their phone sleeps.
+// renewedEntry returns the visitor's queue entry. If their token has expired, it is renewed, provided that the shard
+// confirms the entry. Visitors therefore keep their position even if their phone sleeps for a long time.
 func (p *pageRequest) renewedEntry() (queueEntry, bool) {
 	entry, ok := p.ownEntry()
 	if !ok || !entry.token.Expired(p.s.now()) {
@@ -47,7 +47,8 @@ func (p *pageRequest) renewedEntry() (queueEntry, bool) {
 func (p *pageRequest) entryStatus(entry *queueEntry) (queue.Status, error) {
 	status := entry.token.Status(p.view.Queue)
 	if status.State == holdfast.EntryAdmitted {
-		// The session may have ended, and the visitor may have another turn.
+		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
+		// have been given another turn.
 		var err error
 		if status, err = p.s.sessionStatus(p.request, entry, status); err != nil || status.State != holdfast.EntryCalled {
 			return status, err
@@ -60,8 +61,8 @@ func (p *pageRequest) entryStatus(entry *queueEntry) (queue.Status, error) {
 		}
 		status.State, status.Position, status.Remaining = stored.State, stored.Position, stored.Remaining
 		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
-			// Show the "your turn" screen anyway. Submitting its form starts the session, or explains why that is not
-			// possible.
+			// The visitor's turn may have passed, but show the "your turn" screen anyway. Submitting its form starts
+			// the shopping session, or explains why that is not possible.
 			status.State = holdfast.EntryCalled
 		}
 		return status, nil
@@ -98,7 +99,7 @@ func (s *Server) queuePage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.WaitingRoom(w, v) })
 }
 
-// waitingRoom returns the part of the page that is the same for all visitors.
+// waitingRoom returns the part of the waiting room's page that is the same for all visitors.
 func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 	v := page.WaitingRoomView{Frame: p.frame, Event: p.eventHead(), Screen: page.ScreenJoin, Sale: p.sale(), Tiers: p.tiers(), Draw: p.drawFacts()}
 	v.Phases = p.phases()
@@ -108,8 +109,9 @@ func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 	return v
 }
 
-// sharedQueuePage serves one cacheable waiting-room page to all waiting visitors; a script fills in each visitor's
-// numbers. This avoids rendering a page per visitor when the draw, a pause or a sell-out makes them all reload.
+// sharedQueuePage serves the same cacheable waiting-room page to all waiting visitors; a script fills in each visitor's
+// own numbers. This avoids rendering a page per visitor when they all reload at once, after the lottery, a pause or a
+// sell-out.
 func (s *Server) sharedQueuePage(r *request) error {
 	return s.sharedPage(r, "/queue", cmp.Or(locale.Find(r.FormValue(languageField)), s.cfg.Locale), func(p *pageRequest, w io.Writer) error {
 		v, d := p.waitingRoom(), r.event.QueueDocument(&p.view, s.now(), s.pollBudget(&p.view))
@@ -139,8 +141,8 @@ func (s *Server) sharedPage(r *request, subpath string, l *locale.Locale, render
 	return r.html(http.StatusOK, response)
 }
 
-// legacyQueuePage serves the queue page's legacy URL, which still appears in recovery and sign-in links mailed by
-// earlier versions.
+// legacyQueuePage serves the old URL of the waiting room's page. Earlier versions of holdfast emailed links to that
+// URL, for signing in and for recovering a queue entry.
 func (s *Server) legacyQueuePage(p *pageRequest) error {
 	if token := p.FormValue("place"); token != "" {
 		return p.recoverEntry(token, false)
@@ -151,8 +153,9 @@ func (s *Server) legacyQueuePage(p *pageRequest) error {
 var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself")
 
-// recoverEntry stores the queue token from a mailed link in a cookie, then redirects to the queue page to remove the
-// token from the URL. If the browser already has a different entry, it is replaced only if confirmed is true.
+// recoverEntry stores the queue token from an emailed link in a cookie. It then redirects to the queue page, to remove
+// the token from the URL. If the browser already has a different queue entry, that entry is replaced only if confirmed
+// is true.
 func (p *pageRequest) recoverEntry(text string, confirmed bool) error {
 	token, err := p.s.parseQueueToken(text, p.event)
 	entry := queueEntry{token: token}
@@ -187,7 +190,7 @@ func queueEntryView(response *queueEntryResponse) page.QueueEntry {
 	return p
 }
 
-// drawFacts returns the public data of the draw, or nil if the event has no draw.
+// drawFacts returns the public data of the waiting room's lottery, or nil if the event has no lottery.
 func (p *pageRequest) drawFacts() *page.Draw {
 	q, rules := p.view.Queue, &p.view.Event.Spec.Queue
 	if q == nil || hexHash(q.Commitment) == "" {
@@ -214,8 +217,8 @@ func (p *pageRequest) drawFacts() *page.Draw {
 
 // joinForm handles the waiting room's form. It adds the visitor to the queue, or admits them if their turn has come.
 func (s *Server) joinForm(r *request) error {
-	// This form came from the page that is cached for all visitors, so its CSRF token is only a placeholder. That
-	// happens in browsers without JavaScript. Redirect them to an uncached page with a real token.
+	// This form came from the page that is cached for all visitors, so its CSRF token is only a placeholder. Only
+	// browsers without JavaScript submit the placeholder. Redirect them to an uncached page with a real token.
 	if r.PostFormValue("csrf") == page.SharedCSRF {
 		return r.seeOther(r.URL.EscapedPath())
 	}
@@ -226,8 +229,8 @@ func (s *Server) joinForm(r *request) error {
 	if token := p.PostFormValue("token"); token != "" {
 		return p.recoverEntry(token, true)
 	}
-	// Waiting visitors also submit this form, so the route has their priority. Check the lower priority of new visitors
-	// here.
+	// Under overload, this route has the priority of waiting visitors, because they also submit this form. New visitors
+	// have a lower priority, so apply their stricter load limit here.
 	if _, waiting := p.ownEntry(); !waiting {
 		if err := s.gate.Enter(overload.Arrival, r.address); err != nil {
 			return err
@@ -261,7 +264,7 @@ func (s *Server) joinForm(r *request) error {
 	return p.redirect("/queue")
 }
 
-// joinByForm joins the queue and gives the browser its token.
+// joinByForm adds a visitor who submitted the join form to the queue, and gives their browser its queue token.
 func (s *Server) joinByForm(r *request, body *joinQueueRequest) (queueEntry, error) {
 	entry, hasToken, err := s.identifyJoiner(r, body)
 	if err != nil {
@@ -291,8 +294,8 @@ func (s *Server) leaveForm(p *pageRequest) error {
 	return p.redirect("")
 }
 
-// delayPage lets browsers without JavaScript join by waiting instead of solving the proof of work. The first visit
-// starts the delay. When it is over, the page reloads itself and joins.
+// delayPage lets a browser without JavaScript join the queue by waiting instead of solving the proof of work. The first
+// visit to the page starts the delay. When the delay is over, the page reloads itself, which joins the queue.
 func (s *Server) delayPage(p *pageRequest) error {
 	body := joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: p.FormValue("t")}}
 	entry, _, err := s.identifyJoiner(p.request, &body)
@@ -322,7 +325,8 @@ func (s *Server) delayPage(p *pageRequest) error {
 	return p.redirect("/queue")
 }
 
-// drawCaveats lists the caveats shown with a draw: the things that its record does not prove.
+// drawCaveats lists what the public record of the waiting room's lottery does not prove. Pages show these caveats with
+// the record.
 var drawCaveats = []string{
 	locale.Message("One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),

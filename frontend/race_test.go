@@ -57,7 +57,7 @@ func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
 	}
 }
 
-// organize creates an event, changes it while its visitors buy, and closes it.
+// organize acts as an organizer: it creates an event, changes the event while visitors buy, and closes it.
 func (g *testCluster) organize(spec command.EventSpec, sites []*testFrontend, visitors int, orders chan<- string) {
 	ctx := context.Background()
 	must := func(what string, err error) {
@@ -233,7 +233,7 @@ func (v *shopper) wait(queue string) bool {
 	return false
 }
 
-// stream reads the first events of a stream and disconnects.
+// stream opens a stream of server-sent events, reads the first few, and disconnects.
 func (v *shopper) stream(path string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()

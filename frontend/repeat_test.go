@@ -178,7 +178,8 @@ func (w *repeatWorld) request(t *rapid.T) {
 		kind = rapid.SampledFrom([]string{"buy", "change", "buy", "price types", "change", "hold", "release"}).Draw(t, "kind")
 		hold := rapid.SampledFrom(w.holds).Draw(t, "hold")
 		r.path = "/api/v1/holds/" + hold
-		// Send most requests as the hold's owner. Otherwise few runs would get as far as a second payment.
+		// Send most requests as the buyer who owns the hold. Requests from other buyers are refused, so few runs would
+		// otherwise reach a second payment.
 		if kind != "hold" && rapid.IntRange(0, 9).Draw(t, "stranger") < 9 {
 			r.buyer = w.owners[hold]
 		}
@@ -261,7 +262,8 @@ func (w *repeatWorld) state() (all []any) {
 	return all
 }
 
-// The response to the first join is lost, so the retry has no queue token, only the same secret and idempotency key.
+// A visitor joins the queue, but the response is lost. The retry therefore has no queue token, only the same browser
+// secret and idempotency key. It must not add a second queue entry.
 func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	var s *testFrontend
@@ -292,8 +294,8 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	}
 }
 
-// Each visitor sends three copies of a join at once, to two frontends. Some copies land in the same batch and others in
-// different ones. Each visitor must get exactly one entry.
+// Each visitor sends the request to join the queue three times at once, spread over two frontends. Some copies end up
+// in the same batch and others in different ones. Each visitor must get exactly one queue entry.
 func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	const visitors = 2*holdfast.JoinLeavesMax + 1
 	g := newTestCluster(t, queuedSpec("evening"))
@@ -328,8 +330,8 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 }
 
 // Before it begins a payment, a checkout sends two commands: one cancels the previous payment, and one stores the
-// buyer's details. This test sends both again after a second checkout, as a delayed duplicate of the first would. The
-// shard must refuse them.
+// buyer's details. This test checks out twice, and then resends both commands of the first checkout, as a delayed
+// duplicate request would. The shard must refuse them.
 func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
 	s := w.frontends[0]

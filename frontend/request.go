@@ -28,12 +28,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file parses requests: who sent one, from where, in which language and with which body.
+// This file parses HTTP requests: the sender's identity, IP address and language, and the request body.
 
 // handler answers a request. It either writes a response or returns an error, which Server.fail then writes.
 type handler func(*request) error
 
-// request is an HTTP request, with what is parsed from it once for all handlers.
+// request is an HTTP request, together with values that are parsed from it once and shared by all handlers.
 type request struct {
 	*http.Request
 	w       http.ResponseWriter
@@ -41,7 +41,8 @@ type request struct {
 	visitor visitor
 	// idempotencyKey lets the shard recognise a retried API request. Empty means none.
 	idempotencyKey string
-	// event is the event that the path names, directly or through a hold or an order. It is nil for other paths.
+	// event is the event that the URL path refers to, either by name or through one of its holds or orders. It is nil
+	// if the path refers to no event.
 	event *eventcache.Event
 }
 
@@ -134,7 +135,8 @@ type account struct {
 
 func (s *Server) cookieKeys() mac.Keys { return s.cfg.Secret.keys(forCookies, 0) }
 
-// signCookie encodes body as the value of a cookie that browsers cannot change, or use for another purpose.
+// signCookie returns body as a signed cookie value. The signature covers purpose too, so a browser can neither change
+// the value nor reuse it for another purpose.
 func (s *Server) signCookie(purpose string, body []byte) string {
 	return b64.EncodeToString(s.cfg.Secret.addMAC(purpose, body))
 }
@@ -167,7 +169,7 @@ type visitor struct {
 	token     string                     // the queue token from the Authorization header, if any
 }
 
-// visitor parses the request's cookies and Authorization header.
+// visitor identifies the sender of a request from its cookies and Authorization header.
 func (s *Server) visitor(r *http.Request) (v visitor) {
 	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	switch {

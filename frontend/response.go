@@ -168,7 +168,7 @@ func (s *Server) fail(r *request, err error) {
 	}
 }
 
-// loggedHold returns the id of the hold in a request's path; empty if there is no valid one.
+// loggedHold returns the hold id in a request's path, for logging. It returns "" if the path has no valid hold id.
 func loggedHold(r *request) string {
 	id, _, _ := strings.Cut(r.PathValue("hold"), ".")
 	if _, err := holdfast.ParseHoldID(id); err != nil {
@@ -177,7 +177,7 @@ func loggedHold(r *request) string {
 	return id
 }
 
-// A handler ends with one of the following methods, and returns its error.
+// The following methods write a response. A handler calls one of them as its last step, and returns the result.
 
 // json writes v as a JSON response.
 func (r *request) json(status int, v any) error {

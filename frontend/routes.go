@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/staff"
 )
 
-// route is one pattern of http.ServeMux with its handler. class is the route's priority: an overloaded server refuses
+// A route pairs an http.ServeMux pattern with its handler. class is the route's priority: an overloaded server refuses
 // requests of low priority first.
 type route struct {
 	pattern string
@@ -19,7 +19,8 @@ type route struct {
 	handler handler
 }
 
-// routes lists everything that is served. openapi.yaml describes the part below /api, and a test compares the two.
+// The routes method lists all HTTP routes. Those under /api are also described in openapi.yaml, and a test checks that
+// the two lists match.
 func (s *Server) routes() []route {
 	return slices.Concat(s.apiRoutes(), s.pageRoutes(), s.clusterRoutes(), []route{
 		{"GET /dashboard/", overload.Staff, s.serveDashboard},
@@ -116,7 +117,8 @@ func (s *Server) pageRoutes() []route {
 
 // handler builds the server's root HTTP handler.
 func (s *Server) handler() http.Handler {
-	// routesOnly lacks the catch-all pattern below, so it can tell an unknown path (404) from a wrong method (405).
+	// routesOnly has the same routes as mux, but not the catch-all pattern below. It is used to tell an unknown path
+	// (404) from a wrong method (405).
 	mux, routesOnly := http.NewServeMux(), http.NewServeMux()
 	for _, r := range s.routes() {
 		handler := s.serve(r)
@@ -153,8 +155,8 @@ func (s *Server) handler() http.Handler {
 	})
 }
 
-// serve returns the HTTP handler of a route, which first does what all routes have in common. It parses the request and
-// applies the limits (in guard), checks the headers, and looks up the event that the path names.
+// The serve method returns the HTTP handler of a route. Before running the route's own code, the handler parses the
+// request, applies the limits (see guard), checks the headers, and looks up the event named in the path.
 func (s *Server) serve(route route) http.HandlerFunc {
 	return s.withMetrics(route.pattern, s.guard(route.class, func(r *request) (err error) {
 		if err := s.checkOrigin(r); err != nil {
@@ -189,7 +191,7 @@ func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {
 	return strings.Join(allowed, ", ")
 }
 
-// setHeaders sets the headers of every response.
+// setHeaders sets the headers that all responses have in common.
 func (s *Server) setHeaders(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("X-Content-Type-Options", "nosniff")

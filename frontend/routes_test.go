@@ -79,8 +79,8 @@ func (w *cuttableConn) set(cut bool) {
 	}
 }
 
-// A frontend that loses the cluster becomes unready, but only once the outage has lasted longer than an election. It
-// keeps serving cached data, and requests do not queue up behind each other's timeouts.
+// A frontend that loses its connection to the cluster reports that it is not ready, but only once the outage has lasted
+// longer than an election. It keeps serving cached data, and no request has to wait for the timeout of another.
 func TestReadyzWithoutTheCluster(t *testing.T) {
 	g := newEmptyCluster(t, clienttest.Config{Loopback: true})
 	g.event = g.load(hallSpec("evening"))
@@ -93,7 +93,7 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 	b.get(s, "/readyz").want(200)
 	b.api(s, "GET", "/api/v1/events/evening", nil).want(200)
 	w.set(true)
-	// Let the cached event list go stale. Refreshing it fails, but the frontend must still report ready.
+	// Let the cached event list expire. The frontend cannot refresh the list, but must still report that it is ready.
 	g.clock.advance(3 * time.Second)
 	b.get(s, "/readyz").want(200)
 	began := time.Now()

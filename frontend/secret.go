@@ -33,9 +33,10 @@ type keyID struct {
 	event   holdfast.EventID
 }
 
-// derivedKeys holds the keys for one purpose, one key per cluster secret, in two orders. The first key of a list signs,
-// and all keys verify. Normally newestFirst is used. For some minutes after a secret is added, other frontends may not
-// have it yet. During that time previousFirst is used, which starts with the second newest key.
+// derivedKeys holds the keys for one purpose, one key per cluster secret. It lists them in two orders, because the
+// first key of a list is the one that signs (all keys verify). Normally newestFirst is used. For some minutes after a
+// secret is added, other frontends may not have it yet, so previousFirst is used, which starts with the second newest
+// key.
 type derivedKeys struct{ newestFirst, previousFirst mac.Keys }
 
 // SecretEnv is the environment variable with the cluster secrets. It is used if no file is given.

@@ -101,7 +101,7 @@ type Server struct {
 	streamUsage     overload.NetworkUsage    // open streams
 	holds           *overload.HoldLimiter    // held seats and failed payments
 
-	// Other limits.
+	// Rate limits that are not per network address.
 	perBuyer      *overload.Buckets[holdfast.BuyerID] // requests of one buyer
 	perMailbox    *overload.Buckets[[16]byte]         // mails to one address, by its hash
 	allJoins      *overload.Buckets[struct{}]         // joins of all visitors together
@@ -123,7 +123,8 @@ type handlerCounter struct {
 	allEnded chan struct{} // nil until Close; closed when the last handler has ended
 }
 
-// enter reports whether a handler may run. If so, the handler must call leave when it ends.
+// enter counts a new HTTP handler as running, or returns false if the server is closing. If it returns true, the
+// handler must call leave when it ends.
 func (h *handlerCounter) enter() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -185,8 +186,8 @@ type oidcProvider struct {
 }
 
 // failureCounter is an http.RoundTripper that counts failed requests to the OpenID Connect provider. The OIDC library
-// returns the same error for a forged token and for a token that it could not check. The counter tells these cases
-// apart.
+// returns the same error whether a token is forged or the provider is unreachable. A rise in the counter shows that it
+// was the provider.
 type failureCounter struct{ atomic.Uint64 }
 
 func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {

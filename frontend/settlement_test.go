@@ -31,7 +31,8 @@ func TestFrontendSellsWithoutTheProvidersKey(t *testing.T) {
 	b.confirm(s, h).wantPayment("declined")
 	money.pay(c.ClientSecret, "pm_card_visa")
 	b.confirm(s, h).wantPayment("sold")
-	// A webhook above the size limit for forms must still be forwarded, and fail only the signature check.
+	// This webhook is larger than the size limit for forms. It must still be forwarded, and be rejected only for its
+	// invalid signature.
 	large := strings.Repeat("x", 200<<10)
 	b.do("POST", s.base+"/webhooks/stripe", map[string]string{"id": "evt_1", "data": large}, "Stripe-Signature", "t=1,v1=00").
 		wantError(400, "payment_forged")

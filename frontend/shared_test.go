@@ -28,8 +28,8 @@ func wantShared(t *testing.T, a answer) {
 	}
 }
 
-// Visitors can compute their status from the cacheable queue summary. The result must match that of a personal poll,
-// and all frontends must serve the same summary.
+// Visitors can compute their status from the cacheable queue summary. The result must match what a visitor gets by
+// polling their own queue entry, and all frontends must serve the same summary.
 func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
@@ -95,8 +95,8 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	if wantShared(t, a); bytes.Contains(a.body, []byte("private")) || !strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
-	// The cached event page has no personal CSRF token, so submitting its form does not join the queue. It redirects to
-	// the queue page, whose form does.
+	// The cached event page has no personal CSRF token, so submitting its form does not join the queue. The browser is
+	// redirected to the queue page, and joins by submitting the form there.
 	b.form(s, "/e/evening", "/e/evening/queue", url.Values{})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{})
@@ -110,8 +110,8 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	a.wantText(`<html lang="de">`).wantNoText("data-entry-key")
 }
 
-// Once a CDN caches the event page, the frontend sees only the joins of new visitors. These must keep the page
-// cacheable.
+// The event page is cacheable only while traffic is high. Once a CDN caches it, the frontend no longer sees the page
+// requests, only the requests to join the queue. Those joins must count as traffic, so that the page stays cacheable.
 func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	began := time.Now()
@@ -176,8 +176,9 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 		}
 	}
 	s := g.serve(func(c *Config) { c.Limits.PollsPerSecond = 800 })
-	// The queues get 200 and 600 polls a second. Half of that is for visitors far from the front: 100 polls for 1,000
-	// visitors, and 300 for 3,000. In both queues, that is one poll every 10 s.
+	// The two queues split the budget of 800 polls a second into 200 and 600. Each spends half of its share on visitors
+	// far from the front: 100 polls for 1,000 visitors, and 300 for 3,000. So in both queues, a visitor polls every 10
+	// s.
 	until(t, "both queues have the same interval", func() bool {
 		var evening, matinee queue.StatusDocument
 		newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue", nil).want(200).into(&evening)

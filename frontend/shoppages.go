@@ -21,7 +21,8 @@ import (
 
 // This file serves the shop's HTML pages for events, seats and orders.
 
-// listedEventsMax limits the events on the list page, because the frontend must subscribe to changes of each one.
+// listedEventsMax is the maximum number of events on the page that lists them. The limit exists because the frontend
+// must subscribe to the changes of every listed event.
 const listedEventsMax = 50
 
 func (s *Server) listPage(p *pageRequest) error {
@@ -32,7 +33,8 @@ func (s *Server) listPage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.List(w, page.ListView{Frame: p.frame, Shows: shows}) })
 }
 
-// shows returns all published events that are not over, with the dates of the same show grouped together.
+// The shows method returns all published events that are not over. Events that are different dates of the same show are
+// grouped together.
 func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	list, err := p.s.events.List(p.Context())
 	if err != nil {
@@ -71,7 +73,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 	return shows, nil
 }
 
-// otherDates returns the other dates of this event's show.
+// otherDates returns the other events that are performances of the same show as this event.
 func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
 	if p.view.Event.Spec.Details.Show == "" {
 		return nil
@@ -96,8 +98,8 @@ func (s *Server) eventPage(r *request) error {
 }
 
 // isNewcomer reports whether the request can be answered with the event page that is cached for all visitors. The
-// visitor must have none of this site's cookies, and the event must have a queue that asks for no email address or
-// code.
+// visitor must have none of this site's cookies, and the event must have a queue that can be joined without an email
+// address or an access code.
 func isNewcomer(r *request) bool {
 	rules, query := &r.event.Spec().Queue, r.URL.Query()
 	return rules.Enabled && rules.Identity != command.ByLink && audience(r.event) != command.ForCodes &&
@@ -207,7 +209,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Seats(w, v) })
 }
 
-// seatRequest reads the initial values of the best-available form from the query string.
+// seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.
 func seatRequest(r *request) page.SeatRequest {
 	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
 	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
@@ -250,8 +252,8 @@ func (p *pageRequest) holdFormRequest() *createHoldRequest {
 	return &createHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
 }
 
-// holdForm holds the best available seats. If the visitor already has an open hold, its seats are exchanged for the new
-// ones.
+// holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
+// has an open hold, its seats are exchanged for the new ones.
 func (s *Server) holdForm(p *pageRequest) error {
 	ref, err := s.holdRef(p.request, holdfast.HoldID{})
 	if err != nil {
@@ -335,7 +337,8 @@ func (s *Server) findPage(p *pageRequest) error {
 	})
 }
 
-// findForm mails order links to the given address. The response does not reveal whether any orders exist.
+// findForm handles the form for finding lost orders: it mails links to the orders of the given email address. The
+// response does not reveal whether any orders exist.
 func (s *Server) findForm(p *pageRequest) error {
 	v := page.FindView{Frame: p.frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
 	address, err := parseAddress(v.Mail)

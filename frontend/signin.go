@@ -71,7 +71,7 @@ var (
 const (
 	cookieSignIn = "hf_signin"
 	signInLife   = 10 * time.Minute
-	// signInTimeout bounds one request to the provider.
+	// signInTimeout limits one request to the OIDC provider.
 	signInTimeout = 5 * time.Second
 )
 
@@ -108,7 +108,8 @@ func (s *Server) oidcCallback(r *request) error {
 		a, address, to, err = s.finishOIDC(ctx, r)
 		return err
 	})
-	// Keep the cookie only if the provider is down, so that the visitor can retry by reloading the page.
+	// Delete the sign-in cookie unless the OIDC provider is down. In that case the visitor needs it to retry by
+	// reloading the page.
 	if !errors.Is(err, errSignInUnavailable) {
 		s.dropCookie(r.w, cookieSignIn)
 	}
@@ -152,7 +153,8 @@ func (s *Server) finishOIDC(ctx context.Context, r *request) (a account, address
 	idToken, _ := granted.Extra("id_token").(string)
 	failures := p.failures.Load()
 	id, err := p.verifier.Verify(ctx, idToken)
-	// If a request to the provider failed during Verify, report an outage: the token itself may be valid.
+	// If a request to the OIDC provider failed during Verify, report an outage rather than a bad token: the token may
+	// be valid.
 	if err != nil && p.failures.Load() != failures {
 		return a, "", "", fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
@@ -185,8 +187,8 @@ func (s *Server) oidcRefusal(err error) error {
 }
 
 // checkAssertion verifies a JWT with which an external shop vouches for a visitor's identity. The JWT needs the claims
-// iss, sub, aud (the event's name, or "holdfast") and exp. The algorithm follows from the shop's configured key, never
-// from the token.
+// iss, sub, aud (the event's name, or "holdfast") and exp. The signature algorithm is determined by the shop's
+// configured key, never by the token.
 func (s *Server) checkAssertion(text, event string) (account, error) {
 	for _, shop := range s.cfg.Shops {
 		method, key := jwt.SigningMethodEdDSA.Alg(), any(shop.Ed25519)
@@ -207,7 +209,8 @@ func (s *Server) checkAssertion(text, event string) (account, error) {
 	return account{}, errAssertion
 }
 
-// assertionLifeMax bounds an assertion's lifetime, because it is a bearer token that passes through the browser.
+// assertionLifeMax limits the lifetime of an assertion, the JWT in which an external shop vouches for a visitor. It is
+// short because the JWT passes through the browser, and anyone who has it can sign in.
 const assertionLifeMax = 10 * time.Minute
 
 var errAssertion = &apierror.Error{Status: http.StatusUnauthorized, Code: "assertion_invalid", Field: "assertion",
@@ -241,7 +244,8 @@ func (s *Server) signInByAssertion(r *request) error {
 	return r.seeOther(to)
 }
 
-// comesFromShop reports whether the visitor arrived by a link on a configured shop's site.
+// comesFromShop reports whether the visitor followed a link from the website of an external shop that the configuration
+// lists.
 func (s *Server) comesFromShop(r *request) bool {
 	u, err := url.Parse(r.Referer())
 	if err != nil || u.Host == "" || r.Method != http.MethodGet {
@@ -357,7 +361,8 @@ func (s *Server) signInByLink(r *request) error {
 	}
 	a, bound, ok := s.readSignInLink(r)
 	if !ok {
-		// Show the error unless the visitor is already signed in to the link's account, as after a second click.
+		// The link is not valid. Show no error if the visitor is already signed in to the link's account, which happens
+		// when they click the link twice.
 		if r.visitor.account != a || a.kind == command.Anonymous {
 			s.setErrorNotice(r, errLink)
 		}
@@ -378,7 +383,8 @@ func (s *Server) signInByLink(r *request) error {
 	return r.seeOther(to)
 }
 
-// isStaffSignIn reports whether a sign-in is for the dashboard, judging by its return URL.
+// isStaffSignIn reports whether a sign-in is for the staff dashboard. to is the URL that the user returns to
+// afterwards.
 func (s *Server) isStaffSignIn(to string) bool { return s.dashboard != nil && to == dashboard.Path+"/" }
 
 // The remaining handlers are for an organizer's staff.

@@ -83,8 +83,8 @@ func (i *issuer) configure(c *Config) {
 	c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
 }
 
-// begin starts a sign-in at path, and lets the provider accept the code "c1" for it. It returns the parameters that the
-// frontend sent to the provider.
+// begin starts a sign-in at path, and makes the fake provider accept the authorization code "c1" for that sign-in. It
+// returns the parameters that the frontend sent to the provider.
 func (i *issuer) begin(b *browser, s *testFrontend, path string) url.Values {
 	to, _ := url.Parse(b.get(s, path).want(303).header.Get("Location"))
 	i.codes["c1"] = to.Query()
@@ -128,7 +128,7 @@ func TestAccountHasOneQueueEntry(t *testing.T) {
 }
 
 // A visitor who has lost their cookies gets their queue entry back through the mailed link, even at another frontend
-// and after the draw. For a visitor who is already admitted, signing in is enough.
+// and after the draw. A visitor who has already been admitted to the shop needs no link, and only has to sign in again.
 func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, signInSpec(command.ByAccount))
@@ -147,7 +147,8 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	p := ann.join(one)
 	until(t, "the link is mailed", func() bool { return len(box.all()) == 1 })
 	two.draw()
-	// Carol presents a mail address cookie that was issued for another account. The frontend must ignore it.
+	// Carol's browser sends a cookie with an email address that was issued for another account. The frontend must
+	// ignore the cookie.
 	carol := signedIn("carol", "carol@example.org", two)
 	carol.setCookie(two, &http.Cookie{Name: cookieMail, Value: two.encryptAddress(two.newAccount(command.ByAccount, "another"), "ann@example.org")})
 	carol.join(two)
@@ -222,7 +223,7 @@ func TestTamperedSignInIsRefused(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(provider.configure)
 	b := newBrowser(t)
-	// A callback is refused if this browser never started a sign-in.
+	// The provider's redirect to the callback URL is refused if this browser never started a sign-in.
 	b.get(s, callback+"x").want(403)
 	provider.begin(b, s, "/signin/oidc")
 	b.get(s, callback+"other").want(403)
@@ -295,8 +296,8 @@ func TestSignInWithoutTheProvidersKeys(t *testing.T) {
 	provider.signIn(newBrowser(t), s).want(303)
 }
 
-// An assertion is accepted only if it is signed with the shop's key and algorithm, is for this event, and expires
-// within minutes.
+// An assertion is a JWT with which an external shop signs a visitor in. It is accepted only if it is signed with that
+// shop's key and algorithm, is for this event, and expires within minutes.
 func TestShopAssertions(t *testing.T) {
 	public, private, _ := ed25519.GenerateKey(rand.Reader)
 	shared := []byte(strings.Repeat("k", 32))

@@ -34,8 +34,8 @@ type silentMailbox struct{}
 
 func (silentMailbox) Send(ctx context.Context, _, _, _ string) error { <-ctx.Done(); return ctx.Err() }
 
-// A hanging external service must not block other visitors. Even if more requests need it than the frontend can handle
-// at once, a hold still succeeds within a second.
+// An external service that hangs must not block visitors who do not need it. Even if more requests wait for that
+// service than the frontend can handle at once, a hold still succeeds within a second.
 func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 	type request func(i int) (*browser, *http.Request)
 	for service, c := range map[string]struct {

@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// stored is the fixture: requests with links, cookies and tokens that an earlier build gave to browsers, and the state
-// of the cluster that they need. Every request must still get the recorded response.
+// stored is the test fixture. It holds requests with links, cookies and tokens that an earlier version of holdfast gave
+// to browsers, and the cluster state that these requests need. Every request must still get the recorded response.
 type stored struct {
 	At       time.Time       `json:"at"` // the frontend's clock
 	Signer   []byte          `json:"signer"`

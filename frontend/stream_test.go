@@ -72,7 +72,8 @@ func next(t *testing.T, events <-chan sse, name string) sse {
 	}
 }
 
-// A stream continues at another frontend after the last revision that the browser saw, without a gap.
+// A browser that reconnects to another frontend must get all changes after the last revision that it saw, without a
+// gap.
 func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	one, two := g.serve(), g.serve()
@@ -101,7 +102,8 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	}
 }
 
-// A stream outlives the timeout for reading requests, and ends at once when the frontend drains.
+// A stream of server-sent events stays open beyond the server's read timeout. It ends at once when the frontend begins
+// to shut down.
 func TestStreamOutlivesTheReadTimeout(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) { c.readTimeout = 50 * time.Millisecond })

@@ -88,8 +88,8 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		}
 	}
 	_, err = s.cfg.Client.JoinWaitlist(ctx, join)
-	// A cluster that is not fully upgraded cannot mail offers. Join without the address: this visitor will see the
-	// offer on the waiting room page.
+	// During an upgrade, the cluster may not yet support sending waitlist offers by mail. Join without the mail address
+	// then: this visitor has a queue entry, and will see the offer on the waiting room page.
 	if hasToken && errors.Is(err, holdfast.UpgradePending) {
 		join.Offer, join.Person = holdfast.HoldID{}, nil
 		_, err = s.cfg.Client.JoinWaitlist(ctx, join)
@@ -98,15 +98,16 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		return response, err
 	}
 	if hasToken {
-		// Mark the token as waitlisted, so that the visitor's polls check the shard for offered seats. An admitted
-		// visitor's polls check the shard anyway, so their token stays as it is.
+		// Mark the queue token as waitlisted, so that the frontend asks the shard for offered seats whenever this
+		// visitor polls. For an admitted visitor the frontend asks the shard anyway, so that token stays as it is.
 		if entry.token.State != queue.TokenAdmitted {
 			entry.token.State = queue.TokenWaitlisted
 		}
 		response.Token = s.issueToken(r, entry)
 	}
 	record, err := s.cfg.Client.Visitor(ctx, r.event.Ref, entry.token.Key.Buyer())
-	// Not an error: this can be a retry of a join whose waitlist entry has since been removed.
+	// A missing record is not an error: the request can be a retry, and the waitlist entry that the first try created
+	// may have been removed since.
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
@@ -114,9 +115,9 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 	return response, err
 }
 
-// standingSection returns the first standing section of a tier (nil means any tier), or nil if the tier has numbered
-// seats. A waitlist entry without a section matches only numbered seats, so an entry for a standing-only tier must name
-// a section.
+// standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
+// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing places
+// needs this section, because an entry without a section matches only numbered seats.
 func standingSection(spec *command.EventSpec, tier *int) (section *int) {
 	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
 	for i, s := range spec.Sections {
@@ -182,7 +183,8 @@ func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
 	return err
 }
 
-// waitlistVisitor is like Server.waitlistVisitor, but for page requests.
+// waitlistVisitor identifies the visitor who requests a waitlist page, normally by their queue token. For a visitor who
+// never joined the queue, the result's token contains only the Key.
 func (p *pageRequest) waitlistVisitor() (queueEntry, error) {
 	if entry, ok := p.renewedEntry(); ok {
 		return entry, nil
@@ -235,14 +237,15 @@ func (s *Server) waitlistForm(p *pageRequest) error {
 	}
 }
 
-// OfferPath returns the link path for a waitlist offer mail. Anyone with the link can buy the offered seats. event must
-// have both its name and its id set.
+// OfferPath returns the URL path of the link in an email that offers seats to a waitlisted visitor. Anyone with the
+// link can buy these seats. event must have both its name and its id set.
 func (s *Secrets) OfferPath(event client.EventRef, offer holdfast.HoldID) string {
 	token := s.keys(forOrderLinks, event.ID).Append(offer[:], []byte("offer link"), offer[:])
 	return "/e/" + url.PathEscape(event.Name) + "/offer?t=" + b64.EncodeToString(token)
 }
 
-// offerPage shows a confirmation button instead of accepting the offer, because mail scanners follow links.
+// offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
+// once, because mail scanners open links automatically.
 func (s *Server) offerPage(p *pageRequest) error {
 	v := page.ConfirmView{Frame: p.frame, Title: p.locale.Text("Tickets are available for you"), Message: p.eventHead().Title,
 		Button: p.locale.Text("Show my offer"), Action: p.URL.EscapedPath(), Fields: []page.Field{{Name: "t",
@@ -250,8 +253,9 @@ func (s *Server) offerPage(p *pageRequest) error {
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Confirm(w, v) })
 }
 
-// offerForm accepts an emailed waitlist offer by transferring the held seats to this browser's visitor. The link
-// deliberately does not act as a sign-in. If it did, someone who forwarded it to a friend could see the friend's order.
+// offerForm accepts an emailed waitlist offer by transferring the held seats to the visitor who submits the form. The
+// emailed link deliberately does not act as a sign-in. If it did, a recipient who forwarded the link to a friend could
+// later see the friend's order.
 func (s *Server) offerForm(p *pageRequest) error {
 	raw, err := b64.DecodeString(p.PostFormValue("t"))
 	id, valid := s.cfg.Secret.keys(forOrderLinks, p.event.Ref.ID).Cut(raw, "offer link")

@@ -49,7 +49,7 @@ func TestEveryStateHasAnAction(t *testing.T) {
 	}
 }
 
-// act executes a command, which must be accepted and change the state.
+// act executes the command with the given name. It fails the test unless the command is accepted and changes the state.
 func (x *situation) act(name string) {
 	x.Helper()
 	before, stands, owed := x.describe()
@@ -92,7 +92,8 @@ func (x *situation) act(name string) {
 	}
 }
 
-// actInQueue brings the first visitor into a state and executes a command, which must be accepted.
+// actInQueue brings the queue's first visitor into the given state, and executes the command with the given name. It
+// fails the test if the command is refused.
 func actInQueue(t *testing.T, state, name string) {
 	q := newQueue(t, command.QueueRules{CallMs: 5000, IdleMs: 5000, SessionMs: 60_000}, 3)
 	if state != "waiting" {
@@ -112,7 +113,8 @@ func actInQueue(t *testing.T, state, name string) {
 		equal(t, "state of the entry", q.entryView(0).State, holdfast.EntryLeft)
 	case "StartSession":
 		r := q.entry(0, &command.StartSession{Proof: q.proof(0)})[0]
-		// TurnMissed counts as progress too, because it puts the visitor back in the queue at a new position.
+		// Accept the outcome TurnMissed too. It also leads out of the state, by putting the visitor back in the queue
+		// at a new position.
 		if r.Outcome != holdfast.OK && r.Outcome != holdfast.TurnMissed {
 			t.Errorf("%s", r.Outcome.String())
 		}

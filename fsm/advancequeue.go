@@ -16,9 +16,9 @@ import (
 // machine may call fewer, because of the session limit, the organizer's rate limit, or too few free seats. It calls
 // nobody while the queue or the sale is paused. If seats are free and no visitor is active, it calls at least one.
 
-// calledGroupsMax limits the length of admissionState.calledGroups. That list covers the length of one turn: the time
-// within which a called visitor must show up. To keep it short, recordCall rounds times up to a multiple of 1/128 of a
-// turn, and merges groups with the same time. Rounding up ensures that no turn is shortened.
+// calledGroupsMax limits the length of admissionState.calledGroups, which lists the groups of visitors whose turn has
+// begun and not yet expired. To keep the list short, recordCall rounds each start time up to a multiple of 1/128 of a
+// turn's duration, and merges groups with the same time. Rounding up ensures that no turn is shortened.
 const calledGroupsMax = 130
 
 const (
@@ -89,8 +89,8 @@ func (a *admissionState) recordArrival(position holdfast.QueuePosition, clock ho
 	}
 }
 
-// recordCall records that the turn has come for all queue positions below endPosition. It first drops the groups whose
-// turn has expired, which updates the average show-up rate.
+// recordCall records that all visitors at queue positions below endPosition have been given their turn. It first drops
+// the groups of visitors whose turn has expired (see expireTurns).
 func (a *admissionState) recordCall(endPosition holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32) {
 	a.expireTurns(clock, turnMs)
 	step := clockFromMs(turnMs)/128 + 1
@@ -101,14 +101,16 @@ func (a *admissionState) recordCall(endPosition holdfast.QueuePosition, clock ho
 		return
 	}
 	a.calledGroups = append(a.calledGroups, calledGroup{endPosition: endPosition, calledAt: at})
-	// The list can overflow only after the turn length was changed. Make room by merging the two oldest groups.
+	// The list can overflow only after the duration of a turn was changed. Make room by merging the two oldest groups
+	// of called visitors.
 	if len(a.calledGroups) > calledGroupsMax {
 		a.calledGroups[1].arrived += a.calledGroups[0].arrived
 		a.calledGroups = a.calledGroups[1:]
 	}
 }
 
-// expireTurns drops the groups whose time to show up has run out, and updates the average show-up rate.
+// expireTurns drops the groups of called visitors whose time to enter the shop has run out. It also updates the average
+// share of visitors who show up.
 func (a *admissionState) expireTurns(clock holdfast.Clock, turnMs uint32) {
 	expired := 0
 	for expired < len(a.calledGroups) && a.calledGroups[expired].calledAt+clockFromMs(turnMs) <= clock {
@@ -128,8 +130,9 @@ func (q *queueRecord) expectedArrivals(clock holdfast.Clock, turnMs uint32) uint
 	return q.calledWithin(clock, clockFromMs(turnMs))
 }
 
-// RecentCallDivisor says for how long a called visitor is still expected: during the first 1/RecentCallDivisor of their
-// turn. Pages near the front of the queue poll every few seconds, so most visitors show up soon or not at all.
+// RecentCallDivisor sets how long the queue expects a visitor to show up once their turn has begun: for the first
+// 1/RecentCallDivisor of the turn. Browsers near the front of the queue poll every few seconds, so most visitors show
+// up soon or not at all.
 const RecentCallDivisor = 8
 
 // recentlyCalled counts the visitors who have not shown up yet, but whose turn began so recently that they probably
@@ -138,7 +141,7 @@ func (q *queueRecord) recentlyCalled(clock holdfast.Clock, turnMs uint32) uint32
 	return q.calledWithin(clock, clockFromMs(turnMs)/RecentCallDivisor)
 }
 
-// calledWithin counts the visitors who were called less than span ago and have not shown up.
+// calledWithin counts the visitors who were given their turn less than span ago and have not shown up.
 func (q *queueRecord) calledWithin(clock, span holdfast.Clock) (n uint32) {
 	groupStart := q.admission.expiredBefore
 	for i := range q.admission.calledGroups {
@@ -160,7 +163,7 @@ func (a *admissionState) recordSession(ms uint32) {
 	a.sessionMeanMs = uint32(int64(a.sessionMeanMs) + (int64(ms)-int64(a.sessionMeanMs))/averageWeight)
 }
 
-// advanceQueue calls the next visitors in the queue, which allows them to start shopping.
+// advanceQueue gives the next visitors in the queue their turn, which allows them to start shopping.
 func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 	e := m.event(c.Event)
 	switch {
@@ -200,7 +203,8 @@ func (m *Machine) fillAdvanceQueueResult(c *command.AdvanceQueue, o holdfast.Out
 	}
 }
 
-// refillRateCredit refills the rate limit's token bucket for the time since the last command, capped at one second.
+// refillRateCredit refills the token bucket that limits how many visitors get their turn per second. It adds credit for
+// the time since the last refill, but for at most one second.
 func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
 	_, rate := q.activeLimits(rules)
 	elapsedMicros := min(uint64(m.state.clock-min(q.admission.rateCreditAt, m.state.clock)), 1_000_000)
@@ -208,8 +212,8 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *command.QueueRules) {
 	q.admission.rateCreditAt = m.state.clock
 }
 
-// countCallable returns how many visitors may be called from the queue now, at most the number that the leader asked
-// for. It assumes that they will show up at the recent average rate.
+// countCallable returns how many visitors may be given their turn now, at most the number that the leader requested. It
+// assumes that the share of them who show up equals the recent average.
 func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested uint32) uint32 {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
@@ -231,8 +235,9 @@ func (m *Machine) countCallable(e *event, rules *command.QueueRules, requested u
 	return min(n, uint32(q.tail-min(q.tail, q.calledUpTo)))
 }
 
-// buyersForFreeSeats estimates how many more buyers the free seats can serve. It adds 20%, because not all visitors
-// buy. When at most 1% of the seats are free it adds nothing, so that few visitors are admitted to a sold-out event.
+// buyersForFreeSeats estimates how many more buyers the free seats are enough for. It adds 20%, because not all
+// visitors buy. When at most 1% of the seats are free it adds nothing, so that few visitors are admitted only to find
+// the event sold out.
 func buyersForFreeSeats(counts seating.Counts, ticketsPerOrder movingAverage) uint32 {
 	all := uint64(0)
 	for _, n := range counts {

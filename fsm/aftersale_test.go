@@ -75,8 +75,8 @@ func (s *shard) progress() holdfast.RefundProgress {
 	return view.Progress(theEvent)
 }
 
-// compareWithRestored makes the test shard apply each later log entry to a second machine too, which is restored from a
-// snapshot taken just before that entry. Both machines must reach the same state.
+// compareWithRestored turns on a check for every later log entry. A second machine is restored from a snapshot taken
+// just before the entry, and applies the entry too. Both machines must reach the same state.
 func (s *shard) compareWithRestored() {
 	last := snapshot(s, s.m)
 	s.applied = func() {
@@ -217,8 +217,9 @@ func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
 	s.hold(2, 0)
-	// Let the deadline for returning tickets pass. It is 10 s away on the wall clock, which the test shard advances by
-	// a second with each log entry. This wait writes enough entries for that.
+	// Let the deadline for returning tickets pass; it is 10 s away on the wall clock. Waiting 5,000 ms on the hold
+	// clock is enough, because the test shard advances the wall clock by a whole second for each log entry that the
+	// wait writes.
 	s.wait(5000)
 	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: late})
 	refunds, mails := s.finishEffects()
@@ -311,7 +312,8 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Root([]draw.Hash{draw.Leaf(theEvent, key)})})
 	s.must(holdfast.OK, &command.Draw{})
-	// Joining the waitlist by mail is refused while seats are free and a visitor in the queue is waiting for them.
+	// Someone outside the queue may not join the waitlist by email while seats are free and a visitor in the queue is
+	// waiting for those seats.
 	s.must(holdfast.SessionRequired, s.joinByMail(2, 2))
 	s.must(holdfast.OK, &command.Block{Seats: both})
 	late, queued := s.joinByMail(2, 2), s.joinByMail(1, 2)
@@ -362,8 +364,8 @@ func TestWaitlistIsNotForExtras(t *testing.T) {
 	s.must(holdfast.SelectionInvalid, join)
 }
 
-// A second payment must not undo a correction of the order's email address. Otherwise the owner of the wrong address
-// could ask the shop for a new link to the tickets.
+// If an order's email address was corrected, paying for the order again must not bring back the old address. Otherwise
+// the owner of the wrong address could ask the shop for a new link to the tickets.
 func TestSecondPaymentKeepsACorrectedAddress(t *testing.T) {
 	s := newCheckout(t)
 	order := s.capturingOrder("pi_1", 0)

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// authored applies cmds as one log entry. authors[i] is the author of cmds[i], or "" if a buyer sent it.
+// authored applies cmds as one log entry, with an author for the audit log. authors[i] is the author of cmds[i], or ""
+// if a buyer sent it.
 func (s *shard) authored(authors []string, cmds ...command.Command) {
 	s.Helper()
 	b := command.BeginEntry(nil)
@@ -23,7 +24,8 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 	s.apply(command.FinishEntry(command.AppendAuthors(b, all), 0, int64(s.index+1)*1000, len(cmds)))
 }
 
-// decoded returns the audited command and the command that describes the state before it. Their ids are set to zero.
+// decoded returns the two commands in an audit record: the one that was applied, and one that describes the previous
+// state. Their ids are set to zero.
 func decoded(t *testing.T, r *auditlog.Record) (is, before command.Command) {
 	t.Helper()
 	decode := func(b []byte) command.Command {

@@ -177,7 +177,7 @@ func BenchmarkApplyLose(b *testing.B) {
 	both(b, func(b *testing.B, answer bool) { c.run(b, 50, answer) })
 }
 
-// BenchmarkApplyBest holds the best two adjacent seats until all are held.
+// BenchmarkApplyBest measures holds that each ask for the best two adjacent seats, until no seat is free.
 func BenchmarkApplyBest(b *testing.B) {
 	c := newCrowd()
 	for range benchSeats / 2 {
@@ -186,7 +186,7 @@ func BenchmarkApplyBest(b *testing.B) {
 	both(b, func(b *testing.B, answer bool) { c.run(b, 0, answer) })
 }
 
-// BenchmarkApplySell sells existing holds with payments.
+// BenchmarkApplySell measures the sale of existing holds that are paid through the provider.
 func BenchmarkApplySell(b *testing.B) {
 	c := newCrowd()
 	const n = 250_000
@@ -218,7 +218,8 @@ func BenchmarkApplySell(b *testing.B) {
 	})
 }
 
-// BenchmarkApplySteady holds and releases seats. The number of holds stays constant, so nothing needs to be allocated.
+// BenchmarkApplySteady holds and releases seats. The number of holds stays constant, so no memory needs to be
+// allocated.
 func BenchmarkApplySteady(b *testing.B) {
 	c := newCrowd()
 	type holding struct {
@@ -284,7 +285,8 @@ func BenchmarkHeap(b *testing.B) {
 		}
 		before := heap()
 		view := m.StateView()
-		// Release half of the holds in random order, so that nearly every page shared with the view must be copied.
+		// Release half of the holds in random order. The changes then touch nearly every memory page that the machine
+		// shares with the open view, and force a copy of each.
 		for i, at := range c.random.Perm(holds)[:holds/2] {
 			c.add(&held[at])
 			if i%2 == 0 {

@@ -83,9 +83,9 @@ func (m *Machine) coolDownAfterExpiry(e *event, buyerSlot uint32, expiredAt hold
 	m.extendCoolDown(buyerSlot, expiredAt+clockFromMs(e.rules.CoolDownMs))
 }
 
-// coolDownAfterRelease makes a buyer who released a hold wait before the next one, so that they cannot keep seats by
-// releasing and holding them again. The wait is proportional to the hold time used: releasing halfway costs half the
-// cool-down, rounded down to whole seconds.
+// coolDownAfterRelease makes a buyer who released a hold wait before holding seats again. Otherwise they could keep
+// seats by releasing and holding them repeatedly. The wait is proportional to the hold time used: a release after half
+// the time gives half of CoolDownMs. It is rounded down to whole seconds.
 func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 	holdTimeMs := uint64(e.rules.HoldTTLMs)
 	if h.Extended {
@@ -156,16 +156,17 @@ func (m *Machine) deletePerson(hold holdfast.HoldID) {
 	m.state.persons.Remove(slot)
 }
 
-// deleteUnneededPerson deletes the personal data of a hold that has ended for good. If a late payment could still buy
-// the seats, the data is kept for the receipt.
+// deleteUnneededPerson deletes the personal data of a hold that has ended without an order. If a late payment could
+// still buy the seats, the data is kept for the receipt.
 func (m *Machine) deleteUnneededPerson(hold holdfast.HoldID) {
 	if m.personByHold.Len() > 0 && m.findPerson(hold) != 0 && m.findHold(hold) == 0 && m.findLateCapture(hold) == 0 {
 		m.deletePerson(hold)
 	}
 }
 
-// findLateCapture returns the slot of a payment that could still buy the seats of an ended hold, or 0. Such a payment
-// uses a method that charges immediately, and the provider has not yet confirmed its cancellation.
+// findLateCapture returns the slot of a payment that could still buy the seats of an ended hold, or 0 if there is none.
+// Such a payment uses a method that charges immediately, and may still succeed because the provider has not yet
+// confirmed its cancellation.
 func (m *Machine) findLateCapture(hold holdfast.HoldID) uint32 {
 	for attempt := holdfast.Attempt(1); attempt <= holdfast.AttemptsMax; attempt++ {
 		slot := m.findAttempt(hold, attempt)
@@ -237,8 +238,8 @@ func (m *Machine) dropWaitlistEntries(e *event, withEmail bool) {
 		buyers = append(buyers, r.Buyer)
 		return true
 	})
-	// Delete in the order of the buyers' slots, as earlier releases did. The order decides how slots are reused, so
-	// replaying an old log depends on it.
+	// Delete the waitlist records in the order of the buyers' slots, as earlier versions of holdfast did. The order
+	// decides how slots are reused, so a different order would change the result of replaying an old log.
 	slices.Sort(buyers)
 	for _, buyerSlot := range buyers {
 		m.deleteWaitlistRecord(buyerSlot)
@@ -286,7 +287,7 @@ func (e *event) waitlistRank(m *Machine, slot uint32) uint32 {
 // isOffer reports whether a hold was created to offer seats to someone on the waitlist.
 func isOffer(id holdfast.HoldID) bool { return [6]byte(id[:6]) == offerPrefix || id.IsMailedOffer() }
 
-// offerPrefix begins the ID of each offer that is not emailed: see offerID.
+// offerPrefix is the start of the ID of every waitlist offer that is not emailed: see offerID.
 var offerPrefix = [6]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
 
 // faultTicketsBeforeEntry implements the deliberate bug faultinject.LimitLate. It returns the buyer's number of

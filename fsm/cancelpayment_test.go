@@ -11,8 +11,8 @@ func cancel(r command.Result) *command.CancelPayment {
 	return &command.CancelPayment{Buyer: buyerNo(1), Hold: r.Hold}
 }
 
-// TestCancelledPaymentFreesTheBuyer: after a declined card, or while the bank is still deciding, the buyer can pay
-// again, change the seats and return them.
+// After a card is declined, or while the bank is still deciding, the buyer can cancel the payment. The buyer can then
+// pay again, change the seats or release them.
 func TestCancelledPaymentFreesTheBuyer(t *testing.T) {
 	for name, before := range map[string]func(s *shard, r command.Result){
 		"under way": func(*shard, command.Result) {},
@@ -90,8 +90,8 @@ func TestOnlyTheBuyerCancelsAPayment(t *testing.T) {
 	s.must(holdfast.HoldAlreadySold, cancel(r))
 }
 
-// Beginning a payment may only extend the hold's deadline. Under rules version 0 it could also shorten it, and old log
-// entries must still replay that way.
+// Beginning a payment may extend the hold's deadline, but never shorten it. Version 0 of the state machine's rules
+// could shorten it, and log entries from that version must still replay that way.
 func TestPaymentNeverShortensAHold(t *testing.T) {
 	for _, old := range []bool{false, true} {
 		s := newSale(t, func(spec *command.EventSpec) { spec.Rules = command.Rules{HoldTTLMs: 600_000, PayWindowMs: 60_000} })
@@ -156,8 +156,7 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 	}
 }
 
-// TestRefundDoesNotWaitForAPendingOne: a second refund is made at once, even if the bank keeps the first one pending or
-// refuses it.
+// A second refund of an order is sent at once, even if the first refund is still pending at the bank or was refused.
 func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 	for name, answer := range map[string]holdfast.EffectResult{"pending": holdfast.EffectInProgress, "refused": holdfast.EffectFailed} {
 		// If late is set, the second refund is requested only after the provider has answered the first.

@@ -206,8 +206,8 @@ func (c *checker) checkOrderMoney() {
 	}
 }
 
-// checkPromos recounts the uses of promotion codes. It also checks personal data, and the number of chunks that store
-// variable-length data.
+// checkPromos recounts the uses of promotion codes. It also checks that personal data is kept only while it is needed,
+// and that no storage chunks for personal data or seat lists have leaked.
 func (c *checker) checkPromos() {
 	uses := map[promoRecord]uint32{} // this map is never iterated, so the check stays deterministic
 	for _, p := range c.state.payments.All() {
@@ -329,7 +329,7 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
 }
 
-// checkDraw recomputes the draw of a queue and compares the results.
+// checkDraw recomputes the waiting room's lottery for event e, and compares the result with the stored one.
 func (c *checker) checkDraw(e *event) {
 	q := e.queue
 	issued, chain := uint32(0), draw.EmptyChain(e.id)

@@ -204,7 +204,8 @@ func (c *checker) checkBuyers() {
 	c.require(c.buyerByID.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index", c.state.buyers.Len(), c.buyerByID.Len())
 }
 
-// checkOrders checks that each order has its hold, and each payment at most one order.
+// checkOrders checks that each order and its hold refer to each other, and that no payment belongs to more than one
+// order.
 func (c *checker) checkOrders() {
 	paid, detailsInUse := 0, map[uint32]bool{}
 	for slot, o := range c.state.orders.All() {

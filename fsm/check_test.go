@@ -8,7 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/container"
 )
 
-// TestCheckFindsEveryInjectedFault injects one fault at a time into a machine with all kinds of records.
+// TestCheckFindsEveryInjectedFault corrupts a state machine in one way at a time, and expects Check to notice. The
+// machine contains every kind of record.
 func TestCheckFindsEveryInjectedFault(t *testing.T) {
 	const open, paying, sold = 0, 1, 2 // positions of the open, paying and sold hold in the slots argument below
 	for name, c := range map[string]struct {
@@ -36,8 +37,8 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 			e.units.Transition(9, holdfast.Free, holdfast.Held, slots[open])
 		}},
 		"the counters miss a change": {RuleConservation, func(m *Machine, e *event, slots []uint32) {
-			// This shallow copy shares the seat states but has its own counters. Putting it back after a seat has
-			// changed leaves the counters out of date.
+			// The shallow copy `stale` shares the seat states with e.units, but keeps the old counters. Changing a seat
+			// and then restoring the copy leaves the counters out of date.
 			stale := e.units
 			e.units.Recompute()
 			e.units.Transition(9, holdfast.Free, holdfast.Blocked, 0)

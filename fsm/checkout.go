@@ -17,8 +17,8 @@ import (
 // instead. This is called automatic capture. docs/payments.md has the whole flow.
 
 // beginPayment starts a payment attempt: it locks the amount and the hold's seats before the provider is contacted. The
-// first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. The same
-// command is used to pay again for an order whose capture failed.
+// first attempt may extend the hold's deadline. A later attempt voids the previous one and keeps the deadline. A buyer
+// also uses this command to pay again if the charge for their order failed.
 func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
@@ -37,7 +37,8 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		return holdfast.AttemptStale
 	case !e.paymentRules.Enabled() && (h.Amount == 0 || c.Amount != e.money(h.Amount)):
 		return holdfast.AmountMismatch
-	// The command repeats an attempt, but the hold is open again, so that attempt must have been cancelled.
+	// The command repeats a payment attempt, but the hold is no longer in payment, so that attempt must have been
+	// cancelled.
 	case !e.paymentRules.Enabled() && repeated && h.State == holdfast.HoldHeld:
 		return holdfast.AttemptOver
 	}
@@ -85,7 +86,8 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 	}
 
 	if payment := m.currentPayment(&h); payment != 0 {
-		// Drop the payment's seat list, so that a late success is refunded instead of buying the seats.
+		// Drop the payment's seat list. If the payment still succeeds later, it is then refunded and does not buy the
+		// seats.
 		m.state.dropChunks(m.state.payments.At(payment).Seats)
 		m.state.payments.Edit(payment).Seats = 0
 	}
@@ -100,7 +102,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 }
 
 // checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
-// the command has the number of the hold's latest attempt.
+// the command has the same attempt number as the hold's latest attempt.
 func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment, repeated bool) (quote command.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
 	promo := (*command.Promo)(nil)
@@ -131,7 +133,8 @@ func (m *Machine) checkAttempt(e *event, h *holdRecord, c *command.BeginPayment,
 	return quote, holdfast.OK
 }
 
-// smallestCharge returns the minimum total of a payment, which is set by the event or by the payment provider.
+// smallestCharge returns the smallest amount that a payment may have. The event or the payment provider sets this
+// minimum.
 func (e *event) smallestCharge(rulesVersion uint8) int64 {
 	if rulesVersion == 0 {
 		return e.paymentRules.MinimumTotalMinor
@@ -170,7 +173,7 @@ func (m *Machine) countsPromo(payment uint32, code holdfast.PromoCode) bool {
 	return payment != 0 && m.state.payments.At(payment).CountsPromo && m.state.payments.At(payment).Promo == code
 }
 
-// beginAttempt voids the previous attempt and records the new one.
+// beginAttempt records a new payment attempt for a hold, and voids the previous attempt.
 func (m *Machine) beginAttempt(e *event, slot uint32, c *command.BeginPayment, quote command.Quote) {
 	h := *m.state.holds.At(slot)
 	m.abandonAttempt(&h)
@@ -246,7 +249,8 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
 	paidSale, hasPaymentRules := c.SaleKind == command.SoldByPayment, e.paymentRules.Enabled()
-	// If the attempt costs nothing, a paid sale is refused below, so that any money reported for it gets refunded.
+	// If the payment attempt has a total of zero, a sale that reports a payment is refused below. The refusal ensures
+	// that any money paid for the attempt is refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() && m.state.payments.At(payment).Captured == 0
 	promo := e.paymentRules.Promo(c.Promo)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
@@ -314,8 +318,8 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
 	m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), order)
-	// Take the email address from the new payment, unless the order's address was corrected. The payment may have begun
-	// before the correction, and would bring the wrong address back.
+	// Copy the email hash from the new payment, unless the order's email address has been corrected. The payment may
+	// have begun before the correction, and would then restore the wrong address.
 	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
 		m.editDetails(order).MailHash = c
 	}
@@ -362,7 +366,8 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	case payment != 0:
 		p := *m.state.payments.At(payment)
 		details, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
-		// The order has taken over the use of the promotion code, so dropping the payment must not release it.
+		// The order now counts as the promotion code's use, in place of the payment. Clear the flag, so that dropping
+		// the payment does not lower the code's use count.
 		m.state.payments.Edit(payment).CountsPromo = false
 		m.dropEffect(p.Effect)
 		m.dropPayment(payment)
@@ -374,7 +379,7 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	m.notify(order, holdfast.NotificationPaid)
 }
 
-// detailsFromPayment returns the details of the order that this payment buys.
+// detailsFromPayment copies the price, promotion code and email hash from a payment, for the order that it pays for.
 func detailsFromPayment(p *paymentRecord) orderDetails {
 	return orderDetails{Quote: p.Quote, Promo: p.Promo, MailHash: p.MailHash}
 }
@@ -387,7 +392,7 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderD
 	copy(o.Ref[:], ref)
 	details.RemainingMinor, details.RemainingFeeMinor = details.Quote.TotalMinor, details.Quote.FeeMinor
 	if taxed := details.Quote.SeatsMinor - details.Quote.DiscountMinor + details.Quote.FeeMinor; taxed > 0 {
-		// Add the share of the tax that falls on the fees.
+		// Add the part of the order's tax that is charged on the fees.
 		details.RemainingFeeMinor += proportionalShare(details.Quote.TaxMinor, details.Quote.FeeMinor, taxed)
 	}
 	m.state.setDetails(&o, &details, h.Amount)

@@ -23,9 +23,9 @@ import (
 //
 // Code behind faultinject.Active is a deliberate bug, with which we check our tests. Normal builds do not contain it.
 
-// handlers maps each kind of command to its handler. newHandler builds one from three functions: the first decodes the
-// command, the second executes it, and the optional third adds details to the result. To add a command, write its
-// method, and add a row here and in the kinds table in command/kind.go.
+// handlers maps each kind of command to its handler. newHandler builds each handler from three functions: the first
+// decodes the command, the second executes it, and the optional third adds details to the result. To add a command,
+// write its method, and add a row here and in the kinds table in command/kind.go.
 var handlers = [256]handler{
 	command.KindHold:          newHandler((*command.Decoder).Hold, (*Machine).hold, (*Machine).fillHoldResult),
 	command.KindSwap:          newHandler((*command.Decoder).Swap, (*Machine).swap, (*Machine).fillSwapResult),
@@ -77,9 +77,9 @@ var handlers = [256]handler{
 	},
 }
 
-// handler executes an encoded command and returns its outcome. firstOutcome is undecided for a new command. For a
-// retry, it is the outcome of the first execution; the handler then changes nothing, and only fills in the result from
-// the current state.
+// A handler executes an encoded command and returns its outcome. For a new command, firstOutcome is the constant
+// undecided. For a retry, it is the outcome of the first execution; the handler then changes nothing, and only fills in
+// the result from the current state.
 type handler func(m *Machine, cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome
 
 // undecided is passed to a handler for a command that has no outcome yet.
@@ -127,7 +127,8 @@ func withEventInResult(next handler) handler {
 	}
 }
 
-// execute runs the handler of an encoded command. firstOutcome is undecided unless the command is a retry.
+// execute runs the handler of an encoded command. For a retry, firstOutcome is the outcome of the first execution; for
+// a new command, it is the constant undecided.
 func (m *Machine) execute(cmd []byte, firstOutcome holdfast.Outcome) holdfast.Outcome {
 	run := handlers[command.KindOf(cmd)]
 	if run == nil {
@@ -157,7 +158,8 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	}
 	m.output = applyOutput{changes: m.output.changes[:0], wantResults: out.WantResults, result: m.output.result}
 	out.Reset()
-	// The rules version never decreases, although a new leader may write an old version until it learns of an upgrade.
+	// Never lower the version of the state machine's rules. An entry can carry an older version if it was written by a
+	// new leader that had not yet learned of an upgrade.
 	m.state.index, m.rulesVersion = index, max(entry.Rules, m.state.rulesVersion)
 	m.picker.IgnoreRemoved = m.rulesVersion >= 3
 	if m.rulesVersion >= firstStoredRulesVersion {
@@ -166,7 +168,7 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	m.state.clock += holdfast.Clock(min(entry.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
 
-	// First make the changes that are due by time alone, so that the commands see their effects.
+	// First make the changes that are due because time has passed, so that the entry's commands see the updated state.
 	m.expireHolds()
 	m.expireSessions()
 	m.applyDueSchedules()
@@ -238,7 +240,7 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 		}
 		m.prefetch(batch[:n])
 		for i, cmd := range batch[:n] {
-			// Each element of Authors names the sender of a run of commands, which starts at FirstCommand.
+			// Each element of Authors names the sender of consecutive commands, starting at index FirstCommand.
 			for len(entry.Authors) > 0 && int(entry.Authors[0].FirstCommand) <= done+i {
 				m.author, entry.Authors = entry.Authors[0].Author, entry.Authors[1:]
 			}
@@ -255,7 +257,7 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 	invariant.Require(len(rest) == 0, "an entry has more commands than its header says")
 }
 
-// applyCommand applies one command, or answers a retry with its first outcome.
+// applyCommand applies one command. If the command is a retry, it gets the outcome of its first execution instead.
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
@@ -315,7 +317,8 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 		r.Outcome = holdfast.CommandReused
 		return true
 	}
-	// Build the result with the original command's id, because a hold's id is that of the command that created it.
+	// Build the result from a copy of the command that has the original command's id. The id matters because a hold
+	// takes its id from the command that created it.
 	m.commandCopy = append(m.commandCopy[:0], cmd...)
 	command.SetID(m.commandCopy, first.CommandID)
 	r.Repeated = true
@@ -324,8 +327,8 @@ func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 }
 
 // rememberRequest stores the outcome of a new request under its idempotency key. It returns false if the outcome is a
-// refusal and the table has no room for more refusals. The caller then answers DedupTableFull instead. That is safe,
-// because the refused command has changed nothing.
+// refusal and the deduplication table has no room for more refusals. The caller then answers DedupTableFull instead.
+// That is safe, because the refused command has changed nothing.
 func (m *Machine) rememberRequest(cmd []byte, outcome holdfast.Outcome) bool {
 	if outcome != holdfast.OK && m.state.requestOutcomes.FullForRefusals() {
 		return false
@@ -358,7 +361,8 @@ func (m *Machine) prefetch(cmds [][]byte) {
 		reads.sink += read.index.Prefetch(read.hash)
 	}
 	for _, hash := range reads.holdHashes {
-		// Accept the first candidate: comparing IDs would wait for the very memory that is to be prefetched.
+		// Take the first slot whose hash matches, without comparing hold IDs. A comparison would read the hold's
+		// record, and so stall on the cache miss that prefetching is meant to avoid.
 		if slot := m.holdByID.Find(hash, func(uint32) bool { return true }); slot != 0 {
 			reads.holdSlots = append(reads.holdSlots, slot)
 		}

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// Tests for the most common complaints about other ticketing systems, as far as the rules of a shard can prevent them.
+// These tests cover the most common complaints about other ticketing systems, where a shard's rules can prevent the
+// problem.
 
 // queue is a test shard whose event has a waiting room. Each visitor joins with a separate JoinBatch command.
 type queue struct {
@@ -129,9 +130,9 @@ func TestATwiceJoinedKeyHasOneSession(t *testing.T) {
 	equal(t, "sessions", q.queueView().Sessions, 1)
 }
 
-// TestOneKeyIsOneVisitor: visitors rejoin, before and after the draw, through frontends that do not know their
-// first entry. Extra entries must give them neither an earlier turn nor a second session, and leaving with one entry
-// ends all of them.
+// Visitors join the queue again, before and after the draw, through frontends that do not know their first queue entry.
+// The extra entries must give them neither an earlier turn nor a second session. When a visitor leaves the queue, all
+// their entries must end.
 func TestOneKeyIsOneVisitor(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 7))
@@ -206,7 +207,7 @@ func TestAnAbandonedHoldReturnsAndCannotBeRenewedForEver(t *testing.T) {
 	q.wait(600_000)
 	view, _ := q.m.Event(theEvent)
 	equal(t, "held seats", view.Total[holdfast.Held], 0)
-	// The session ended with the hold, and the visitor's new position is at the end of the queue.
+	// When the hold expired, the visitor's session ended too, and the visitor moved to the end of the queue.
 	q.must(holdfast.SessionRequired, holdBy(queueKey(0), 1))
 	q.redeem(holdfast.TurnPending, 0)
 	equal(t, "position after the hold expired", q.entryView(0).Position, 2)

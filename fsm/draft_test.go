@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// draft returns an unpublished event whose queue is scheduled to open at 10 s and its sale at 20 s.
+// draft returns an unpublished event. Its queue is scheduled to open at 10 s, and its sale at 20 s.
 func draft() command.EventSpec {
 	spec := hall()
 	spec.Stage = command.StageDraft

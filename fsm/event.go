@@ -195,8 +195,8 @@ func (m *Machine) isCompatibleSpec(e *event, spec *command.EventSpec, relabel bo
 	return e.queue == nil || queue.SameDrawSettings(&e.queueSpec)
 }
 
-// setSpec replaces the event's spec. blocked lists new seats that start out blocked. Pass 1 as skipRevisions to make
-// watchers reload all seat states, which they do whenever they miss a revision.
+// setSpec replaces the event's spec. blocked lists new seats that start out blocked. To make watchers reload all seat
+// states, pass 1 as skipRevisions: a watcher reloads whenever it misses a revision.
 func (m *Machine) setSpec(e *event, spec *command.EventSpec, skipRevisions holdfast.Revision,
 	blocked ...holdfast.SeatIndex) holdfast.Outcome {
 	prices, listIndex, ok := addPriceList(extendPriceLists(e, spec), spec.NormalPrices())
@@ -331,7 +331,7 @@ func belongsToHold(s holdfast.SeatState) bool {
 	return s == holdfast.Held || s == holdfast.Paying || s == holdfast.Sold
 }
 
-// redactedSecret replaces the secret of a draw in the audit log.
+// redactedSecret is the placeholder that the audit log shows instead of a draw's secret.
 var redactedSecret = holdfast.QueueSecret(bytes.Repeat([]byte{0xFF}, len(holdfast.QueueSecret{})))
 
 // encodeWithoutLength returns the binary encoding of c without its length prefix.
@@ -370,8 +370,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 	return encodeWithoutLength(old)
 }
 
-// queueSetting returns a command that would undo the given kind of change, by setting the value that the queue has now.
-// It returns nil if the change cannot be undone.
+// queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It
+// returns nil if the change cannot be undone.
 func (e *event) queueSetting(change command.QueueChange) command.Command {
 	switch q := e.queue; change {
 	case command.QueueMessage:

@@ -160,7 +160,8 @@ func TestUnneededBuyerRecordsAreDeleted(t *testing.T) {
 	s.hold(30, 38)
 }
 
-// In the test venue, the floor is units 40 to 59, and row B of the right section is units 30 to 39.
+// Seats that an organizer removes from an event must stay blocked, and cannot be unblocked. In the test venue, the
+// floor is units 40 to 59, and row B of the right section is units 30 to 39.
 func TestRemovedUnitsStayBlocked(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 59)

@@ -17,7 +17,7 @@ import (
 // Each command first checks every reason for a refusal, and only then changes the state. m.picker.Pick chooses seats
 // without changing anything, and leaves them in m.picker.Units.
 
-// hold reserves all selected units for the buyer, or none. The new hold gets the id of the command.
+// hold reserves all selected units for the buyer, or none of them. The command's id becomes the id of the new hold.
 func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	id := holdfast.HoldID(c.ID)
 	invariant.Require(m.findHold(id) == 0, "a hold with the id of this command exists already")
@@ -169,8 +169,9 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// swapRequest converts a Swap command into a request for the seat picker. If the hold h is open, its current seats may
-// be picked again. h may be nil. codeSlot identifies the access code that the hold will use.
+// swapRequest converts a Swap command into a request for the seat picker. If the hold h is not nil and is still open,
+// the picker may choose its current seats again. The codeSlot argument identifies the access code that the hold will
+// use.
 func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot uint32) seating.Request {
 	m.holdSeats = m.holdSeats[:0]
 	if h != nil && h.State == holdfast.HoldHeld {
@@ -179,8 +180,8 @@ func (m *Machine) swapRequest(e *event, h *holdRecord, c *command.Swap, codeSlot
 	return seating.Request{Allocation: m.allocationFor(e, c.Allocation, codeSlot), Selections: c.Selections, NoOrphans: e.rules.NoOrphans, CurrentUnits: m.holdSeats}
 }
 
-// fillSwapResult fills in the result of a Swap command. Only the hold's owner may see its details. Ownership is checked
-// here too, because swap may have refused the command for another reason before it checked the owner.
+// fillSwapResult fills in the result of a Swap command. Only the hold's owner may see the hold's details. Ownership is
+// checked again here, because Machine.swap may have refused the command before it reached its own check.
 func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	e := m.event(c.Event)
 	if e == nil {
@@ -360,8 +361,8 @@ func (e *event) withinTypeLimits(h *holdRecord, changes []command.SeatPriceType)
 }
 
 // transferPriceTypes copies price types (such as "child"), in order, from the seats that a swap releases to the seats
-// that it adds. If the swap adds more seats than it releases, the rest get the default type. The hold's old seats are
-// in m.holdSeats, and its new ones in m.picker.Units.
+// that the swap adds. Added seats that are left over get the default type. The hold's old seats must be in m.holdSeats,
+// and its new seats in m.picker.Units.
 func (m *Machine) transferPriceTypes(e *event) {
 	if e.priceTypeCount == 1 {
 		return
@@ -397,7 +398,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		return outcome
 	}
 	h := *m.state.holds.At(slot)
-	// The seats to move must be in the order and not refunded. A refund has the same condition, so reuse its check.
+	// The seats to move must belong to the order and must not have been refunded. Refunds require the same, so reuse
+	// their check.
 	if _, ok := m.selectRefundUnits(e, &h, m.state.orders.At(h.Order), &command.Refund{Seats: c.From}); !ok {
 		return holdfast.SeatNotInOrder
 	}
@@ -451,9 +453,9 @@ func (e *event) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
 	})
 }
 
-// priceListForReseat finds or adds a price list in which the new seats of a reseated order cost what the buyer paid for
-// the old ones. This keeps refunds and reports correct if the tier changes. It returns the event's price lists,
-// including that list, and its index.
+// priceListForReseat is used when an order moves to other seats. It finds or adds a price list in which the new seats
+// cost what the buyer paid for the old ones. This keeps refunds and reports correct if the tier changes. It returns all
+// the event's price lists, and the index of that list among them.
 //
 // It returns false if two seats of the same tier and price type would need different prices. It also returns false
 // instead of growing the lists beyond half of priceListsMax, to leave room for the organizer's price changes.

@@ -79,8 +79,8 @@ func (m *Machine) unlinkHold(slot uint32) {
 	m.state.events[h.Event].holdCount--
 }
 
-// endHold frees the hold's seats and deletes its record. It remembers endReason in state.endedHolds, so that a later
-// command on this hold can be told why the hold is gone.
+// endHold frees the hold's seats and deletes its record. It stores endReason in state.endedHolds, so that the answer to
+// a later command can say why the hold is gone.
 func (m *Machine) endHold(slot uint32, endReason holdfast.Outcome) {
 	h := *m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
@@ -185,13 +185,13 @@ func (m *Machine) addHoldToResultIfOwned(id holdfast.HoldID, outcome holdfast.Ou
 	}
 }
 
-// This line fails to compile unless the grace period is longer than the time by which one log entry can advance the
-// clock. Otherwise a single entry could skip a hold's whole grace period.
+// This line compiles only if the payment grace period is longer than the largest clock step of one log entry. Otherwise
+// a single entry could skip a hold's whole grace period.
 const _ = uint(holdfast.PaymentGracePeriod - holdfast.ClockDeltaMax - 1)
 
-// beginGrace runs when a hold reaches its payment deadline. The buyer may have paid at the last moment, so the hold
-// gets a grace period while the provider is asked for the payment's state. If the payment attempt has already ended,
-// the hold expires at once.
+// beginGrace starts a grace period for a hold that has reached its payment deadline. The buyer may have paid at the
+// last moment, so the seats stay reserved while the provider is asked for the payment's state. If the payment attempt
+// has already ended, the hold expires at once.
 func (m *Machine) beginGrace(slot uint32) {
 	h := *m.state.holds.At(slot)
 	payment := m.currentPayment(&h)
@@ -206,9 +206,9 @@ func (m *Machine) beginGrace(slot uint32) {
 	}
 }
 
-// endGrace runs when a hold's grace period is over. Normally it voids the payment attempt and frees the seats. If the
-// payment method captures immediately, the buyer may already have paid, so the seats stay reserved until the provider
-// has answered the request to void the payment.
+// endGrace runs when a hold's grace period for late payments is over. Normally it voids the payment attempt and frees
+// the seats. But if the payment method captures immediately, the buyer may already have been charged. In that case the
+// seats stay reserved until the provider has answered the request to void the payment.
 func (m *Machine) endGrace(slot uint32) {
 	payment := m.currentPayment(m.state.holds.At(slot))
 	if payment == 0 || m.state.payments.At(payment).Capture != holdfast.CaptureAutomatic || m.state.payments.At(payment).costsNothing() {
@@ -228,7 +228,8 @@ func (m *Machine) expireHold(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.endHold(slot, holdfast.HoldExpired)
 	m.expiredHoldCount++
-	// The cool-down normally starts at the deadline. If the provider's answer ended the hold instead, it starts now.
+	// The buyer's cool-down (the wait before the next hold) normally starts at the hold's deadline. If an answer from
+	// the payment provider ended the hold instead, the cool-down starts now.
 	if h.Deadline == 0 || h.Deadline > m.state.clock {
 		h.Deadline = m.state.clock
 	}
@@ -270,8 +271,8 @@ func unitStateFor(h holdfast.HoldState) (s holdfast.SeatState, ok bool) {
 	return 0, false
 }
 
-// The functions below compute seat prices. A hold keeps the price list from when it was created, and each of its units
-// keeps its price type, even if the event's prices change later.
+// The functions below compute seat prices. A hold keeps the price list that was in force when it was created, even if
+// the event's prices change later. Each of its seats also keeps its price type, such as "child".
 
 // seatPrices returns the price of each unit of a hold or order.
 func (e *event) seatPrices(h *holdRecord) (all []command.SeatPrice) {
@@ -302,8 +303,8 @@ func (e *event) totalPrice(listIndex uint16, units []holdfast.SeatIndex) (amount
 	return amount
 }
 
-// pricedTicketCount returns how many of the hold's tickets have a non-zero price. Per-seat fees apply to these. Before
-// rules version 2, they applied to every unit.
+// pricedTicketCount returns the number of tickets in the hold that incur the per-seat fee: those with a non-zero price.
+// Before rules version 2, every seat and extra incurred the fee.
 func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int) {
 	if rulesVersion < 2 {
 		return int(h.UnitCount)
@@ -319,7 +320,8 @@ func (e *event) pricedTicketCount(h *holdRecord, rulesVersion uint8) (count int)
 }
 
 // priceListForNewHold returns the index of the price list for a new hold, taking price steps (such as early-bird
-// prices) into account. A step is ignored if it needs a new list and the event already has priceListsMax lists.
+// prices) into account. A price step is ignored if it would need a new list and the event already has the maximum
+// number of lists (priceListsMax).
 func (m *Machine) priceListForNewHold(e *event) uint16 {
 	if len(e.spec.Prices.Steps) == 0 {
 		return e.regularPriceList

@@ -30,8 +30,8 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		h, q := queueHistory(t)
 		q.redeem(holdfast.OK, 0)
 		q.redeem(holdfast.OK, 1)
-		// The second visitor asks for a blocked seat. Any request resets the idle timeout, so the session outlasts its
-		// first deadline.
+		// The second visitor asks for a blocked seat. Even a refused request resets the idle timeout, so their session
+		// lasts beyond its original deadline.
 		q.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{9}})
 		q.wait(1_500)
 		q.must(holdfast.SeatRestricted, holdBy(queueKey(1), 9))

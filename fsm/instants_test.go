@@ -35,7 +35,7 @@ func record(s *shard) *history {
 }
 
 // seen formats the machine's observable output after a log entry: command results, seat changes, outbox tasks that are
-// due, and when the leader must write the next entry.
+// due, and the time by which the leader must write the next entry.
 func seen(m *Machine, out *command.Output) string {
 	var due []holdfast.EffectID
 	m.DueEffects(1000, func(x EffectView) bool {
@@ -77,8 +77,8 @@ func (h *history) at(what string, instant holdfast.Clock, state func() any) {
 	}
 }
 
-// atWall is like at, but for the wall clock. It applies several entries before and at the given time, because the
-// machine deletes old records in small steps, one with each entry.
+// atWall checks that the value returned by state changes when the wall clock goes from wallMs-1 to wallMs. It applies
+// several entries at each of the two times, because the machine deletes only a few old records per entry.
 func (h *history) atWall(what string, wallMs int64, entries int, state func() any) {
 	h.Helper()
 	for range entries {

@@ -149,8 +149,8 @@ type Change struct {
 // NoSeat is a SeatIndex that refers to no seat.
 const NoSeat holdfast.SeatIndex = 0xFFFF_FFFF
 
-// RulesVersion returns the version of the logic by which the last log entry was applied. Snapshots of old builds do not
-// store it, so after loading one it is 0 until the next entry.
+// RulesVersion returns the version of the state machine's logic that applied the last log entry. Snapshots written by
+// old builds lack this version. After such a snapshot is loaded, the result is 0 until the next entry is applied.
 func (m *Machine) RulesVersion() uint8 { return m.rulesVersion }
 
 // ExpiredHolds returns how many holds have expired since the machine was created or restored. The count can differ
@@ -249,7 +249,8 @@ func (m *Machine) findHold(id holdfast.HoldID) uint32 {
 	})
 }
 
-// findCommandHold finds the event and the hold that a command names. Both are valid only if the outcome is OK.
+// findCommandHold returns the event and the slot of the hold that a command refers to. Both results are valid only if
+// the outcome is OK.
 func (m *Machine) findCommandHold(eventID holdfast.EventID, holdID holdfast.HoldID) (*event, uint32, holdfast.Outcome) {
 	e := m.event(eventID)
 	if e == nil {
@@ -310,7 +311,7 @@ func (e *event) currentPhase() *command.Phase {
 	return &e.spec.Phases[e.phaseIndex]
 }
 
-// saleRefusal returns the outcome for a command that needs an open sale. Call it only if the sale is not open.
+// saleRefusal returns the reason for refusing a command that needs an open sale. Call it only if the sale is not open.
 func (e *event) saleRefusal() holdfast.Outcome {
 	switch {
 	case e.saleState == holdfast.SalePaused:
@@ -348,10 +349,11 @@ func (m *Machine) markOffersDue(e *event) {
 // The functions and constants named fault… implement deliberate bugs that the tests must detect. They are used only in
 // builds with the tag faultinject: see package fsm/faultinject.
 
-// faultEarlyExpiry is how many microseconds too early holds expire with the bug faultinject.EarlyExpiry.
+// faultEarlyExpiry is the time, in microseconds, by which the deliberate bug faultinject.EarlyExpiry shortens a hold.
 const faultEarlyExpiry holdfast.Clock = 250_000
 
-// faultKeepFreeSeats drops unavailable seats from the selections, unless that would drop all of them.
+// faultKeepFreeSeats implements the deliberate bug faultinject.PartialHold. It drops the unavailable seats from each
+// selection, unless that would leave the selection empty.
 func faultKeepFreeSeats(e *event, selections []command.SeatSelection) []command.SeatSelection {
 	selections = slices.Clone(selections)
 	for i := range selections {
@@ -368,7 +370,8 @@ func faultKeepFreeSeats(e *event, selections []command.SeatSelection) []command.
 	return selections
 }
 
-// faultShuffle returns the slots in an order that differs between replicas.
+// faultShuffle implements the deliberate bug faultinject.MapOrder. It returns the slots in an order that differs
+// between replicas.
 func faultShuffle(slots []uint32) (mixed []uint32) {
 	all := map[uint32]bool{}
 	for _, slot := range slots {
@@ -380,7 +383,8 @@ func faultShuffle(slots []uint32) (mixed []uint32) {
 	return mixed
 }
 
-// faultSameInterval reports whether the ids of two commands expire in the same 20 s interval of the hold clock.
+// faultSameInterval reports whether two command ids expire in the same 20 s interval of the hold clock. It is used only
+// by the deliberate bug faultinject.ForgottenKey.
 func faultSameInterval(one, other holdfast.CommandID) bool {
 	const intervalMicros = 20_000_000
 	return one.ValidUntil()/intervalMicros == other.ValidUntil()/intervalMicros

@@ -80,8 +80,9 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	if s.oldRules {
-		// Setting up the test has already raised the machine's rules version, and no log entry can lower it. Reset it
-		// directly, then set the entry's version byte to 0 and recompute the checksum.
+		// This entry must use the oldest rules (version 0). The test's setup has already raised the machine's rules
+		// version, and no log entry can lower it. So reset it directly, then set the entry's version byte to 0 and
+		// recompute the checksum.
 		s.m.state.rulesVersion = 0
 		body := packed[:len(packed)-command.ChecksumBytes]
 		body[2] = 0
@@ -98,7 +99,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	return results
 }
 
-// pass lets time pass on both clocks, by applying a log entry without commands.
+// pass advances the shard's hold clock by stepMicros and its wall clock to wallMs, by applying a log entry without
+// commands.
 func (s *shard) pass(stepMicros uint32, wallMs int64) {
 	s.Helper()
 	s.apply(command.FinishEntry(command.BeginEntry(nil), stepMicros, wallMs, 0))
@@ -306,8 +308,8 @@ func TestRetryGetsTheFirstOutcome(t *testing.T) {
 	s.must(holdfast.CommandIDInFuture, far)
 }
 
-// TestRequestIsNotEvictedByOthers: when the table of idempotency keys is full, new requests with a key are refused,
-// and the outcomes of old ones are kept. Neither one buyer nor refused requests can fill the table.
+// TestRequestIsNotEvictedByOthers: when the table of idempotency keys is full, new requests with a key are refused, and
+// the outcomes of old ones are kept. A single buyer cannot fill the table, and neither can refused requests.
 func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s := newSale(t)
 	s.m.state.requestOutcomes.Capacity, s.m.state.requestOutcomes.PerBuyerMax = 8, 3
@@ -324,11 +326,13 @@ func TestRequestIsNotEvictedByOthers(t *testing.T) {
 	s.must(holdfast.DedupTableFull, keyed(2, 4, 2))
 	s.must(holdfast.SeatHeld, keyed(3, 1, 1))
 	undecided := keyed(3, 2, 1)
-	// This request would be refused with SeatHeld, but refusals may fill only half of the table.
+	// This request would be refused with SeatHeld. But refused requests may fill only half of the table of idempotency
+	// keys, and that half is full.
 	s.must(holdfast.DedupTableFull, undecided)
 	undecided.ID = s.newID(30_000)
 	undecided.Selections = wantSeats(3, 2).Selections
-	// DedupTableFull did not store the key, so the same key can still be used to hold a free seat.
+	// The request that was refused with DedupTableFull did not store its idempotency key, so the same key can still be
+	// used to hold a free seat.
 	s.must(holdfast.OK, undecided)
 	s.must(holdfast.OK, keyed(4, 1, 4))
 	s.must(holdfast.OK, keyed(5, 1, 5))

@@ -60,7 +60,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	}
 
 	m.publishQueueChanges()
-	// Skip a revision. The gap makes watchers reload the event, and so discover that it has moved.
+	// Skip a revision number. The gap makes watchers reload the event, and so discover that it has moved.
 	e.revision++
 	m.publishEventChange(e)
 
@@ -131,8 +131,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	m.state.lastEffectID = max(m.state.lastEffectID, from.state.lastEffectID)
 	for slot, x := range from.state.effects.All() {
-		// If the cluster was restored from a backup since the export, this outbox task may have run already.
-		// Dead-letter it, so that an operator checks it first.
+		// If the cluster was restored from a backup since the event was exported, this outbox task may have run
+		// already. Dead-letter the task, so that it does not run again until an operator has checked it.
 		if from.state.restoreEpoch != m.state.restoreEpoch {
 			from.deadLetter(slot)
 		}
@@ -141,8 +141,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 			from.state.effects.Edit(slot).ID = m.state.lastEffectID
 		}
 	}
-	// Set both wall clocks to the later one, so that the event neither returns to an earlier phase nor misses a change
-	// that became due during the move.
+	// Set the wall clocks of both shards to the later of the two, so that the event neither returns to an earlier phase
+	// nor misses a change that became due during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
 	from.state.wallMs = m.state.wallMs
 	for _, machine := range []*Machine{from, m} {
@@ -216,14 +216,15 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	case !moved && id.Shard() == m.shard && firstOutcome != holdfast.EventMoved:
 		return false
 	case id.Shard() != m.shard, id.ValidUntil() < m.state.clock, found && firstOutcome != holdfast.EventMoved:
-		// The command may have run before the move, so do not tell the client to send it to the new shard.
+		// The command may have run before the event moved. Sending the client to the new shard could run it twice.
 		r.Outcome = holdfast.CommandExpired
 	case id.ValidUntil() > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
 	case !found && m.state.commandOutcomes.Full():
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		// Redirect the client. If the event has arrived here since the first try, redirect it to this shard.
+		// Redirect the client to the event's shard. That is this shard, if the event has arrived here since the
+		// client's first try.
 		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved {
 			r.Shard = m.shard
 		}
@@ -278,8 +279,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	s.requestOutcomes.CopyEvents(&from.requestOutcomes, ids, from.clock, s.clock)
 }
 
-// copyRecords copies the events' records into new slots of the target state. linkHolds and linkPayments later update
-// the references that still point to old slots.
+// copyRecords copies the records of the events into new slots of the target state. The copies still refer to each other
+// by their old slots; linkHolds and linkPayments correct that later.
 func (c *eventCopy) copyRecords() {
 	from, to := c.from, c.to
 	renumber := func(event *uint16) (copied bool) {

@@ -166,7 +166,8 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 
 	equal(t, "move back", move(to, from), holdfast.OK)
 	from.must(holdfast.EventMoved, late)
-	// A late retry of the first move's export step must not remove the event again.
+	// The event has moved away and back. A late retry of the first move's export step must not remove it from this
+	// shard again.
 	from.must(holdfast.OK, &command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 4})
 	equalAll(t, "seats", from.states(0, 5), holdfast.Held, holdfast.Blocked)
 }

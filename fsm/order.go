@@ -20,8 +20,8 @@ import (
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
 
-// findOrder looks up an order and its event. An order keeps the record of the hold that it came from, so slot is an
-// index into state.holds.
+// findOrder looks up an order and its event. The result slot is an index into state.holds, because a hold keeps its
+// record there after it becomes an order.
 func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *event, slot uint32, o holdfast.Outcome) {
 	if e = m.event(id); e == nil {
 		return nil, 0, holdfast.EventUnknown
@@ -52,8 +52,8 @@ func (m *Machine) markUnpaid(payment uint32) {
 	m.state.holds.Edit(o.Hold).Deadline = m.state.clock + clockFromMs(e.paymentRules.PayAgainMs)
 	m.holdTimers.Add(o.Hold, m.state.holds.At(o.Hold).Deadline)
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
-		// The order still counts towards its promotion code's usage limit, unless it is later cancelled. Track that on
-		// the order now, instead of on the failed payment.
+		// The unpaid order still counts as one use of its promotion code, unless it is later cancelled. Move the flag
+		// that records this use from the failed payment to the order.
 		p.CountsPromo, o.CountsPromo = false, true
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
@@ -90,7 +90,8 @@ func (m *Machine) releaseOrderUnits(slot uint32, selected func(index int) bool) 
 			released = append(released, unit)
 			continue
 		}
-		// Move the unit's bit in RefundedUnits to the unit's new index.
+		// RefundedUnits has one bit for each unit of the order. Removing units shifts the remaining ones, so move this
+		// unit's bit to its new index.
 		refundedMask |= details.RefundedUnits >> index & 1 << len(kept)
 		amount += e.unitPrice(h.PriceList, unit)
 		kept = append(kept, unit)
@@ -125,8 +126,8 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	}
 	chosen, ok := m.selectRefundUnits(e, h, o, c)
-	// After an event is cancelled, the manual refund that is due is stored as one sum for the whole order. So it cannot
-	// be paid back seat by seat.
+	// When an event is cancelled, the amount that the organizer must refund manually is stored as one sum for the whole
+	// order. So refuse a manual refund of individual seats in that case.
 	if !ok || c.ManualReference != "" && len(c.Seats) > 0 && m.state.detailsOf(o).ManualRefundDue > 0 {
 		return holdfast.SeatNotInOrder
 	}
@@ -215,7 +216,8 @@ func (m *Machine) refundUnits(e *event, slot uint32, chosen uint64, reason holdf
 	return owed
 }
 
-// roundedShare is like proportionalShare, but rounds to a multiple of step if amount is itself a multiple of step.
+// roundedShare returns amount × part / whole, rounded to the nearest multiple of step. If amount itself is not a
+// multiple of step, the result is rounded to the nearest integer instead.
 func roundedShare(amount, part, whole, step int64) int64 {
 	if amount%step != 0 {
 		step = 1
@@ -266,9 +268,9 @@ func (m *Machine) voidOutdatedAttempt(h *holdRecord) {
 	}
 }
 
-// enqueueRefund adds an outbox task that refunds what is owed on a payment. It does nothing while the payment's capture
-// or an earlier refund request is still unanswered. It does not wait for an earlier refund to reach the buyer, because
-// a bank can take weeks for that.
+// enqueueRefund adds an outbox task that refunds what is owed on a payment. It does nothing while the provider has not
+// yet answered the payment's capture or an earlier refund request. It does not wait for an earlier refund to reach the
+// buyer, because a bank can take weeks for that.
 func (m *Machine) enqueueRefund(payment uint32) {
 	p := m.state.payments.At(payment)
 	if p.State != holdfast.PaymentCaptured || p.Dispute == holdfast.DisputeOpened {
@@ -276,7 +278,8 @@ func (m *Machine) enqueueRefund(payment uint32) {
 	}
 	if p.Effect != 0 && m.rulesVersion >= 1 {
 		x := m.state.effects.At(p.Effect)
-		// The provider has answered a refund if it reported it as pending at the bank (DeadlineMs is set) or as failed.
+		// A refund counts as answered once the provider has reported that it is pending at the bank (DeadlineMs is set)
+		// or that it failed.
 		answered := x.Kind == holdfast.EffectRefund && (x.DeadlineMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
 			p = m.state.payments.Edit(payment)
@@ -291,9 +294,10 @@ func (m *Machine) enqueueRefund(payment uint32) {
 // The functions below handle failed refunds. The buyer must still get the money, either through another refund at the
 // provider (RetryEffect) or by other means, such as a bank transfer (MarkRefunded).
 
-// reportRefunds reconciles a payment's ledger with the refund total that the provider reports. If the provider's total
-// is lower, a refund has bounced, and is dead-lettered for an operator to handle. If it is higher, someone made a
-// refund directly at the provider: the order's value is reduced, but its tickets stay valid.
+// reportRefunds compares the refunds recorded for a payment with the refunded total that the provider reports. If the
+// provider's total is lower, a refund that seemed complete has failed, and is dead-lettered for an operator to handle.
+// If the total is higher, someone made a refund directly at the provider: the order's value is reduced, but its tickets
+// stay valid.
 func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -314,8 +318,8 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	case p.State != holdfast.PaymentCaptured && p.State != holdfast.PaymentReturned:
 		return holdfast.OrderNotPaid
 	case difference > 0 && p.Owed > 0:
-		// The provider reports more than the ledger has. The excess may be one of our own pending refunds, so wait for
-		// its result.
+		// The provider reports a larger refunded amount than the shard has recorded. The difference may be a refund
+		// that the shard requested and that is still pending, so wait for that refund's result.
 		return holdfast.RefundPending
 	}
 
@@ -361,13 +365,14 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	if stillOwed == 0 {
 		return
 	}
-	// The refund may have put the payment into the final state PaymentReturned. Reset the state, because the buyer is
-	// owed money again.
+	// When the refund was reported as complete, the payment may have entered the final state PaymentReturned. Reset the
+	// state, because the buyer is owed money again.
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	m.addFailedRefund(payment, stillOwed, code)
 }
 
-// addFailedRefund adds a dead-lettered refund to the outbox. It does not delay other refunds of the payment.
+// addFailedRefund adds a refund to the outbox as dead-lettered, that is, failed and waiting for an operator. This
+// refund does not delay other refunds of the payment.
 func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 	p := m.state.payments.Edit(payment)
 	x := effectRecord{Payment: payment, Order: p.Order, Event: p.Event, Kind: holdfast.EffectRefund, Amount: amount, State: holdfast.EffectDeadLettered}
@@ -386,8 +391,8 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 	m.state.payments.Edit(payment).ManuallyRefunded += amount
 }
 
-// recordManualRefund records a refund that the organizer paid outside the provider. If the event was cancelled, the
-// record also covers the amount that was due for that reason.
+// recordManualRefund records a refund that the organizer paid outside the provider. If the event was cancelled, any
+// amount still due to the buyer for the cancellation is recorded as paid too.
 func (m *Machine) recordManualRefund(order uint32, amount int64, reference string) {
 	o := m.state.orders.At(order)
 	if amount += m.state.detailsOf(o).ManualRefundDue; amount == 0 {
@@ -415,8 +420,8 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	return n
 }
 
-// mailOrder adds an email about the order's current state to the outbox. If the command has a new address, that
-// replaces the order's address.
+// mailOrder adds an email about the order's current state to the outbox. If the command has a new email address, the
+// order's address is replaced with it.
 func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {

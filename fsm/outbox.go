@@ -17,7 +17,8 @@ import (
 // kept in a priority queue and delayed ones in a timing wheel, so a large outbox hardly slows down Apply.
 
 // enqueueEffect adds a task for a payment, such as a capture or refund, to the outbox. If the cluster was restored from
-// a backup after the payment began, the task is dead-lettered at once, so that an operator checks it first.
+// a backup after the payment began, the task is dead-lettered at once: it does not run until an operator has checked
+// it.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
 	p := m.state.payments.Edit(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
@@ -36,8 +37,8 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 }
 
 // setCaptureDeadline sets the deadline for capturing a payment. Workers get the captures with the earliest deadline
-// first. captureBeforeMs is when the card's authorisation expires. To leave a safety margin, the deadline uses only 6/7
-// of the time until then.
+// first. The card's authorisation expires at captureBeforeMs. To leave a safety margin, the deadline is set at 6/7 of
+// the time until then.
 func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 	slot := m.state.payments.At(payment).Effect
 	if captureBeforeMs == 0 || slot == 0 || m.state.effects.At(slot).Kind != holdfast.EffectCapture {
@@ -88,8 +89,8 @@ func (m *Machine) hashEffect(id holdfast.EffectID) uint64 {
 	return container.Hash(m.hashSeed, binary.LittleEndian.AppendUint64(nil, uint64(id)))
 }
 
-// scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A dead-lettered
-// task must not run, so it is only counted.
+// scheduleEffect adds an outbox task to dueEffects or delayedEffects, depending on when it should run. A task that has
+// failed permanently (dead-lettered) is only counted, and added to neither.
 func (m *Machine) scheduleEffect(slot uint32) {
 	effect := m.state.effects.At(slot)
 	switch {
@@ -153,7 +154,8 @@ func effectPriority(effect *effectRecord) container.Priority {
 	return priority
 }
 
-// retryLater schedules a retry of a failed outbox task. After effectTriesMax tries, it dead-letters the task instead.
+// retryLater schedules a retry of a failed outbox task. After effectTriesMax tries it gives up, and marks the task as
+// dead-lettered for an operator to handle.
 func (m *Machine) retryLater(slot uint32, code string) {
 	m.recordTry(slot, code)
 	if m.state.effects.At(slot).Tries >= effectTriesMax {
@@ -167,9 +169,9 @@ func (m *Machine) retryLater(slot uint32, code string) {
 	m.scheduleEffect(slot)
 }
 
-// pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. It
-// backs off by waiting as long as the operation has been pending so far, but at most an hour. Polling is limited by
-// time (pollingMsMax), not by the number of tries.
+// pollEffect schedules the next status check of a refund or direct debit that the provider is still processing. The
+// delay equals the time that the operation has been pending so far, up to an hour. Polling ends after pollingMsMax,
+// regardless of the number of tries.
 func (m *Machine) pollEffect(slot uint32, code string) {
 	effect := m.state.effects.Edit(slot)
 	if effect.Kind != holdfast.EffectRefund && (effect.Kind != holdfast.EffectVoid || m.rulesVersion < 3) {

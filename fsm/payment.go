@@ -115,7 +115,8 @@ func (m *Machine) attachRef(slot uint32, ref string) {
 	m.paymentByProviderID.Add(container.Hash(m.hashSeed, p.ref()), slot)
 }
 
-// canAttachRef returns false if the payment already has a different ID, or if ref belongs to another payment.
+// canAttachRef reports whether ref can be stored as the payment's ID at the provider. It cannot if the payment already
+// has a different ID, or if ref belongs to another payment.
 func (m *Machine) canAttachRef(slot uint32, ref string) bool {
 	p := m.state.payments.At(slot)
 	return ref == "" || string(p.ref()) == ref || p.RefBytes == 0 && m.findPaymentByRef([]byte(ref)) == 0
@@ -317,7 +318,7 @@ func (m *Machine) sweepEffects(commandCount int) {
 
 // defaultDetails returns the details of an order with no fees, mail address or refunds. Such an order needs no
 // orderDetails record, because its details follow from the hold's amount. Before changing that amount, for example by
-// releasing seats, call editDetails to store them.
+// releasing seats, call editDetails to store the details in a record.
 func defaultDetails(amount int64) orderDetails {
 	return orderDetails{Quote: command.Quote{SeatsMinor: amount, TotalMinor: amount}, RemainingMinor: amount}
 }
@@ -330,7 +331,8 @@ func (s *state) detailsOf(o *orderRecord) orderDetails {
 	return defaultDetails(s.holds.At(o.Hold).Amount)
 }
 
-// setDetails stores the details of a new order if they differ from the default. amount is the price of the hold.
+// setDetails stores the fees, discounts and other details of a new order, unless they equal the defaults. amount is the
+// price of the hold.
 func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) {
 	if *details != defaultDetails(amount) {
 		o.Details = s.orderDetails.Add(*details)
@@ -358,9 +360,9 @@ func (s *state) amountOf(h *holdRecord, payment uint32) int64 {
 	return h.Amount
 }
 
-// The functions below enforce the usage limits of promotion codes. The same command checks the limit and counts the
-// use, so two buyers cannot both get the last one. Each payment attempt counts as one use. The count is decremented if
-// the attempt ends without an order, but not if the order is refunded.
+// The functions below enforce the usage limits of promotion codes. A single command both checks the limit and counts
+// the use, so two buyers cannot both get the last remaining use. Each payment attempt counts as one use. The count is
+// decremented if the attempt ends without an order, but not if the order is refunded.
 
 func (m *Machine) findPromo(event uint16, code holdfast.PromoCode) uint32 {
 	return m.promoByCode.Find(m.hashPromo(event, code), func(slot uint32) bool {

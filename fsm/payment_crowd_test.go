@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// randomQueuePayments extends the random payment commands of randomPayments with a queue. Buyers need a session or an
-// offer to hold seats. Seats that are released, refunded or not paid for go to the waitlist.
+// randomQueuePayments generates the random payment commands of randomPayments, plus commands for a waiting room. To
+// hold seats, buyers need a shopping session or an offer from the waitlist. Seats that are released, refunded or not
+// paid for are offered to the waitlist.
 type randomQueuePayments struct {
 	randomPayments
 	entered int            // number of people who tried to join the queue
@@ -24,7 +25,8 @@ type randomQueuePayments struct {
 	before  map[holdfast.HoldID]holdRecord
 }
 
-// newRandomQueuePayments creates a sale of six seats with a queue, all payment rules, and short timeouts.
+// newRandomQueuePayments creates a sale of six seats, and a generator of random commands for it. The sale has a queue,
+// fees, tax, promotion codes and short timeouts.
 func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePayments) {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
@@ -108,7 +110,7 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		// r.after adds it back if the command succeeds.
 		r.holds = r.holds[:len(r.holds)-1]
 		c.Buyer = r.proof().Key.Buyer()
-		// Try a few times to find a buyer who has a session but no hold, so that the command can succeed.
+		// Try a few times to find a buyer who has a shopping session but no hold, so that the command can succeed.
 		for range 8 {
 			if slot := s.m.findBuyer(s.m.event(theEvent), c.Buyer); slot != 0 && s.m.sessionTimers.Has(slot) {
 				break
@@ -120,8 +122,8 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 			c.Capture = holdfast.CaptureAutomatic
 		}
 	case *command.ReportUnmatchedPayment:
-		// Often change the command to report money that arrived too late: a captured payment for a hold that has
-		// already ended.
+		// Often turn the command into a report of a late payment: one for which the buyer was charged after the hold
+		// had ended.
 		for _, p := range s.m.state.payments.All() {
 			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 && r.IntN(2) == 0 {
 				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(p.Quote.TotalMinor), true, fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)

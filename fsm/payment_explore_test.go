@@ -68,7 +68,8 @@ func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
 	}
 }
 
-// TestExplorationFindsInjectedFaults verifies that the model check detects faults.
+// TestExplorationFindsInjectedFaults verifies that the exhaustive model check of payments detects deliberately injected
+// bugs.
 func TestExplorationFindsInjectedFaults(t *testing.T) {
 	card := []holdfast.CaptureMethod{holdfast.CaptureManual}
 	cards := append(card, holdfast.CaptureManual)

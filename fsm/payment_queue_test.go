@@ -25,7 +25,7 @@ func newPaidQueue(t *testing.T) *queue {
 	return q
 }
 
-// begins makes the first visitor hold the two free seats and start paying. If withWaitlist is set, a second
+// The begins helper makes the first visitor hold the two free seats and start paying. If withWaitlist is set, a second
 // visitor joins the waitlist for two seats.
 func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) command.Result {
 	r := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
@@ -38,7 +38,7 @@ func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) comman
 	return r
 }
 
-// offered checks that both seats are offered to the visitor on the waitlist.
+// The offered helper checks that the visitor on the waitlist has been offered two seats.
 func (q *queue) offered() {
 	q.Helper()
 	h, ok := q.m.Hold(offerID(theEvent, 1))

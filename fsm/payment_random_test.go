@@ -91,8 +91,9 @@ func (r *randomPayments) command(s *shard) command.Command {
 	}
 }
 
-// reportRefunds builds a ReportRefunds command. Its total may be below the ledger's (a refund failed) or above it (a
-// refund was made directly at the provider). Some reports are deliberately out of date.
+// reportRefunds builds a random ReportRefunds command. The refunded total that it reports may be lower than the shard
+// has recorded, as if a refund had failed. It may also be higher, as if a refund had been made directly at the
+// provider. Some reports are deliberately out of date.
 func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	c := &command.ReportRefunds{Payment: ref, Refunded: eur(0), RecordedMinor: r.Int64N(3) / 2, ErrorCode: "card closed"}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
@@ -132,24 +133,24 @@ func (r *randomPayments) ack(s *shard) command.Command {
 	return c
 }
 
-// bank adds up captures, refunds and lost disputes from the commands and their outcomes. It shares no code with the
-// machine's ledger, so that each can be checked against the other.
+// A bank is the test's own tally of captures, refunds and lost disputes, computed from the commands and their outcomes.
+// It shares no code with the state machine's ledger, so that the two can be checked against each other.
 type bank struct {
 	owed                           map[holdfast.EffectID]EffectView // the effects seen in the machine's outbox, by ID
 	counted                        map[string]bool                  // the keys that bank.once has seen
 	captured, refunded, chargeback int64
 }
 
-// once returns true only the first time it is called with a given key. The bank uses it to avoid counting a repeated
-// command twice.
+// The once method returns true only the first time it is called with a given key. It keeps a repeated command from
+// being counted twice in the test's totals.
 func (b *bank) once(what string) bool {
 	again := b.counted[what]
 	b.counted[what] = true
 	return !again
 }
 
-// see updates the bank's totals after a successful command. The totals must be independent of the machine's ledger, so
-// m is used only to look up a payment's capture method.
+// The see method adds a successful command to the test's own totals. These must be independent of the state machine's
+// ledger, so m is used only to look up a payment's capture method.
 func (b *bank) see(m *Machine, c command.Command) {
 	switch c := c.(type) {
 	case *command.AckEffect:
@@ -183,7 +184,8 @@ func (b *bank) see(m *Machine, c command.Command) {
 	}
 }
 
-// agree checks that the bank and the machine's ledger have equal totals, and that no promotion code exceeds its limit.
+// agree checks that the test's own totals match the state machine's ledger, and that no promotion code was used more
+// often than allowed.
 func (b *bank) agree(s *shard) {
 	s.salesAddUp(b.captured - b.refunded - b.chargeback)
 	ledger := s.m.Ledger(theEvent)
@@ -200,7 +202,8 @@ func (b *bank) agree(s *shard) {
 	}
 }
 
-// runRandomPayments creates a sale with all payment rules and applies the given number of random entries.
+// runRandomPayments creates a sale that uses all payment features, such as fees, tax and promotions. It then applies
+// the given number of random log entries.
 func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules = command.Rules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
@@ -216,8 +219,9 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 }
 
 // TestRandomPaymentsKeepTheLedger applies random payment commands. After every log entry, it checks the invariants and
-// compares the ledger with totals computed independently by the type bank. A second machine, restored from a snapshot
-// every 50 entries, must have the same results and state. The run must produce every payment outcome at least once.
+// compares the ledger with totals that the test computes independently (see bank). A second machine, restored from a
+// snapshot every 50 entries, must have the same results and state. The run must produce every payment outcome at least
+// once.
 func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {
@@ -277,6 +281,6 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	}
 }
 
-// upTo returns a random amount from 0 to most. In the fuzz tests, most comes from a damaged snapshot and can have any
-// value.
+// upTo returns a random amount between 0 and the given maximum. It accepts any maximum, even a negative one, because
+// the fuzz tests take that value from a damaged snapshot.
 func (r *randomPayments) upTo(most int64) int64 { return r.Int64N(min(max(most, 0), 1<<62) + 1) }

@@ -14,7 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/invariant"
 )
 
-// newCheckout is like newSale, but configures a test payment account for the event.
+// newCheckout creates a shard with one event on sale (see newSale), and gives the event a test account at the payment
+// provider.
 func newCheckout(t testing.TB, change ...func(*command.EventSpec)) *shard {
 	return newSale(t, append([]func(*command.EventSpec){func(spec *command.EventSpec) {
 		spec.PaymentRules = command.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
@@ -22,7 +23,7 @@ func newCheckout(t testing.TB, change ...func(*command.EventSpec)) *shard {
 	}}, change...)...)
 }
 
-// Captures are done in the order in which the authorisations expire, not in the order of the sales.
+// Payments are captured in the order in which their authorisations expire, not in the order of the sales.
 func TestCapturesFollowTheirAuthorisations(t *testing.T) {
 	s := newCheckout(t)
 	const day = 86_400_000
@@ -65,7 +66,7 @@ func paidBy(r command.Result, attempt holdfast.Attempt, ref string) *command.Sel
 	return c
 }
 
-// order sells a seat and returns the result of the Sell.
+// The order helper holds one seat, begins a payment and sells the seat. It returns the result of the Sell command.
 func (s *shard) order(seat holdfast.SeatIndex, ref string) command.Result {
 	r := s.hold(1, seat)
 	s.must(holdfast.OK, begin(r, 1))
@@ -87,7 +88,8 @@ func TestFreeAndInvoicedSales(t *testing.T) {
 	s.must(holdfast.OK, &command.Sell{Hold: also.Hold, SaleKind: command.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"})
 }
 
-// isPaymentRefusal must match the function of that name in model/precedence_test.go, which covers all other outcomes.
+// isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
+// name in model/precedence_test.go, whose tests cover all other outcomes.
 func isPaymentRefusal(o holdfast.Outcome) bool {
 	return o >= holdfast.PaymentsPaused && o <= holdfast.RefundPending || o == holdfast.ReturnNotAllowed || o == holdfast.MoveMixesPrices
 }
@@ -496,8 +498,8 @@ func TestPaymentsWithoutPaymentRulesKeepThemOut(t *testing.T) {
 	s.must(holdfast.EventConflict, &command.CorrectEvent{ExpectedVersion: 1, Spec: spec})
 }
 
-// TestOrderIsMailedAgain: each MailOrder command sends one more receipt, with the order's current state. If the command
-// names a mail hash, this and later receipts go there.
+// TestOrderIsMailedAgain checks that each MailOrder command sends one more receipt, with the order's current state. If
+// the command has the hash of an email address, that receipt and all later ones go to that address.
 func TestOrderIsMailedAgain(t *testing.T) {
 	s := newCheckout(t)
 	order := s.order(4, "pi_1").Hold.Order()

@@ -24,7 +24,7 @@ const (
 	cancelled   uint8 = 4
 )
 
-// intent is the provider's record of one payment attempt.
+// An intent is the simulated provider's record of one payment attempt, like Stripe's PaymentIntent.
 type intent struct {
 	status   uint8
 	seen     uint8 // bit set of all states that the payment ever had
@@ -60,7 +60,7 @@ type systemState struct {
 	stepName string // name of the step that led to this state
 }
 
-// play configures one exploration: which steps are possible, and which faults are injected.
+// A play is the configuration of one run of the model checker: which steps are possible, and which faults are injected.
 type play struct {
 	name          string
 	attempts      []holdfast.CaptureMethod
@@ -72,8 +72,8 @@ type play struct {
 	refundBounces bool // the bank may bounce a completed refund, once
 	statesMin     int  // minimum number of states; fewer means that the exploration has lost coverage
 
-	// The remaining fields inject bugs that the model checker must find. The function corrupt damages the machine's
-	// state after each step, and the flags make the workers misbehave.
+	// The remaining fields inject bugs that the model checker must find. If corrupt is set, it is called after each
+	// step to damage the machine's state. The flags make the workers misbehave.
 	corrupt            func(m *Machine)
 	capturesEarly      bool // a worker captures before the Sell
 	voidedAttemptSells bool // a payment attempt can still buy the seat while it is being voided
@@ -96,7 +96,7 @@ type explorer struct {
 	n uint64 // serial number for command IDs
 }
 
-// explore visits all reachable states, breadth first, and stops at the first fault.
+// explore visits all reachable states, breadth first, and stops at the first failed check.
 func explore(t testing.TB, p play) *explorer {
 	x := &explorer{TB: t, play: p, index: map[string]int{}, seen: map[string]int{}}
 	x.open()
@@ -127,8 +127,8 @@ func (x *explorer) open() {
 
 const seatPrice = 5000
 
-// steps tries every step that is possible from x.states[at]. It returns true if a worker or the clock can still change
-// the state, which means that the state is not final.
+// The steps method tries every step that is possible from x.states[at]. It returns true if a worker or the clock can
+// still change the state, which means that the state is not final.
 func (x *explorer) steps(at int) (onward bool) {
 	from, fresh := x.states[at], (*Machine)(nil)
 	try := func(free bool, name string, step func() bool) {
@@ -176,8 +176,8 @@ func (x *explorer) steps(at int) (onward bool) {
 	return onward
 }
 
-// buyers tries each action that buyers, the organizer or the provider could take in the given state. Unlike the
-// workers' actions, these are not guaranteed to happen.
+// The buyers method tries each action that buyers, the organizer or the provider could take in the given state. Unlike
+// the workers' actions, these are not guaranteed to happen.
 func (x *explorer) buyers(from systemState, try func(free bool, name string, step func() bool)) {
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		a++
@@ -230,8 +230,9 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 	}
 }
 
-// returnedRefunds tries the steps that follow when the bank bounces a refund already reported as successful: a worker
-// reports it, with correct or outdated amounts, and the organizer returns the money by other means.
+// returnedRefunds explores what can happen when the buyer's bank rejects a refund that was already reported as
+// successful. A worker reports the rejection, with correct or outdated amounts, and the organizer pays the buyer by
+// other means.
 func (x *explorer) returnedRefunds(from systemState, try func(free bool, name string, step func() bool)) {
 	if !x.refundBounces {
 		return
@@ -257,7 +258,7 @@ func (x *explorer) returnedRefunds(from systemState, try func(free bool, name st
 			if j.kind != holdfast.EffectRefund || j.made || x.ask(&command.MarkRefunded{Effect: j.id, Reference: "transfer"}) != holdfast.OK {
 				return false
 			}
-			// The refund was dead-lettered, so no worker will execute it. Remove its job.
+			// The refund had failed for good (it was dead-lettered), so no worker will execute it. Remove its job.
 			x.s.jobs = slices.Delete(x.s.jobs, i, i+1)
 			x.s.intents[1].byHand += j.amount
 			return true
@@ -273,8 +274,8 @@ func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
-// reportProviderState simulates a worker that has seen the payment in the given state, possibly long ago, and sends the
-// matching command to the machine.
+// reportProviderState simulates a settlement worker that tells the state machine the status of a payment at the
+// provider. The worker may have read that status long ago.
 func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 	switch status {
 	case cancelled:
@@ -305,8 +306,8 @@ func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	return true
 }
 
-// do simulates a worker executing job i at the payment provider. The worker may be late, so the job need not be in the
-// outbox any more.
+// The do method simulates a worker that executes job i at the payment provider. The worker may be late, so the job may
+// have left the outbox already.
 func (x *explorer) do(i int) bool {
 	j := &x.s.jobs[i]
 	in := &x.s.intents[j.attempt]
@@ -563,7 +564,8 @@ func (x *explorer) checkFinalState(at int) {
 	}
 }
 
-// checkLiveness checks that a final state can be reached from every state by steps of workers and the clock alone.
+// checkLiveness checks that the system cannot get stuck: from every state, the workers and the passing of time must be
+// enough to reach a final state.
 func (x *explorer) checkLiveness() {
 	reached := make([]bool, len(x.states))
 	queue := slices.Clone(x.ends)

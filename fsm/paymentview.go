@@ -228,8 +228,9 @@ func (s *state) effectView(slot uint32) EffectView {
 		p := s.payments.At(x.Payment)
 		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.Capture = p.Hold, p.Attempt, p.RestoreEpoch, string(p.ref()), p.Capture
 		v.StartedMs, v.Refunded = p.StartedMs, p.refundedByProvider()+p.EarlierRefunds
-		// v.Refunded must be the sum of all refunds except x. If x is not the payment's current outbox task (p.Effect),
-		// then p.EarlierRefunds includes x but not the current task. Correct for both.
+		// v.Refunded must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
+		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
+		// task.
 		if p.Effect != slot {
 			v.Refunded -= x.Amount
 			if p.Effect != 0 {
@@ -306,8 +307,8 @@ func (s *state) countProblems(e *event, problems *sales.Problems) {
 		}
 	}
 	for slot, x := range s.effects.All() {
-		// Many tries normally mean that a task is stuck. A refund pending at the bank is an exception, because its
-		// tries are only status checks.
+		// An outbox task that has been tried many times normally counts as stuck. A refund that is pending at the bank
+		// does not, because each of its tries only checks the refund's status.
 		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
 		case x.Event != e.index || !stuck:
@@ -348,7 +349,7 @@ func (sv *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
 	}
 }
 
-// FailedRefundView is a dead-lettered refund of an order.
+// FailedRefundView describes a refund of an order that has failed for good (is dead-lettered) and needs an operator.
 type FailedRefundView struct {
 	Effect      holdfast.EffectID
 	AmountMinor int64
@@ -371,7 +372,8 @@ func (s *state) failedRefundsOf(payment uint32) (views []FailedRefundView) {
 	if p.Effect != 0 {
 		add(s.effects.At(p.Effect))
 	}
-	// If the payment's current outbox task does not cover the whole failed amount, look for earlier failed refunds.
+	// If part of the failed amount is still unaccounted for, search the outbox for the payment's earlier failed
+	// refunds.
 	for slot, x := range s.effects.All() {
 		if left == 0 {
 			break

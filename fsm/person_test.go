@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// holdWithTwoAttempts creates an expired hold that has personal data and two payment attempts. One attempt used a
-// method that takes the money immediately, and its cancellation is still in the outbox, with the ID void. The other
-// used a card.
+// holdWithTwoAttempts creates an expired hold that has personal data and two payment attempts. The first attempt used a
+// payment method that takes the money immediately; the second used a card. The effect that cancels the first attempt is
+// still in the outbox, and its ID is the last return value.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *command.EventSpec) {
 		spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 5_000, 5_000, 5_000
@@ -85,7 +85,8 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 	}
 }
 
-// TestUnneededPersonalDataIsDeleted: if no late payment can buy the seats, personal data is deleted with the hold.
+// TestUnneededPersonalDataIsDeleted checks that a buyer's personal data is deleted as soon as the hold ends, provided
+// that no payment can still arrive and buy the seats.
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Rules.HoldTTLMs, spec.Rules.PayWindowMs = 5_000, 5_000 })
 	r := s.hold(1, 1)

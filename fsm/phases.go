@@ -47,7 +47,8 @@ func (m *Machine) applyPhase(e *event) {
 // removed otherwise.
 func (m *Machine) endPhaseQueue(e *event) {
 	m.dropWaitlistEntries(e, false)
-	// Positions in the old queue are meaningless in the next one, so keep the waitlist's order in Arrival instead.
+	// The waitlist is ordered by queue position, but positions in the old queue mean nothing in the next one. So clear
+	// each Position, and preserve the order in the field Arrival.
 	for i, slot := range e.waitlist {
 		r := m.state.waitlist.Edit(slot)
 		r.Position, r.Arrival = 0, uint32(i)
@@ -73,8 +74,8 @@ func (m *Machine) endPhaseQueue(e *event) {
 const (
 	orderSweepChangesMax = 256    // orders changed per log entry
 	orderSweepScansMax   = 16_384 // orders scanned per log entry, including those of other events
-	// An order sweep pauses while its event has orderSweepBacklogMax tasks due in the outbox. Without this limit,
-	// refunds and emails of other events could wait behind them for hours.
+	// An order sweep, which notifies or refunds all buyers of an event, pauses while the event has orderSweepBacklogMax
+	// tasks due in the outbox. Without this limit, the refunds and emails of other events could be delayed for hours.
 	orderSweepBacklogMax = 1024
 )
 
@@ -88,7 +89,8 @@ func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
 		m.setSaleState(e, holdfast.SaleClosed)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			if s := e.units.State(unit); s == holdfast.Held || s == holdfast.Paying {
-				// End the hold even if its buyer is paying. A payment that completes later is refunded.
+				// The event is cancelled, so end the hold even if its buyer is paying. A payment that completes later
+				// is refunded.
 				m.endHold(e.units.Owner(unit), holdfast.HoldReleased)
 			}
 		}
@@ -101,15 +103,15 @@ func (m *Machine) startOrderSweep(e *event, old *command.EventSpec) {
 	}
 }
 
-// isCancelledOrPostponed reports whether the event was cancelled or postponed. Snapshots include the field
-// e.orderSweep only if this is true.
+// isCancelledOrPostponed reports whether the event was cancelled or postponed. Only for such an event do snapshots
+// include e.orderSweep, the progress of notifying and refunding its buyers.
 func (e *event) isCancelledOrPostponed() bool {
 	return e.spec.Stage == command.StageCancelled || e.spec.Postponed.FromMs != 0
 }
 
 // orderSweepMayContinue reports whether more buyers can be notified of the event's cancellation or postponement now.
-// This work pauses while the event has too many due tasks in the outbox. Events without a payment provider never pause,
-// because there may be no worker to drain their tasks.
+// This work pauses while the event has too many due tasks in the outbox. It never pauses for an event without a payment
+// provider, because there may be no worker that executes such an event's tasks.
 func (e *event) orderSweepMayContinue() bool {
 	return e.orderSweep.running() && (e.dueEffectCount < orderSweepBacklogMax || !e.paymentRules.Enabled())
 }
@@ -144,8 +146,8 @@ func (m *Machine) notifyOrRefund(e *event, order uint32) bool {
 		m.notify(order, holdfast.NotificationPostponed)
 		return true
 	}
-	// Record the refund even if the payment is disputed. It then waits for the bank's decision, and is not paid out if
-	// a chargeback returns the money.
+	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
+	// not paid out if a chargeback returns the money.
 	all, _ := m.selectRefundUnits(e, h, &o, &command.Refund{})
 	owed := m.refundUnits(e, o.Hold, all, holdfast.RefundOrganizer)
 	if m.rulesVersion >= 3 && o.Payment == 0 && o.State == holdfast.OrderPaid {
@@ -172,7 +174,7 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	refund := command.Refund{Header: c.Header, Order: c.Order, Reason: holdfast.RefundOrganizer, ReturnSeats: true}
 	for index, unit := range e.unitsOf(m.state.holds.At(slot), nil) {
-		// Skip seats that were refunded earlier: listing them would put them back on sale.
+		// Skip seats that were refunded earlier: including them in this refund would put them back on sale.
 		if m.state.detailsOf(o).RefundedUnits>>index&1 == 0 {
 			refund.Seats = append(refund.Seats, unit)
 		}
@@ -181,7 +183,8 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 }
 
 // The functions below handle access codes (see package accesscode). Each hold made with a code counts towards the
-// code's usage limit. It stops counting if it ends unsold. An order counts permanently, even after a refund.
+// code's usage limit. A hold that ends without a sale no longer counts. An order counts permanently, even after a
+// refund.
 
 // putCodes creates, changes or revokes a batch of access codes atomically.
 func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
@@ -217,8 +220,8 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // checkAccess decides whether a buyer may hold seats in the current phase. code is the buyer's access code, or zero.
 // Staff requests for a specific allocation need no code.
 //
-// currentSlot is the code that the hold already uses, and slot is the code that it will use. Both are slots in
-// state.accessCodes, or 0 for no code.
+// currentSlot identifies the code that the hold already uses, and the result slot identifies the code that it will use.
+// Both are indexes into state.accessCodes, or 0 for no code.
 func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot uint32) (slot uint32, outcome holdfast.Outcome) {
 	needsCode := e.audience != command.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
@@ -243,9 +246,9 @@ func (m *Machine) checkAccess(e *event, allocation holdfast.AllocationIndex, cod
 	return slot, outcome
 }
 
-// allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. It can differ from the
-// requested one, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's slot in
-// state.accessCodes, or 0 for no code.
+// allocationFor returns the allocation (group of seats) from which to pick a buyer's seats. The result can differ from
+// the requested allocation, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's slot
+// in state.accessCodes, or 0 for no code.
 func (m *Machine) allocationFor(e *event, allocation holdfast.AllocationIndex, codeSlot uint32) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -342,7 +345,8 @@ func (m *Machine) accessCodeOf(holdSlot uint32) uint32 {
 	return m.state.accessCodes.UsedBy(m.state.holds.At(holdSlot).ID)
 }
 
-// useAccessCode records that a hold uses a code, and releases the hold's previous code.
+// useAccessCode records that a hold uses an access code. If the hold used another code before, it no longer counts
+// towards that code's usage limit.
 func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
 	h := m.state.holds.Edit(holdSlot)
 	h.UsesCode = true
@@ -398,7 +402,8 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	}
 	e.saleState = to
 	if to == holdfast.SaleClosed {
-		// A closed sale makes no more offers, so delete the waitlist entries that have an email address.
+		// A closed sale offers no more seats to its waitlist, so delete the waitlist entries that store an email
+		// address.
 		m.dropWaitlistEntries(e, true)
 	}
 	if e.queue != nil && to == holdfast.SaleClosed {

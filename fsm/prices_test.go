@@ -59,7 +59,8 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 	equal(t, "price of the returned seat", s.hold(2, 0).Amount, eur(5000))
 }
 
-// TestLatePaymentsKeepThePriceTypes: a payment that arrives after its hold has ended buys the same tickets.
+// TestLatePaymentsKeepThePriceTypes: if a payment arrives after its hold has ended, the order still has the price types
+// (here adult and child) that the buyer chose.
 func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	s := newFamilySale(t, command.PaymentRules{AutoCaptureWindowMs: 1000})
 	h := s.hold(1, 0, 1)

@@ -96,8 +96,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 }
 
 // fillJoinBatchResult tells the frontend which queue numbers its visitors got. If the command lists the visitors, the
-// result has an entry for each. Otherwise it has the number of the batch's first visitor. The batch is looked up by its
-// Merkle root, so that a retry gets the same number.
+// result has an entry for each. Otherwise the result has only the queue number of the first visitor. The batch of
+// visitors is looked up by its Merkle root, so that a retried command gets the same number.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
 	r, e := &m.output.result, m.event(c.Event)
 	if e == nil {
@@ -150,7 +150,8 @@ func (m *Machine) cutOffDraw(e *event) {
 	m.markQueueChanged(e)
 }
 
-// nextScheduledMs returns the wall clock time of the next scheduled change; 0: none.
+// nextScheduledMs returns the wall-clock time of the event's next scheduled change, such as the opening of its queue.
+// It returns 0 if nothing is scheduled.
 func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	if e.spec.Stage == command.StageDraft {
 		return e.spec.NextChangeMs(nowMs)
@@ -216,7 +217,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		}
 		return holdfast.QueueConflict
 	}
-	// If the draw has no scheduled cut-off and needs no beacon, this command is also the cut-off.
+	// If the draw has no scheduled cut-off time and needs no random beacon, this Draw command also closes entry to the
+	// draw.
 	manualCutOff := q.state == holdfast.QueueOpen && rules.DrawMs == 0 && rules.Beacon.Kind == holdfast.BeaconNone
 	if q.state == holdfast.QueueOpen && !manualCutOff {
 		return holdfast.QueueConflict
@@ -282,8 +284,8 @@ func (m *Machine) setQueue(c *command.SetQueue) holdfast.Outcome {
 	case c.Change == command.QueueFreeze && e.queue.state == holdfast.QueueUnopened:
 		return holdfast.QueueNotOpen
 	case c.Change == command.QueueFreeze && (e.queueSpec.DrawMs != 0 || e.queue.state == holdfast.QueueDrawn):
-		// Freezing closes entry to the draw. It cannot be done manually if a cut-off time is scheduled, or after the
-		// draw.
+		// Freezing the queue closes entry to the draw. A command cannot freeze it if a cut-off time is scheduled, or if
+		// the draw has already been made.
 		return holdfast.QueueConflict
 	}
 

@@ -73,8 +73,8 @@ func TestCheckFindsEveryInjectedQueueFault(t *testing.T) {
 	}
 }
 
-// randomQueue creates a queue in which one visitor has a session but no hold, another holds the last seats, and two are
-// on the waitlist. It also returns the indexes in state.buyers of the first three of these visitors.
+// randomQueue creates a queue in which one visitor has a session but no hold, a second visitor holds the last seats,
+// and two more are on the waitlist. It also returns the first three visitors' indexes in state.buyers.
 func randomQueue(t testing.TB) (*queue, []uint32) {
 	t.Helper()
 	q := newQueue(t, command.QueueRules{IdleMs: 60_000, OfferMs: 5_000}, 8)
@@ -91,8 +91,8 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 	return q, []uint32{q.m.findBuyer(e, queueKey(0).Buyer()), q.m.findBuyer(e, queueKey(1).Buyer()), q.m.findBuyer(e, queueKey(3).Buyer())}
 }
 
-// TestBuyerRecordFitsACacheLine checks the sizes of the queue's records, and that joining the queue creates no buyer
-// record. That record is created only by the visitor's first command.
+// TestBuyerRecordFitsACacheLine checks the sizes of the queue's records. It also checks that joining the queue creates
+// no buyer record: the visitor gets one only with their first command.
 func TestBuyerRecordFitsACacheLine(t *testing.T) {
 	equal(t, "bytes of a visitor", unsafe.Sizeof(buyerRecord{}), 64)
 	equal(t, "bytes of a join batch", unsafe.Sizeof(draw.JoinBatch{}), 40)
@@ -126,7 +126,8 @@ func TestQueueEntriesAreKeptForADayAfterTheSale(t *testing.T) {
 	equal(t, "places", sum, v.Issued)
 }
 
-// TestSecretIsNotReadableBeforeTheDraw searches all results, views and records for the bytes of the secret.
+// The secret that seeds the waiting room's lottery must stay hidden until the draw. This test searches all results,
+// views and records for its bytes.
 func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	secret := holdfast.QueueSecret{}
 	copy(secret[:], "a very secret secret, thirty-two")
@@ -157,7 +158,7 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	}
 }
 
-// TestFrozenQueueDoesNotChange: a state view stays the same while the queue changes.
+// A state view is a read-only copy of the machine's state. It must not be affected by later changes to the queue.
 func TestFrozenQueueDoesNotChange(t *testing.T) {
 	q, _ := randomQueue(t)
 	view := q.m.StateView()
@@ -303,8 +304,9 @@ func TestInconsistentQueueSnapshotIsRefused(t *testing.T) {
 	}
 }
 
-// The shard remembers visitors whom a JoinBatch lists individually. Here they fill many frames of a snapshot. A
-// restored shard must have the same state, and return the same queue entries for them.
+// A JoinBatch command can list the visitors who join the queue, and the shard stores each listed visitor. This test
+// lists enough visitors to fill many frames of a snapshot. A shard restored from that snapshot must have the same
+// state, and return the same queue entries.
 func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	s := newCheckout(t, func(spec *command.EventSpec) { spec.Queue.Enabled = true })
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
@@ -325,8 +327,8 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	equal(t, "last number", entries[127].QueueNumber, 127*128/2+2*127)
 }
 
-// The shard remembers a limited number of visitors whom a JoinBatch lists individually. At the limit it refuses new
-// ones instead of forgetting any.
+// A JoinBatch command can list the visitors who join the queue, and the shard stores each listed visitor. When that
+// storage is full, the shard must refuse new visitors instead of forgetting earlier ones.
 func TestListedJoinsAreLimited(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores four million visitors")

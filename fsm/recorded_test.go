@@ -17,8 +17,8 @@ import (
 
 var recordSales = flag.Bool("record", false, "record random sales of this build: see docs/upgrades.md")
 
-// recordedSale is a sale recorded by an earlier build. It holds the initial snapshot, the log entries that follow, and
-// checksums of the results and the state after each entry.
+// A recordedSale is a sale that an earlier build of holdfast recorded. It has the initial snapshot and the log entries
+// that follow. For each entry, it also has checksums of the results and of the state after that entry.
 type recordedSale struct {
 	Start           []byte
 	Entries         [][]byte

@@ -76,7 +76,8 @@ type holding struct {
 	amount holdfast.Money
 }
 
-// entry applies random commands to the leader and returns the entry for the replicas.
+// entry applies random commands to the leader's machine as one log entry. It returns that entry, so that the test can
+// apply it to the other replicas.
 func (w *randomWalk) entry() []byte {
 	cmds := make([]command.Command, w.random.IntN(6))
 	for i := range cmds {

@@ -18,8 +18,8 @@ import (
 // hold, the hold's deadline applies instead. A session ends when its hold is sold or expires.
 
 // A visitor who misses their turn is put back near the front of the queue, at most requeuesNearFrontMax times; after
-// that they go to the end. The distance from the front is requeueDistance plus an offset below requeueSpread. The
-// offset varies so that late visitors do not all get their next turn at once.
+// that they go to the end. The new position is requeueDistance places from the front, plus up to requeueSpread-1 more.
+// The extra distance varies, so that late visitors do not all get their next turn at once.
 const (
 	requeuesNearFrontMax = 2
 	requeueDistance      = 10
@@ -56,7 +56,8 @@ func (m *Machine) setQueueState(e *event, slot uint32, to holdfast.QueueEntrySta
 	m.markQueueChanged(e)
 }
 
-// validProof reports whether the Merkle proof shows that its key and number belong to an entry in the event's queue.
+// validProof checks a visitor's Merkle proof. It reports whether the event's queue has an entry with the key and number
+// given in the proof.
 func (e *event) validProof(proof *command.Proof) bool {
 	if e.queue == nil || uint32(proof.QueueNumber) >= e.queue.entryCount {
 		return false
@@ -74,8 +75,8 @@ func (e *event) validProof(proof *command.Proof) bool {
 	return draw.VerifyPath(batch.Root, batch.Count, uint32(proof.QueueNumber-batch.Base), draw.Leaf(e.id, proof.Key), proof.Path)
 }
 
-// drawnPosition computes the position that the draw gave to a queue entry. Once the visitor has a buyer record, use its
-// QueuePosition instead, because the position can change.
+// drawnPosition computes the position that the draw gave to a queue entry. A position can change later, so if the
+// visitor has a buyer record, use that record's QueuePosition instead.
 func (q *queueRecord) drawnPosition(number holdfast.QueueNumber, key holdfast.QueueKey) holdfast.QueuePosition {
 	return draw.Position(q.seed, q.drawSize, number, key)
 }
@@ -117,8 +118,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	case q.entriesByState[holdfast.EntryAdmitted] >= ceiling:
 		return holdfast.SessionsFull
 	case !hasEntry && slot != 0 && m.state.buyers.At(slot).NewestHold != 0 && len(e.spec.Phases) > 0:
-		// The buyer still has a hold from an earlier phase. Refuse, because the end of that hold would also end the new
-		// session.
+		// The buyer still has a hold from an earlier sale phase. Refuse, because a session ends when its buyer's hold
+		// ends, so the old hold would cut the new session short.
 		return holdfast.BuyerHasHold
 	}
 
@@ -126,8 +127,8 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// queueRefusal returns OK if the event's queue is ready for commands that are allowed only after the draw. Otherwise it
-// returns the reason for refusing them.
+// queueRefusal checks the precondition of commands that are allowed only after the queue's draw. It returns OK if they
+// may run, and otherwise the reason for refusing them.
 func queueRefusal(e *event) holdfast.Outcome {
 	switch {
 	case e == nil:
@@ -149,8 +150,8 @@ func isFinal(s holdfast.QueueEntryState) bool {
 	return s == holdfast.EntryFinished || s == holdfast.EntryLeft
 }
 
-// ensureQueueEntry returns the slot of the buyer record that stores the queue entry in p. It creates the record if
-// necessary.
+// ensureQueueEntry returns the slot of the buyer record for the queue entry that the proof p identifies. It creates the
+// record if necessary.
 func (m *Machine) ensureQueueEntry(e *event, p *command.Proof) (slot uint32) {
 	slot = m.findBuyer(e, p.Key.Buyer())
 	if slot == 0 {
@@ -188,7 +189,8 @@ func (m *Machine) startIdleTimer(e *event, slot uint32) {
 // sessionDeadline returns when the session ends if the buyer does nothing.
 func (b *buyerRecord) sessionDeadline() holdfast.Clock { return min(b.SessionEnds, b.IdleEnds) }
 
-// requireSession returns OK if the buyer has a session, and restarts its idle time.
+// requireSession returns OK if the buyer has a shopping session. The call counts as activity, so it postpones the
+// session's idle deadline.
 func (m *Machine) requireSession(e *event, slot uint32) holdfast.Outcome {
 	if state, ok := m.queueStateOf(slot); !ok || state != holdfast.EntryAdmitted {
 		return holdfast.SessionRequired
@@ -268,7 +270,7 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 	m.setQueueState(e, slot, holdfast.EntrySessionExpired)
 }
 
-// finishQueueEntry ends the queue entry of the buyer of h, which has just been sold.
+// finishQueueEntry marks a buyer's queue entry as finished. It is called when their hold h has been sold.
 func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
 	e.queue.admission.totals.Sold++
@@ -280,9 +282,9 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 	m.setQueueState(e, h.Buyer, holdfast.EntryFinished)
 }
 
-// expireSessions ends the sessions that have expired, in order of deadline and then of buyer. A buyer's activity
-// extends the deadline in the buyer record but does not reset the timer, so the deadline is checked again when the
-// timer fires. No session expires while the queue or the sale is paused.
+// expireSessions ends the sessions that have expired, sorted by deadline and then by buyer. When a buyer is active,
+// only the deadline in the buyer record moves, not the timer. So when a timer fires, the deadline is checked again. No
+// session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
 	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) })
 	toEnd := m.expiredSlots[:0]
@@ -425,8 +427,8 @@ func (m *Machine) sweepBuyers(commandCount int) {
 // entryRetentionMs is how long queue entries can be read after the sale was closed.
 const entryRetentionMs = 24 * 60 * 60 * 1000
 
-// purgeQueueEntry reports whether a buyer's queue entry is no longer needed, and if so removes it from the counters.
-// The caller deletes the record.
+// purgeQueueEntry reports whether a buyer's queue entry is no longer needed. If so, it subtracts the entry from the
+// queue's counters, and the caller deletes the record.
 func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 	state, ok := b.queueState()
 	if !ok {

@@ -61,8 +61,9 @@ func (m *Machine) fillUnmatchedPaymentResult(c *command.ReportUnmatchedPayment, 
 	}
 }
 
-// findUnmatched returns the slot of the payment that c reports, or 0. It looks up the provider's reference first. If
-// that fails, it looks for a payment with the same hold and attempt number that has no reference yet.
+// findUnmatched returns the slot (index in state.payments) of the payment that c reports, or 0 if there is none. It
+// first searches by the provider's id for the payment. If that fails, it looks for a payment with the same hold and
+// attempt number that has no provider id yet.
 func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
@@ -73,7 +74,7 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	return 0
 }
 
-// isMatched reports whether the payment has an order or can still get one.
+// isMatched reports whether the payment belongs to an order, or is still open and so may lead to one.
 func (m *Machine) isMatched(payment uint32) bool {
 	p := m.state.payments.At(payment)
 	return p.isOpen() || p.Order != 0
@@ -86,7 +87,8 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	m.dropEffect(p.Effect)
 	m.state.payments.Edit(payment).Captured = amount
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
-	// If the payment belongs to a known attempt, its hold may still be waiting for the result. End that hold.
+	// If the payment belongs to a known payment attempt, the attempt's hold may still be waiting for the payment's
+	// result. End that hold.
 	if !p.Unmatched {
 		m.expireWaitingHold(p.Hold, p.Attempt)
 	}
@@ -99,10 +101,10 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	m.enqueueRefund(payment)
 }
 
-// sellFromLatePayment sells the seats of a payment that arrived after its hold had ended, if all conditions of a new
-// hold are met: the sale is open, the seats are free and the event's rules allow this choice of seats, the buyer's
-// limit is not exceeded, and the amount is correct. The buyer's cool-down (a forced wait between holds) is ignored,
-// because it is meant for buyers who do not pay.
+// sellFromLatePayment handles a payment that arrived after its hold had ended. It sells the hold's seats if the buyer
+// could hold them again now: the sale is open, the seats are free, the event's rules allow this choice of seats, the
+// buyer's ticket limit is not exceeded, and the amount is correct. The buyer's cool-down (a forced wait between holds)
+// is ignored, because it is meant for buyers who do not pay.
 func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	p := *m.state.payments.At(payment)
 	e := m.state.events[p.Event]
@@ -110,7 +112,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	// Do not sell at a price that needs an access code: the hold gave up its code when it ended.
+	// Do not sell at a price type that needs an access code. When the hold ended, it lost its right to use the code.
 	if slices.ContainsFunc(types, e.needsCode) {
 		return false
 	}
@@ -118,7 +120,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	for i, unit := range seats {
 		price += e.priceLists[p.PriceList][int(e.units.Tier(unit))*e.priceTypeCount+int(types[i])]
 	}
-	// Do not sell if the price no longer matches, which happens when seats have moved to another tier.
+	// Do not sell if the seats' price differs from the price that the buyer was quoted. This happens when seats have
+	// moved to another tier.
 	if m.rulesVersion >= 3 && price != p.Quote.SeatsMinor {
 		return false
 	}
@@ -164,8 +167,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 }
 
 // dispute records that a buyer disputes a payment with their bank. While the dispute is open, the ticket is suspended
-// and refunds are delayed. If the organizer loses, the amount is deducted first from the order's value, then from fees
-// retained on earlier refunds, and last from refunds that have not started yet.
+// and refunds are delayed. If the organizer loses the dispute, the disputed amount is deducted first from the order's
+// value, then from fees retained on earlier refunds, and last from refunds that have not started yet.
 func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -221,7 +224,7 @@ func (m *Machine) recordChargeback(payment uint32, amount int64) {
 // The functions below handle reports of failed payments, and the results of effects. An effect is a task outside the
 // cluster, such as a capture, a refund or an email.
 
-// failPayment records that the provider will not capture money for an attempt.
+// failPayment records that a payment attempt has failed, so the provider will not charge the buyer for it.
 func (m *Machine) failPayment(c *command.FailPayment) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {
@@ -293,8 +296,9 @@ func (m *Machine) ackEffect(c *command.AckEffect) holdfast.Outcome {
 	case effect.Payment != 0 && !m.canAttachRef(effect.Payment, c.Payment):
 		return holdfast.PaymentReused
 	case effect.Kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && c.Payment == "" && m.state.payments.At(effect.Payment).RefBytes == 0:
-		// The worker tried to void the payment, but found it already captured. Recording the capture requires the
-		// provider's payment reference, which is missing.
+		// The worker tried to cancel (void) the payment, but the buyer had already been charged. The shard cannot
+		// record the charge without the provider's id for the payment, and neither the command nor the shard has that
+		// id.
 		return holdfast.PaymentUnknown
 	}
 
@@ -364,9 +368,10 @@ func (m *Machine) closeReturnedPayment(payment uint32) {
 	}
 }
 
-// failEffect handles an outbox task that failed permanently. For a status check, failure means that
-// the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money stays owed.
-// A void is also dead-lettered if it failed for an unknown reason.
+// failEffect handles an outbox task that failed permanently. If the task was a check of a payment's status, failure
+// means that the buyer never tried to pay. A failed refund is dead-lettered (set aside for an operator), and the money
+// is still owed to the buyer. A void (the cancellation of an authorisation) is also dead-lettered if it failed for an
+// unknown reason.
 func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	switch effect := *m.state.effects.At(slot); {
 	case effect.Kind == holdfast.EffectCheckStatus:
@@ -384,8 +389,8 @@ func (m *Machine) failEffect(slot uint32, c *command.AckEffect) {
 	}
 }
 
-// endGraceEarly is called when it turns out that the buyer never tried to pay. It ends the hold without waiting for
-// the rest of its grace period. It does nothing if the hold was sold in the meantime.
+// endGraceEarly ends a hold that is in its grace period, the extra time allowed for a late payment. It is called when
+// it turns out that the buyer never tried to pay. It does nothing if the hold was sold in the meantime.
 func (m *Machine) endGraceEarly(payment uint32) {
 	p := m.state.payments.At(payment)
 	slot := m.findHold(p.Hold)
@@ -444,7 +449,7 @@ func (m *Machine) fillRetryEffectResult(c *command.RetryEffect, _ holdfast.Outco
 	m.output.result.Effect = c.Effect
 }
 
-// markRefunded completes a failed refund whose money the organizer returned by other means.
+// markRefunded marks a failed refund as done, after the organizer has returned the money by other means.
 func (m *Machine) markRefunded(c *command.MarkRefunded) holdfast.Outcome {
 	e := m.event(c.Event)
 	if e == nil {

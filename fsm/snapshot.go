@@ -412,8 +412,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 func (m *Machine) rebuildPaymentIndexes() {
 	m.paymentByProviderID, m.paymentByAttempt = container.Index{}, container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
-		// These sums are recomputed below. If an event has just moved between shards, they still have their old values,
-		// so reset them first.
+		// Reset the payment's refund sums, because they are recomputed below. They can still hold old values if the
+		// event has just moved here from another shard.
 		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 {
 			p = m.state.payments.Edit(slot)
 			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0

@@ -92,11 +92,11 @@ func (q *queueRecord) write(f *frame.Writer) {
 	}
 }
 
-// leavesFollow is a flag bit in the encoded size of a batch of joins. If it is set, the snapshot has the hash of each
-// visitor (the leaves of the Merkle tree) instead of the tree's root.
+// leavesFollow is a flag bit that a snapshot sets in the size of a batch of queue joins. If it is set, the snapshot
+// stores the hash of each visitor in the batch (the leaves of a Merkle tree) instead of only the tree's root.
 const leavesFollow = 1 << 31
 
-// readListed reads and stores the leaves of a batch of joins, and returns its root.
+// readListed reads and stores the hashes of the visitors in one batch of queue joins, and returns their Merkle root.
 func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash) {
 	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
 	for i := range leaves {
@@ -153,8 +153,8 @@ func (r *waitlistEntry) write(f *frame.Writer) {
 	f.Bytes(r.Offer[:])
 }
 
-// offerFollows is a flag bit in the encoded seat count of a waitlist entry. If it is set, the entry's Offer field is
-// also encoded.
+// offerFollows is a flag bit that a snapshot sets in the seat count of a waitlist entry, to show that it also stores
+// the entry's Offer field.
 const offerFollows = 0x80
 
 // readQueues reads the queues and the waitlist that writeQueues wrote to a snapshot.
@@ -178,7 +178,7 @@ func (s *state) readQueues(f *frame.Reader) {
 		return
 	}
 	for slot, r := range s.waitlist.All() {
-		// Snapshots omit the waitlist slot of a buyer without a queue entry, so restore it here.
+		// For a buyer without a queue entry, snapshots do not store WaitlistSlot, so restore it from the waitlist.
 		if s.buyers.Has(r.Buyer) && s.buyers.At(r.Buyer).QueueEntryState == notInQueue {
 			s.buyers.Edit(r.Buyer).WaitlistSlot = slot
 		}

@@ -19,7 +19,8 @@ const (
 
 	// formatWithoutQueues is the first snapshot format, which predates queues and payments.
 	formatWithoutQueues = 1
-	// firstStoredRulesVersion is the first version of the state machine's rules whose number is recorded in snapshots.
+	// firstStoredRulesVersion is the first version of the state machine's rules that stores its version number in
+	// snapshots.
 	firstStoredRulesVersion = 3
 )
 
@@ -257,7 +258,7 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	p.RefBytes = readRef(f, &p.Ref)
 }
 
-// readRef reads a payment reference and its length.
+// readRef reads a length-prefixed payment reference into ref, and returns its length.
 func readRef(f *frame.Reader, ref *[holdfast.PaymentRefBytesMax]byte) (n uint8) {
 	if n = f.U8(); int(n) > len(ref) {
 		f.Fail("a payment reference of %d bytes", n)
@@ -331,7 +332,7 @@ func (c *chunkRecord) read(f *frame.Reader) {
 // encoded next. Orders whose TicketVersion is 0 keep the encoding of earlier versions.
 const ticketVersionFollows = 0x80
 
-// manualRefundsFollow is another flag bit in the encoded Kind. If it is set, orderDetails.ManuallyRefunded and
+// manualRefundsFollow is a flag bit in the encoded Kind of an order. If it is set, orderDetails.ManuallyRefunded and
 // ManualRefundDue are encoded after the ticket version.
 const manualRefundsFollow = 0x40
 

@@ -369,7 +369,7 @@ func TestSnapshotFormatOneStaysReadable(t *testing.T) {
 	}
 }
 
-// withSums joins frames and corrects their checksums.
+// withSums concatenates the frames of a snapshot and recomputes their checksums.
 func withSums(frames [][]byte) []byte {
 	whole, sum, bytes := frames[0], uint32(0), uint64(0)
 	for i, f := range frames[1:] {
@@ -385,7 +385,8 @@ func withSums(frames [][]byte) []byte {
 	return whole
 }
 
-// FuzzRestore restores arbitrary bytes. An accepted snapshot must be written back unchanged.
+// FuzzRestore tries to restore a machine from arbitrary bytes. If Restore accepts them, a snapshot of the restored
+// machine must consist of the same bytes.
 func FuzzRestore(f *testing.F) {
 	s, _ := aRandomSale(f, 4, 40)
 	f.Add(snapshot(f, s.m))
@@ -400,7 +401,8 @@ func FuzzRestoreWithValidChecksums(f *testing.F) {
 	fuzzSums(f, snapshot(f, s.m))
 }
 
-// FuzzRestorePaymentsWithValidChecksums is like FuzzRestoreWithValidChecksums, with a snapshot that has many payments.
+// FuzzRestorePaymentsWithValidChecksums changes a snapshot that has many payments, corrects its checksums, and restores
+// it. Errors and failed assertions are allowed, but no other panic.
 func FuzzRestorePaymentsWithValidChecksums(f *testing.F) {
 	s := runRandomPayments(f, 4, 60)
 	fuzzSums(f, snapshot(f, s.m))

@@ -30,8 +30,8 @@ type state struct {
 	wallMs int64          // latest wall-clock time in any log entry, in Unix milliseconds
 
 	// rulesVersion is the highest version of the state machine's logic (command.RulesVersion) applied so far. Versions
-	// below 3 are stored as 0 and left out of snapshots, so that the snapshots equal those of older builds, which lack
-	// this field.
+	// below 3 are stored as 0 and left out of snapshots. Older builds lack this field, and snapshots must stay
+	// identical to theirs.
 	rulesVersion uint8
 
 	pictures     pictures.Store
@@ -43,7 +43,8 @@ type state struct {
 	buyers       container.Slab[buyerRecord]
 	waitlist     container.Slab[waitlistEntry]
 
-	// Garbage collection checks a few records in each log entry. Each cursor is the last slot checked in its table.
+	// Garbage collection is incremental: applying a log entry checks only a few records of each table. These cursors
+	// hold the slot that was checked last.
 	buyerSweepCursor, paymentSweepCursor, effectSweepCursor uint32
 
 	restoreEpoch       holdfast.RestoreEpoch // changes when the cluster is restored from a backup
@@ -65,8 +66,8 @@ type state struct {
 	audit           auditlog.Log     // what organizers and operators changed
 }
 
-// Garbage collection checks this many records of each table in a log entry: one per command, to keep up with new
-// records, plus a fixed number, to make progress when traffic is low.
+// For each log entry, garbage collection checks sweepPerEntry records of each table, plus sweepPerCommand for each
+// command. The first part makes progress when traffic is low; the second keeps up with new records.
 const (
 	sweepPerEntry   = 16
 	sweepPerCommand = 1
@@ -153,8 +154,8 @@ type orderDetails struct {
 	RefundedUnits     uint64             // bit i: the order's i-th unit was refunded, but not put back on sale
 	Promo             holdfast.PromoCode // hash of the promotion code, or zero
 	MailHash          holdfast.MailHash  // keyed hash of the buyer's email address, or zero
-	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Links and ticket codes
-	// contain it, so those sent to the old address become invalid.
+	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links and ticket
+	// codes depend on the version, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
 
 	// The last two fields are used only by orders without a payment record, such as invoiced ones.
@@ -162,7 +163,7 @@ type orderDetails struct {
 	ManualRefundDue  int64 // what the organizer still has to refund because the event was cancelled
 }
 
-// ref returns the payment's reference.
+// ref returns the provider's id of the order's payment, or the reference of its invoice.
 func (o *orderRecord) ref() []byte { return o.Ref[:o.RefBytes] }
 
 // buyerRecord stores the state of one buyer in one event. sweepBuyers deletes it once the buyer has no seats, holds,
@@ -173,8 +174,8 @@ type buyerRecord struct {
 	Tickets       uint32         // number of tickets that the buyer holds, is paying for, or has bought
 	NewestHold    uint32         // slot of the newest hold that is not sold
 
-	// The buyer's queue entry: see session.go. The buyer's session ends at the earlier of SessionEnds and IdleEnds, but
-	// not while the buyer has a hold or the queue is paused.
+	// The next fields describe the buyer's queue entry: see session.go. The buyer's session ends at the earlier of
+	// SessionEnds and IdleEnds, but not while the buyer has a hold or the queue is paused.
 	SessionEnds   holdfast.Clock         // time limit that activity does not postpone; 0: no session
 	IdleEnds      holdfast.Clock         // inactivity timeout, which activity postpones
 	QueueNumber   holdfast.QueueNumber   // rank in order of arrival
@@ -186,8 +187,8 @@ type buyerRecord struct {
 	MissedTurns     uint8  // turns in which the visitor did not enter the shop: see requeuesNearFrontMax
 }
 
-// event is a concert, match or similar, with its seats and its queue. To change spec or priceLists, replace them: a
-// StateView may still be reading the old values.
+// An event is a concert, match or similar, with its seats and its queue. Never modify spec or priceLists in place;
+// assign new values instead, because a StateView may still be reading the old ones.
 type event struct {
 	id             holdfast.EventID
 	index          uint16 // index in state.events
@@ -219,8 +220,9 @@ type event struct {
 
 	orderSweep orderSweep // progress in processing the orders after a cancellation or postponement
 
-	// waitlist lists the event's slots in state.waitlist, in the order in which they get offers. It is derived from the
-	// records. The machine changes it in place, so a StateView may read only its length.
+	// waitlist holds this event's waitlist entries, as slots in state.waitlist, in the order in which they get offers.
+	// It is derived from those records. The machine changes the slice in place, so a StateView may read only its
+	// length.
 	waitlist  []uint32
 	offersDue bool // whether the event is listed in Machine.eventsWithOffersDue
 }
@@ -229,8 +231,9 @@ type event struct {
 // refused with EventConflict. The limit allows one change an hour for five months, which uses 2 MiB.
 const priceListsMax = 4096
 
-// orderSweep goes through all orders of a cancelled or postponed event, to refund or inform their buyers. It takes many
-// log entries. The orders that remain are in the slots from next up to, but not including, end.
+// An orderSweep is the progress of going through all orders of a cancelled or postponed event, to refund or inform
+// their buyers. The work is spread over many log entries. The remaining orders are in the slots from next up to, but
+// not including, end.
 type orderSweep struct{ next, end uint32 }
 
 func (a orderSweep) running() bool { return a.next < a.end }
@@ -262,8 +265,8 @@ type queueRecord struct {
 	tail       holdfast.QueuePosition // one past the last position
 	admission  admissionState
 
-	// These are the operator's limits on concurrent sessions and on visitors admitted per second. If
-	// one is 0, the limit in the event's queue rules applies.
+	// These are the operator's limits on concurrent sessions and on visitors admitted per second. A value of 0 means
+	// that the limit in the event's queue rules applies.
 	ceilingOverride, rateOverride uint32
 	timersPausedAt                holdfast.Clock // when turn and session timers were paused; 0: running
 	saleClosedMs                  int64          // wall clock at which the sale closed; 0: not closed
@@ -293,8 +296,8 @@ func (q *queueRecord) freeze(pin *container.Pin) *queueRecord {
 	return &c
 }
 
-// admissionState is what a queue needs to admit visitors at the right pace: who was recently called (given a turn to
-// enter the shop), a rate limit, and statistics. To change calledGroups, copy the slice first: a StateView may still be
+// admissionState is what a queue needs to admit visitors at the right pace: which visitors were recently invited into
+// the shop, a rate limit, and statistics. To change calledGroups, copy the slice first: a StateView may still be
 // reading it.
 type admissionState struct {
 	calledGroups  []calledGroup          // groups of visitors whose turn has not expired, oldest first
@@ -302,8 +305,8 @@ type admissionState struct {
 	rateCredit    uint64                 // token bucket for the admission rate, in millionths of a visitor
 	rateCreditAt  holdfast.Clock         // when rateCredit was updated
 
-	// The state of the leader's admission controller, stored so that a new leader can continue from it. The fields are
-	// copied from the last command.AdvanceQueue, which documents them.
+	// The next fields hold the state of the controller that decides how many visitors to admit. They are stored so that
+	// a new leader can continue from them. They are copied from the last command.AdvanceQueue, which documents them.
 	target            uint32
 	busyPermille      uint16
 	providerPerMinute uint32
@@ -316,7 +319,7 @@ type admissionState struct {
 	sessionMeanMs   uint32        // average length of a session; 0: none has ended
 }
 
-// QueueTotals are counters that only grow. The leader computes rates from their changes.
+// QueueTotals holds a waiting room's cumulative counters. The leader computes rates from how fast they grow.
 type QueueTotals struct {
 	Arrived   uint64 // sessions started
 	ArrivalMs uint64 // total time from the start of visitors' turns to the start of their sessions
@@ -325,8 +328,8 @@ type QueueTotals struct {
 	Sold      uint64 // visitors who completed a purchase
 }
 
-// calledGroup is a range of queue positions whose turn began at the same time. The range starts at the endPosition of
-// the previous group.
+// calledGroup is a range of queue positions whose visitors were all invited into the shop at the same time. The range
+// starts at the endPosition of the previous group.
 type calledGroup struct {
 	endPosition holdfast.QueuePosition // the first position after the range
 	calledAt    holdfast.Clock
@@ -346,8 +349,8 @@ type waitlistEntry struct {
 	Tier     holdfast.TierIndex     // may be AnyTier
 	Count    uint8
 	_        [2]uint8
-	// Offer is set if the buyer wants the offer by email. It is the ID that the offered hold will get, and the key of
-	// the buyer's address in state.persons.
+	// Offer is set only if the buyer wants to be emailed when seats are offered to them. It is the ID reserved for the
+	// hold on those seats. The buyer's email address is stored under this ID in state.persons.
 	Offer holdfast.HoldID
 }
 
@@ -362,7 +365,7 @@ type paymentRecord struct {
 
 	Quote command.Quote // price breakdown when the attempt began; an unmatched payment has only a total
 
-	// The payment's ledger. The type Ledger has the equation that these amounts must satisfy.
+	// The next fields are the payment's ledger. See the type Ledger for the equation that they must satisfy.
 	Captured       int64
 	RetainedFees   int64 // fees that the organizer kept when tickets were refunded
 	Owed           int64 // refunds that are granted but not yet completed
@@ -381,8 +384,9 @@ type paymentRecord struct {
 
 	Order  uint32 // slot in state.orders; 0: the payment has no order
 	Effect uint32 // slot in state.effects of the payment's current effect; 0: none
-	// Seats is the slot in state.chunks of the list of units paid for. It is set only with automatic capture, where
-	// money can arrive after the hold has ended and still buy these units.
+	// Seats says which units the payment is for: it is the slot of their list in state.chunks. It is set only if the
+	// provider captures automatically. Such a payment can arrive after the hold has ended, and may then still buy these
+	// units.
 	Seats        uint32
 	Attempt      holdfast.Attempt
 	RestoreEpoch holdfast.RestoreEpoch // the shard's restoreEpoch when the payment began
@@ -429,7 +433,7 @@ const (
 	errorCodeBytesMax = 32
 
 	// captureWithinMs is the capture deadline, counted from the sale, if the authorisation's expiry is unknown. Most
-	// authorisations last seven days, which leaves one day for manual intervention.
+	// authorisations last seven days, so a deadline of six days leaves an operator one day to intervene.
 	captureWithinMs = 6 * 86_400_000
 
 	// An effect whose result is unknown is retried after 1 s, 2 s, 4 s and so on, up to an hour. After

@@ -87,7 +87,7 @@ func (s *paymentTranscript) run(source string) string {
 	return strings.Join(blocks, "\n\n") + "\n"
 }
 
-// line executes one line and returns the output.
+// line executes one line of a test script and returns its output.
 func (s *paymentTranscript) line(words []string) string {
 	name := ""
 	if len(words) > 2 && words[1] == "=" {
@@ -139,7 +139,7 @@ func promoNamed(name string) (code holdfast.PromoCode) {
 	return code
 }
 
-// rules executes a "rules" line of a transcript: it creates or updates the event, and opens its sale.
+// rules executes a "rules" line of a test script: it creates or updates the event, and opens its sale.
 func (s *paymentTranscript) rules(words []string) string {
 	spec := command.EventSpec{Name: "hall", Currency: "eur", Tiers: []command.Tier{{Name: "std", PriceMinor: 1000}, {Name: "gift"}},
 		Rules:        command.Rules{HoldTTLMs: 60_000, PayWindowMs: 60_000, CoolDownMs: 1000, ManyOpenHolds: true},

@@ -309,8 +309,8 @@ type QueueView struct {
 	Totals         QueueTotals
 	CalledRecently uint32 // the part of Called whose turn began so recently that they are still expected to arrive
 
-	// The remaining fields feed the leader's admission controller: the values that it last submitted (see
-	// command.AdvanceQueue), and recent averages.
+	// The remaining fields are inputs for the leader's admission controller: the values that the controller last saved
+	// with command.AdvanceQueue, and recent averages.
 	Target             uint32
 	BusyPermille       uint16
 	ProviderPerMinute  uint32
@@ -390,9 +390,9 @@ func (e *event) queueView(clock holdfast.Clock) QueueView {
 	return v
 }
 
-// countEntries counts the queue entries in each state. Visitors without a buyer record are not tracked individually:
-// they may be waiting, have their turn now, or have missed it. The split between these three states is an estimate, but
-// the sum is exact.
+// countEntries counts the queue entries in each state. The shard does not store the state of visitors who have no buyer
+// record: they may be waiting, have their turn now, or have missed it. The counts of these three states are therefore
+// estimates, but their sum is exact.
 func (q *queueRecord) countEntries(called uint32) (counts [holdfast.QueueEntryStateCount]uint32) {
 	counts = q.entriesByState
 	tracked := q.purgedCount

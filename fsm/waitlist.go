@@ -15,8 +15,8 @@ import (
 // log entry, so nobody else can take them. An offer is a normal hold; if it expires or is released, the seats go to the
 // next buyer.
 //
-// The waitlist is ordered by position in the waiting room, so joining quickly gives no advantage. Buyers who were not
-// in the waiting room go to the end, and get their offers by email.
+// The waitlist is ordered by each buyer's position in the waiting room, so joining the waitlist early gives no
+// advantage. Buyers who were not in the waiting room go to the end, and get their offers by email.
 
 // selection returns the units that the entry waits for: adjacent seats, or places of a general-admission section.
 func (r *waitlistEntry) selection(e *event) command.SeatSelection {
@@ -180,8 +180,8 @@ func (m *Machine) makeWaitlistOffers() {
 // requests could not be met. The remaining buyers wait until more seats become free.
 const unmetSelectionsMax = 64
 
-// offerUnits goes through the waitlist once, and holds matching free units for each entry. It does nothing while the
-// sale is not open.
+// offerUnits goes through the waitlist once. For each entry, it looks for matching free units and offers them to the
+// buyer as a hold. It does nothing unless the sale is open to everyone.
 func (m *Machine) offerUnits(e *event) {
 	if e.saleState != holdfast.SaleOpen || m.state.pausedAfterRestore || e.audience != command.ForEveryone {
 		return
@@ -208,8 +208,8 @@ func (m *Machine) offerUnits(e *event) {
 	}
 }
 
-// makeOffer creates a hold on the seats in m.picker for a buyer on the waitlist. For an emailed offer, id is the hold
-// ID to use; otherwise it is zero, and an ID is generated.
+// makeOffer creates a hold for a buyer on the waitlist, with the seats that m.picker has just chosen. For an emailed
+// offer, id is the hold ID to use. For other offers id is zero, and makeOffer generates an ID.
 func (m *Machine) makeOffer(e *event, buyerSlot uint32, id holdfast.HoldID) {
 	count, listIndex := uint32(len(m.picker.Units)), m.priceListForNewHold(e)
 	durationMs := e.queueRules().OfferMs
@@ -242,9 +242,9 @@ func (e *event) mailedOfferMs(wallMs int64) uint32 {
 	return uint32(ms)
 }
 
-// claimOffer transfers an emailed waitlist offer to the buyer who opened its link, if their ticket limits allow it.
-// After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats that
-// someone else has paid for.
+// claimOffer transfers an emailed waitlist offer to the buyer who opened its link, if that buyer's ticket limits allow
+// it. After the first payment attempt the owner can no longer change, so that the link cannot be used to take seats
+// that someone else has paid for.
 func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	e, slot, o := m.findCommandHold(c.Event, c.Hold)
 	if o != holdfast.OK {
@@ -280,8 +280,8 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// nextOfferID generates the hold ID for an offer that is not emailed. Each phase's queue numbers its offers from 1, so
-// since rules version 3 the ID also includes the phase.
+// nextOfferID generates the hold ID for a waitlist offer that is not emailed. Each sale phase numbers its offers from
+// 1, so the number alone is not unique. From rules version 3 on, the ID therefore also includes the phase.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	e.queue.offerCount++
 	if m.rulesVersion < 3 {

@@ -26,7 +26,7 @@ const (
 	RevokedFile = "revoked.crl" // revocation lists in PEM; optional
 )
 
-// fileBytesMax is the maximum size of each of these files.
+// fileBytesMax is the maximum size of each file in the certificate folder.
 const fileBytesMax = 1 << 20
 
 // files is an immutable, parsed copy of the files in an identity's folder. Each reload creates a new value.

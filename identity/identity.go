@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// Identity is a program's certificate, with the authorities that it trusts. It is safe for concurrent use.
+// Identity holds a program's TLS certificate and the certificate authorities that the program trusts. It is safe for
+// concurrent use.
 type Identity struct {
 	dir     string
 	log     *slog.Logger
@@ -120,7 +121,7 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// config returns the TLS configuration of one connection. The peer must have one of the roles.
+// config returns the TLS configuration for one connection. The peer's certificate must have one of the given roles.
 func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,

@@ -28,7 +28,7 @@ const ServerName = "holdfast"
 // Roles lists the roles that can connect to a member.
 func Roles() []Role { return []Role{Member, Edge, Settlement, Operator} }
 
-// Name is the name of a program in its certificate.
+// Name identifies a program, such as a node or a frontend. It is stored in the program's TLS certificate.
 type Name struct {
 	Cluster  string // the SPIFFE trust domain: a-z, 0-9, - . _
 	Role     Role

@@ -18,7 +18,8 @@ type staffToken struct {
 	At                     int64 // time of signing, in Unix seconds
 }
 
-// StaffTokenLife is how long VerifyStaffToken accepts a signature, even if the signer's certificate has expired since.
+// StaffTokenLife is how long after signing VerifyStaffToken accepts a token, even if the signer's certificate has
+// expired in the meantime.
 const StaffTokenLife = 24 * time.Hour
 
 // signingInput returns the bytes to sign. The prefix keeps them from being mistaken for a JWT or a TLS handshake

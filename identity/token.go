@@ -29,7 +29,8 @@ type userClaims struct {
 	Role         holdfast.UserRole `json:"role"`
 }
 
-// SignUser returns a signed token that identifies u. It returns an error unless this program has the Settlement role.
+// SignUser returns a signed token that identifies the user u. It returns an error unless this program's certificate has
+// the Settlement role.
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
 	now, own := time.Now(), i.current.Load()
 	if own.name.Role != Settlement {

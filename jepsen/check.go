@@ -83,8 +83,8 @@ func (c checkResult) print(to io.Writer, format string) error {
 	return err
 }
 
-// drawSmallestFailure saves the HTML page from check.SmallestFailure, if the history has answers that contradict each
-// other.
+// drawSmallestFailure does nothing unless the history has answers that contradict each other. If it has, the function
+// saves an HTML page that shows them; see check.SmallestFailure.
 func drawSmallestFailure(h *history.History, path string) error {
 	page, ok := check.SmallestFailure(h)
 	if !ok {

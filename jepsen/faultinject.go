@@ -118,8 +118,8 @@ type levelResult struct {
 	noResult bool   // the test run crashed or timed out, so it proves nothing
 }
 
-// faultInjector is one run of the faultinject command. A level is a kind of test, such as unit tests or a simulation:
-// see testLevels.
+// faultInjector holds the state of one run of the faultinject command, which checks that the tests detect deliberate
+// bugs. A "level" is a kind of test, such as unit tests or a simulation: see testLevels.
 type faultInjector struct {
 	options     faultInjectOptions
 	cases       []faultCase
@@ -128,8 +128,8 @@ type faultInjector struct {
 	result      faultInjectResult
 }
 
-// run injects each fault in turn and runs the test levels (such as unit tests and simulations) against it, cheapest
-// first. Before a level is first used, it is built and must pass once with no fault injected.
+// run injects the faults one at a time. For each fault it runs the test levels (kinds of tests, such as unit tests and
+// simulations), cheapest first. Before a level is first used, it is built and must pass once with no fault injected.
 func (inj *faultInjector) run(ctx context.Context, levels []testLevel) (*faultInjectResult, error) {
 	began := time.Now()
 	inj.result.Undetected, inj.result.Controls, inj.result.Faults = []faultinject.Fault{}, []controlRun{}, []faultResult{}

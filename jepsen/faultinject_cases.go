@@ -23,7 +23,7 @@ type testSuite struct {
 	names []string
 }
 
-// processTarget selects the "jepsen run" workloads and faults that exercise the faulty code.
+// processTarget selects the workloads and faults with which "jepsen run" reaches a deliberately injected bug.
 type processTarget struct {
 	workloads       []string
 	nemeses         []string
@@ -37,7 +37,7 @@ var testFlags = map[string][]string{
 	"node":      {"-rapid.shrinktime=0s", "-rapid.nofailfile"},
 }
 
-// Test suites that detect many faults.
+// Test suites that are each expected to detect many of the deliberately injected bugs.
 var (
 	modelSuite   = testSuite{"fsm/model", []string{"TestMachineAgainstTheModel"}}
 	replicaSuite = testSuite{"fsm", []string{"TestReplicasAreEqual"}}
@@ -50,8 +50,8 @@ func storageTests(names ...string) testSuite { return testSuite{"node/storage", 
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
 func settleTests(names ...string) testSuite  { return testSuite{"frontend/settlement", names} }
 
-// Groups of checks that several fault cases share: those of the clients' answers, those of the replicas' state, and
-// those that notice a cluster that has stopped working.
+// Groups of checks that several fault cases share. answerChecks examine the answers that clients got, stateChecks
+// examine the replicas' state, and livenessChecks detect a cluster that has stopped working.
 var (
 	answerChecks   = []string{"replay", "linearizable", "order", "log", "final", "durable"}
 	stateChecks    = []string{"replicas", "archive", "invariants"}

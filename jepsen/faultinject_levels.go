@@ -30,7 +30,7 @@ import (
 // testLevel is one kind of test that can detect an injected fault. testLevels lists them, cheapest first.
 type testLevel struct {
 	name string
-	// covers reports whether the level can detect the case's fault.
+	// covers reports whether this kind of test can detect the fault that fc injects.
 	covers func(fc *faultCase) bool
 	// run runs the level's tests with fault f injected, or with no fault if f is empty. An error means that the tests
 	// could not be run.
@@ -170,8 +170,8 @@ func failureMessage(out, stderr string) string {
 	return "it failed"
 }
 
-// evaluate decides whether a test run detected fault f. It did if it reported a violation of one of the checks listed
-// in cases.
+// evaluate decides whether a test run detected the injected fault f. The fault counts as detected if the run reported a
+// violation of one of the checks listed in cases.
 func evaluate(cases []faultCase, f faultinject.Fault, code int, stderr string, found []string) (res levelResult) {
 	for _, message := range found {
 		for _, fc := range cases {
@@ -203,7 +203,8 @@ func (fc *faultCase) detectingCheck(violation string) string {
 // startupMax is the time that a test level gets for starting up, in addition to its time budget.
 const startupMax = 4 * time.Minute
 
-// dstPlansPerSecondMin is a low estimate of the simulation's speed, used to convert a time budget to a number of plans.
+// dstPlansPerSecondMin is a low estimate of how many test plans the deterministic simulation (dst) runs per second. It
+// converts a time budget to a number of plans.
 const dstPlansPerSecondMin = 10
 
 func runDST(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
@@ -252,7 +253,7 @@ func runSim(ctx context.Context, inj *faultInjector, cases []faultCase, f faulti
 	return res, nil
 }
 
-// runProcesses returns the run function of a test level that uses real processes on the given kind of disk.
+// runProcesses returns the function for testLevel.run that tests a cluster of real processes on the given kind of disk.
 func runProcesses(disk string, targetOf func(*faultCase) *processTarget) func(context.Context, *faultInjector, []faultCase, faultinject.Fault) (levelResult, error) {
 	return func(ctx context.Context, inj *faultInjector, cases []faultCase, f faultinject.Fault) (res levelResult, err error) {
 		self, err := os.Executable()
@@ -291,7 +292,8 @@ func union(all, more []string) []string {
 	return all
 }
 
-// outputDir is where a level of tests (unit tests, simulation, real processes) saves its results for an injected fault.
+// outputDir returns the folder for the results of testing fault f at the given level (unit tests, simulation or real
+// processes).
 func (inj *faultInjector) outputDir(f faultinject.Fault, level string) string {
 	return filepath.Join(inj.options.dir, cmp.Or(string(f), "nothing")+"-"+level)
 }

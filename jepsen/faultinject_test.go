@@ -133,8 +133,8 @@ func TestFailureMessage(t *testing.T) {
 	}
 }
 
-// TestLevelOrderAndControlRuns uses fake test levels to check the order in which faultinject runs them, and how it
-// handles their fault-free control runs.
+// TestLevelOrderAndControlRuns checks the order in which faultinject runs its test levels (the test suites that should
+// detect an injected fault), using fake levels. It also checks the control runs, in which no fault is injected.
 func TestLevelOrderAndControlRuns(t *testing.T) {
 	aims := func(*faultCase) bool { return true }
 	level := func(name string, catches ...faultinject.Fault) testLevel {

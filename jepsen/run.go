@@ -142,10 +142,11 @@ type runResult struct {
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
 	// affected only one member.
 	LongestGapMs int64 `json:"longest_write_gap_ms"`
-	// LongestAnyGapMs is like LongestGapMs, but covers all faults, including simultaneous ones.
+	// LongestAnyGapMs is the longest time in which the cluster answered no command, under any fault or combination of
+	// faults.
 	LongestAnyGapMs int64 `json:"longest_write_gap_any_fault_ms"`
-	// LongestStallMs is the longest time for which the operating system did not run this process. If the gaps above are
-	// no longer than this, a busy machine may have caused them rather than the cluster.
+	// LongestStallMs is the longest time for which the operating system did not run this process. If LongestGapMs and
+	// LongestAnyGapMs are no longer than that, their cause may be a busy machine rather than the cluster.
 	LongestStallMs  int64    `json:"longest_stall_ms"`
 	FirstViolations []string `json:"found,omitempty"` // descriptions of the first violations; see violationsMax
 	Command         string   `json:"command"`         // command line that repeats the run

@@ -36,7 +36,7 @@ type clusterRun struct {
 	settlingTasks []task
 }
 
-// task is the run of one workload during one round.
+// A task is one execution of one workload, during one round of the test.
 type task struct {
 	workload workload.Workload
 	job      workload.Job
@@ -48,9 +48,9 @@ type task struct {
 // shard, and the archives would take too long to verify.
 const roundsMax = 10
 
-// runCluster starts a cluster and runs up to roundsMax rounds on it. loadTime is the time that earlier clusters spent
-// under load; the first result is loadTime plus this cluster's time. healthy is false if the cluster did not recover
-// from a fault, which ends the whole run.
+// runCluster starts a cluster and runs up to roundsMax test rounds on it. loadTime is how long earlier clusters ran
+// under load; the first return value is that total with this cluster's time added. healthy is false if the cluster did
+// not recover from a fault, which ends the whole run.
 func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time.Duration, healthy bool, err error) {
 	r.clusters++
 	c := &clusterRun{runner: r}
@@ -82,8 +82,9 @@ func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time
 	return loadTime, healthy, r.clusterShutdown.start(func() error { return c.shutDown(ctx, healthy) })
 }
 
-// shutDown checks the workloads in settlingTasks, verifies all archives and stops the cluster. If the cluster was
-// backed up during the run, shutDown also makes a final backup and checks that it can be restored.
+// shutDown checks the workloads that were still waiting for their payments to settle, verifies all archives and stops
+// the cluster. If the cluster was backed up during the run, shutDown also makes a final backup and checks that it can
+// be restored.
 func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	if healthy && ctx.Err() == nil {
 		c.checkSettledTasks(ctx, c.settlingTasks)
@@ -210,8 +211,8 @@ func (c *clusterRun) checkRound(ctx context.Context, tasks []task) error {
 		for i, h := range histories {
 			h.Final.Logged = logged && h.Final.Position.Index != 0
 			for i := range h.Operations {
-				// A command without an answer may be committed after this history's final read. The final state does
-				// not include it, so treat it as not committed.
+				// A command whose client got no answer may have been committed after the final state was read. The
+				// final state then does not include the command, so treat it as not committed.
 				if committed := positions[h.Operations[i].Command]; !h.Final.Logged || committed.Index <= h.Final.Position.Index {
 					h.Operations[i].Committed = committed
 				}

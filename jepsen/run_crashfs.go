@@ -13,7 +13,8 @@ import (
 // crashfsCommand is the hidden subcommand that serves a crashfs file system.
 const crashfsCommand = "serve-crashfs"
 
-// runCrashfsProcess serves a file system and exits, if this process was started as a crashfs server.
+// runCrashfsProcess does nothing unless this process was started as a server for crashfs, the file system that
+// simulates power failures. In that case it serves the file system and then exits.
 func runCrashfsProcess(args []string) {
 	if len(args) != 2 || args[1] != crashfsCommand {
 		return

@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/workload"
 )
 
-// runner runs a sequence of clusters. On each it runs rounds, in which clients send requests while faults are injected.
-// To save time, the answers of a round are checked while the next round runs, and a cluster is verified while the next
-// cluster runs.
+// A runner tests one cluster after another. On each cluster it runs several rounds, in which clients send requests
+// while faults are injected. To save time, the answers of a round are checked while the next round runs, and a cluster
+// is verified while the next cluster runs.
 type runner struct {
 	options         runOptions
 	log             *slog.Logger
@@ -40,8 +40,8 @@ type runner struct {
 	mu           sync.Mutex // guards the fields below; violations are reported by several goroutines
 	result       runResult
 	failedChecks map[string]bool // the checks that found violations
-	// gaps maps a fault's name to its write gaps, one per injection. A write gap is a period in which no command was
-	// answered. The value is 0 if another fault was injected at the same time.
+	// The gaps map has, for each fault name, one duration per injection: the longest period in which no command was
+	// answered. The duration is 0 if another fault was injected at the same time.
 	gaps map[string][]time.Duration
 }
 
@@ -49,7 +49,8 @@ const (
 	// recoveryTimeout is how long the cluster may take to become healthy after a fault. It allows for copying all data
 	// to a member that lost its disk.
 	recoveryTimeout = time.Minute
-	// violationsMax is how many violations the result lists. The first violation of each check is always listed.
+	// violationsMax limits how many violations the result lists. Even beyond this limit, the first violation of each
+	// check is listed.
 	violationsMax = 20
 	// faultFreeEnd is the length of the last part of each round, in which no fault is started.
 	faultFreeEnd = 1500 * time.Millisecond
@@ -124,8 +125,8 @@ func (r *runner) prepareFaults(target *nemesis.Target) {
 	r.schedule.Begin()
 }
 
-// panicOnStuckFaults aborts the run and dumps all goroutine stacks. Child processes end with this one; the next run
-// removes the network namespaces.
+// panicOnStuckFaults is called when injected faults do not end. It aborts the run and dumps all goroutine stacks. Child
+// processes exit together with this process, and the next run removes any leftover network namespaces.
 func panicOnStuckFaults(names []string) {
 	debug.SetTraceback("all")
 	panic(fmt.Sprintf("the faults %v did not end; the stacks below show why", names))

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// stallMonitor measures how late this process's timers fire. If the computer is busy or suspended, the cluster's
-// members are delayed too. The measurement shows whether that can explain a pause in the cluster's answers.
+// stallMonitor measures how late this process's timers fire. Late timers mean that the computer was busy or suspended,
+// which delays the cluster's members too. Such a stall can explain a pause in the cluster's answers.
 type stallMonitor struct{ longest atomic.Int64 }
 
 func (s *stallMonitor) watch(ctx context.Context) {

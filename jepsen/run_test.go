@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// TestRunOnLoopback kills and pauses real processes under load and checks everything that a long run checks. It needs
-// no privileges.
+// TestRunOnLoopback is a short run of the fault harness that needs no root privileges. It kills and pauses real
+// processes under load, and applies the same checks as a long run.
 func TestRunOnLoopback(t *testing.T) {
 	if testing.Short() {
 		t.Skip("real processes take real time")

@@ -88,8 +88,8 @@ type simResult struct {
 	// Triggered counts how often conditional faults actually took effect. For example, a crash at the fifth sync
 	// happens only if the node syncs five times.
 	Triggered map[sim.Kind]int `json:"triggered"`
-	// Counters holds the number of operations of each workload, and of faults injected into frontends and the payment
-	// provider.
+	// Counters holds two kinds of counts: the operations of each workload, and the faults injected into frontends and
+	// the payment provider.
 	Counters                map[string]int `json:"counters"`
 	Plans                   map[string]int `json:"plans_by_kind"`
 	LeaderChanges           uint64         `json:"leader_changes"`
@@ -99,8 +99,8 @@ type simResult struct {
 	CommitsPerVirtualSecond float64        `json:"commits_per_virtual_second"`
 	Speed                   float64        `json:"virtual_seconds_per_second"`
 	// LongestGapMs is the longest time in which the cluster answered no command, during or just after a fault that
-	// affected only one member. Only plans that set Load.Pulse measure it. GapsMs is the same figure for each kind of
-	// fault.
+	// affected only one member. It is measured only in simulations that set Load.Pulse. GapsMs is the same figure for
+	// each kind of fault.
 	LongestGapMs int64              `json:"longest_write_gap_ms"`
 	GapsMs       map[sim.Kind]int64 `json:"longest_write_gap_ms_by_kind"`
 	Violations   int                `json:"violations"`

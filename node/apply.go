@@ -52,7 +52,8 @@ type stateView interface {
 type machineKind struct {
 	newMachine func() machine
 	restore    func(io.Reader) (machine, error)
-	// accepts reports whether the machine can apply a kind of command. Proposing any other would halt every replica.
+	// accepts reports whether the machine can apply a kind of command. A command of any other kind must not get into
+	// the log, because it would halt every replica.
 	accepts func(command.Kind) bool
 }
 
@@ -162,7 +163,7 @@ func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 // apply runs one entry through the state machine, archives it, and answers the callers that wait for it.
 func (a *applier) apply(l *raft.Log) {
 	e := a.proposer.takeInFlight(l.Data) // nil unless this node proposed the entry
-	// Results are needed only if callers are waiting for them on this node.
+	// The state machine needs to return results only if callers on this node are waiting for them.
 	a.output.WantResults = e != nil && e.commandCount > 0
 	var queuedAt time.Duration
 	if e != nil {
@@ -248,7 +249,8 @@ func (a *applier) withMachineExclusive(do func(machine)) (holdfast.LogPosition, 
 	return a.logPosition(), nil
 }
 
-// applyProgress signals that entries were applied. It costs nothing while no goroutine waits.
+// applyProgress wakes the goroutines that wait for log entries to be applied. It costs nothing while no goroutine
+// waits.
 type applyProgress struct {
 	mu     sync.Mutex
 	signal chan struct{} // closed by notify; nil while no goroutine waits
@@ -328,8 +330,8 @@ func (s *stateHashes) at(index uint64) *stateHash {
 // refuses its requests. It applies no more entries and takes no snapshot, so a restart with a fixed binary retries the
 // same entry. See docs/operations.md.
 //
-// Stopping Raft takes a moment, and it keeps delivering entries meanwhile. Blocking in ApplyBatch would leave Raft
-// calls hanging, so ApplyBatch discards those entries instead.
+// Raft takes a moment to stop, and keeps delivering entries meanwhile. Blocking in ApplyBatch would leave Raft calls
+// hanging, so ApplyBatch discards those entries instead.
 
 // haltCause describes the failure that halted a shard.
 type haltCause struct {

@@ -27,12 +27,13 @@ type Batch struct {
 
 // Reply is the result of a batch.
 type Reply struct {
-	// LogPosition is where the batch was executed. Its Slot is the position of the first command in the log entry.
+	// LogPosition is where in the log the batch was executed. Its Slot is the index of the batch's first command within
+	// the log entry.
 	LogPosition holdfast.LogPosition
-	// Results are encoded, one for each command, in order. The receiver owns them.
+	// Results holds one encoded result for each command, in order. The receiver of the Reply owns the slice.
 	Results []byte
-	// ReplicateTime is the time from packing the entry until it was committed. ApplyTime is the time from then until
-	// this reply.
+	// ReplicateTime is the time from building the log entry until the entry was committed. ApplyTime is the time from
+	// the commit until this reply.
 	ReplicateTime, ApplyTime time.Duration
 	// Err is nil or a *holdfast.Error. With an error there are no results. Kind Unknown means that the commands may
 	// have been executed, or may still be; every other kind means that they were not executed.

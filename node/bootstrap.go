@@ -32,15 +32,16 @@ import (
 // lost its disk during the bootstrap and came back with a new id. Two members could then write different configurations
 // at the same log index and term, and Raft would take them for the same entry.
 
-// runBootstrap is the goroutine that finds a cluster or creates one.
+// runBootstrap runs as a goroutine until this node has joined a cluster or created one.
 func (n *Node) runBootstrap(ctx context.Context) {
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll / 4)
 	defer ticker.Stop()
 	for n.storage.Identity().Cluster == "" {
 		step := nextBootstrapStep(n.configuredPeers(), n.cfg.Timing)
 		if skew := n.peers.ClockSkewError(); skew != nil && step.Founders != nil {
-			// Do not create the cluster while this node's clock is wrong. At first only the creator has the Raft
-			// configuration, so only it can be elected, and a node with a wrong clock refuses to lead.
+			// Do not create the cluster while this node's clock is wrong, because the cluster would get no leader. At
+			// first, only the creator has the Raft configuration and can be elected, but a node with a wrong clock
+			// refuses to lead.
 			step = bootstrapStep{WaitReason: skew.Error()}
 		}
 		n.mu.Lock()
@@ -67,7 +68,7 @@ func (n *Node) runBootstrap(ctx context.Context) {
 	n.bootstrapGroups(ctx)
 }
 
-// bootstrapStep is the next step of a node without a cluster.
+// A bootstrapStep says what a node that has no cluster yet should do next: create a cluster, join one, or wait.
 type bootstrapStep struct {
 	Cluster        string                // if not empty: the id of the node's cluster, to be saved
 	RestoreEpoch   holdfast.RestoreEpoch // changes whenever the cluster is restored from a backup
@@ -76,8 +77,8 @@ type bootstrapStep struct {
 	WaitReason     string                // if Cluster is empty: what the node is waiting for
 }
 
-// nextBootstrapStep decides what the node does next, given the latest answers of the members; all[0] is this node. It
-// is a pure function, so that tests can check that all members agree.
+// nextBootstrapStep decides what a node without a cluster does next, given the latest answers of the members; all[0] is
+// this node. The function has no side effects, so that tests can check that all members reach the same decision.
 func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	self := all[0].PeerInfo
 	if step, found := findCluster(self, all[1:]); found {
@@ -113,12 +114,12 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 		return bootstrapStep{WaitReason: "for the peers to be different nodes: two addresses lead to the same one"}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(ids, "\n")))
-	// The cluster id is a hash of the founders' ids. It is unique because those contain random parts.
+	// The cluster id is a hash of the founding members' ids. It is unique because member ids contain random parts.
 	return bootstrapStep{Cluster: "hf-" + hex.EncodeToString(sum[:8]), Founders: members, ClusterVersion: version}
 }
 
-// findCluster returns the step that joins the peers' cluster, or that says why the node cannot join it. found is false
-// if no peer belongs to a cluster.
+// findCluster returns a bootstrapStep that either joins the peers' cluster or says why the node cannot join it. The
+// second result is false if no peer belongs to a cluster.
 func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstrapStep, found bool) {
 	for _, peer := range others {
 		switch {
@@ -157,7 +158,7 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 	}
 }
 
-// watchForAddedShards is the goroutine that opens the shards that were added to the running cluster.
+// watchForAddedShards runs as a goroutine. It opens each shard that is added while the cluster is running.
 func (n *Node) watchForAddedShards(ctx context.Context) {
 	// Also poll, because n.directoryChanged is not signalled when the directory installs a snapshot.
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
@@ -177,9 +178,9 @@ func (n *Node) watchForAddedShards(ctx context.Context) {
 }
 
 // openAddedShards opens every shard that the directory lists but that is not yet open on this node. If the directory
-// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. Here
-// all initial members can safely do so, because they read the same list from the directory. The shard's leader adds any
-// other members later.
+// names this node as an initial member of the shard, the node also writes the shard's first Raft configuration. It is
+// safe for all initial members to write it, because they read the same member list from the directory. The shard's
+// leader adds any other members later.
 func (n *Node) openAddedShards(ctx context.Context) error {
 	dir := n.shards()[holdfast.Directory].currentGroup()
 	if dir == nil {

@@ -97,8 +97,8 @@ func (c *cluster) openAll() {
 // kill simulates a power failure: the node loses its network and its disk at the same instant.
 func (c *cluster) kill(i int) {
 	c.net.Crash(name(i))
-	// PowerOff returns a new disk with the surviving data. The old node keeps writing to the old disk, because Raft
-	// would panic on a disk error.
+	// PowerOff returns a new disk with the data that survives the power failure. The old disk stays writable for the
+	// old node, because Raft would panic on a disk error.
 	c.disks[i] = c.disks[i].PowerOff()
 	_ = c.nodes[i].Close() // only stops the goroutines; the node is already cut off
 	c.nodes[i] = nil
@@ -229,7 +229,7 @@ func (c *cluster) do(shard holdfast.ShardID, cmds ...packable) ([]command.Result
 	return nil, holdfast.LogPosition{}
 }
 
-// expect is like do for one command. The test fails unless the command has the given outcome.
+// expect submits one command to the leader, and fails the test unless the command has the given outcome.
 func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd packable) command.Result {
 	c.t.Helper()
 	r, _ := c.do(shard, cmd)

@@ -15,8 +15,8 @@ import (
 
 // This file waits for proposed log entries to commit or fail, and sends the results to the waiting callers.
 
-// takeInFlight finds the in-flight entry whose encoding is data, removes it from p.inFlight and returns it. The caller
-// must then answer its batches. The result is nil if data came from another leader or from disk.
+// takeInFlight finds the proposed log entry whose encoding is data, removes it from p.inFlight and returns it. The
+// caller must then reply to the batches in that entry. The result is nil if data came from another leader or from disk.
 //
 // When Raft applies an entry that this node proposed, it passes the original slice, not a copy. Comparing the addresses
 // of the first bytes is therefore enough.
@@ -44,16 +44,16 @@ func (p *proposer) removeInFlight(i int) {
 	}
 }
 
-// cacheMachineState gives the proposer the facts that it needs about the state machine, so that it never has to lock
-// the machine. The applier calls it after each entry.
+// cacheMachineState copies the facts that the proposer needs from the state machine, so that the proposer never has to
+// lock the machine. The applier calls it after applying each log entry.
 func (p *proposer) cacheMachineState(expiriesPending bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.expiriesPending, p.nextScheduledMs, p.dedupUsage = expiriesPending, nextScheduledMs, dedupUsage
 }
 
-// answerEntry answers the batches and reads that wait for an applied entry. If the entry is the barrier, this leader
-// starts serving.
+// answerEntry replies to the batches and reads that were waiting for a log entry to be applied. If that entry is a new
+// leader's first (the barrier), the leader starts serving.
 func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *command.Output) {
 	now := p.clock.Monotonic()
 	p.mu.Lock()
@@ -88,9 +88,9 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	}
 }
 
-// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. It answers only the failed
-// entries; the applier answers the committed ones. A Raft future cannot be cancelled, which is why proposer.close waits
-// for this goroutine with a timeout.
+// awaitCommits is the goroutine that waits for Raft to commit or reject each proposed entry. It replies only to the
+// callers of failed entries; the applier replies to those of committed entries. Its wait on a Raft future cannot be
+// cancelled, so proposer.close uses a timeout when it waits for this goroutine.
 func (p *proposer) awaitCommits() {
 	defer close(p.commitsDone)
 	for e := range p.proposed {
@@ -115,7 +115,8 @@ func (p *proposer) failIfInFlight(e *entry, err error) {
 		p.removeInFlight(i)
 	}
 	if found && e.isBarrier && e.leaderEpoch == p.leaderEpoch {
-		// A new leader cannot serve until its first entry, the barrier, is applied. Let it propose another one.
+		// The failed entry was the barrier: the first entry of a new leader, which must be applied before the leader
+		// can serve. Let the leader propose another barrier.
 		p.barrierProposed = false
 	}
 	p.mu.Unlock()
@@ -143,9 +144,9 @@ func (p *proposer) recycle(e *entry) {
 	p.mu.Unlock()
 }
 
-// classifyRaftError converts Raft's error for an entry into the error for its callers. Two errors prove that the entry
-// never reached the log, so the callers are told that nothing was attempted. After any other error, the outcome of the
-// commands is unknown.
+// classifyRaftError converts Raft's error for a log entry into the error that the entry's callers receive. Two of
+// Raft's errors prove that the entry never reached the log, so the callers are told that nothing was attempted. After
+// any other error, the outcome of the commands is unknown.
 func (p *proposer) classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):
@@ -215,7 +216,8 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 		p.leaderEpoch++
 		batches, reads, p.pendingReads = p.queue.drain(), p.pendingReads, nil
 		for _, e := range p.inFlight {
-			// Collect the unanswered entries to fail them below. Clone their slices, because recycle reuses them.
+			// Collect the unanswered entries, so that the code below can fail them. Clone their slices, because
+			// p.recycle reuses those.
 			if !e.answered {
 				e.answered = true
 				unanswered = append(unanswered, entry{batches: slices.Clone(e.batches), reads: slices.Clone(e.reads)})
@@ -253,9 +255,10 @@ func (p *proposer) close(timeout time.Duration) {
 
 // termCheckedLogStore wraps Raft's log store to keep holds from expiring early.
 //
-// An entry's clock delta is the time that this leader measured since its previous entry. Between packing an entry and
-// storing it, the node could lose leadership and win it back. Another leader may then have added the same time to the
-// hold clock already. The wrapper detects this case by the changed term, and sets the delta to zero.
+// Each log entry advances the hold clock by a delta: the time that this leader measured since its previous entry.
+// Between building an entry and storing it, the node could lose leadership and win it back. Another leader may then
+// have added the same time to the hold clock already. The wrapper detects this case by the changed term, and sets the
+// delta to zero.
 type termCheckedLogStore struct {
 	raft.LogStore
 	proposer *proposer
@@ -270,7 +273,8 @@ func (s termCheckedLogStore) StoreLogs(logs []*raft.Log) error {
 	return s.LogStore.StoreLogs(logs)
 }
 
-// zeroDeltaIfTermChanged sets the clock delta in l.Data to zero if this node packed l in an earlier term.
+// zeroDeltaIfTermChanged keeps the log entry l from advancing the hold clock if this node built the entry in an earlier
+// Raft term. It does so by setting the clock delta in l.Data to zero.
 func (p *proposer) zeroDeltaIfTermChanged(l *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -30,9 +30,9 @@ type Config struct {
 	AdminAddress  string   // monitoring address; only shown to operators
 	Peers         []string // Raft addresses of all members; may contain RaftAddress
 
-	// BootstrapExpect is the number of members that together create a new cluster, and must equal the number of Peers,
-	// this node included. The cluster is created once all of them are reachable and none belongs to a cluster yet. 0
-	// means that the node only joins an existing cluster.
+	// BootstrapExpect is the number of members that together create a new cluster. It must equal the number of Peers,
+	// this node included. The cluster is created once all of them are reachable, provided that none belongs to a
+	// cluster yet. If BootstrapExpect is 0, the node only joins an existing cluster.
 	BootstrapExpect int
 	// Shards is the number of shards with which the cluster is created, not counting the directory. It must be the same
 	// on all members and does not change when shards are added. 0 means 1.
@@ -115,7 +115,7 @@ func (c Config) check() error {
 	case len(c.Peers) > holdfast.MembersMax:
 		return refuse("peers", "%d members, at most %d", len(c.Peers), holdfast.MembersMax)
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
-		// Require all peers, so that two disjoint groups of members can never each create a cluster.
+		// Require every peer to take part, so that two disjoint groups of members can never each create a cluster.
 		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers", c.BootstrapExpect, len(c.Peers))
 	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
 		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)
@@ -155,7 +155,8 @@ type Timing struct {
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
 	// Lease is how long a leader may be out of contact with a majority before it steps down. It must not exceed
-	// HeartbeatTimeout. The correctness of reads does not depend on it, because they wait for a log entry.
+	// HeartbeatTimeout. Linearizable reads do not rely on this lease: they wait for a log entry to be committed
+	// instead.
 	Lease time.Duration
 	// Commit is how long an idle leader waits before it sends the commit index to its followers.
 	Commit time.Duration
@@ -173,9 +174,9 @@ type Timing struct {
 	RebalanceInterval time.Duration
 }
 
-// DefaultTiming returns the default timing. Its timeouts are shorter than the Raft library's default of one second,
-// which cut the median failover from 2.3 s to 0.6 s. runElectionTimer cuts it further, to 0.4 s. The short timeouts
-// caused no spurious elections under full load.
+// DefaultTiming returns the default timing. Its timeouts are shorter than the Raft library's default of one second. In
+// measurements, this reduced the median failover time from 2.3 s to 0.6 s, and runElectionTimer reduced it further to
+// 0.4 s. The short timeouts caused no spurious elections under full load.
 func DefaultTiming() Timing {
 	return Timing{
 		HeartbeatTimeout:  300 * time.Millisecond,
@@ -205,7 +206,8 @@ func (t Timing) withDefaults() Timing {
 	return t
 }
 
-// check validates the durations. It also covers the Raft library's own requirements, to give clearer error messages.
+// The check method validates the durations. It repeats the Raft library's own checks, in order to give clearer error
+// messages.
 func (t Timing) check() error {
 	refuse := func(field, format string, args ...any) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "node timing", Field: field, Message: fmt.Sprintf(format, args...)}
@@ -220,8 +222,8 @@ func (t Timing) check() error {
 	case t.Commit < time.Millisecond:
 		return refuse("commit", "%v is shorter than 1ms", t.Commit)
 	case t.Tick <= 0 || t.Tick > holdfast.ClockDeltaMax:
-		// One entry advances the hold clock by at most ClockDeltaMax. With a longer tick, the hold clock of an idle
-		// shard would be too slow.
+		// One log entry advances the hold clock by at most ClockDeltaMax. An idle shard writes only one entry per tick,
+		// so a longer tick would make its hold clock run slow.
 		return refuse("tick", "%v is not between 0 and %v", t.Tick, holdfast.ClockDeltaMax)
 	case t.RPC < t.HeartbeatTimeout:
 		return refuse("rpc", "%v is shorter than the heartbeat of %v", t.RPC, t.HeartbeatTimeout)
@@ -231,7 +233,7 @@ func (t Timing) check() error {
 	return nil
 }
 
-// transport returns the durations that concern connections.
+// The transport method returns the timing settings that package transport needs.
 func (t Timing) transport() transport.Timing {
 	return transport.Timing{PeerPoll: t.PeerPoll, RPCTimeout: t.RPC, ElectionTimeout: t.ElectionTimeout, SkewMax: t.SkewMax}
 }

@@ -80,8 +80,8 @@ func crashes(asItIs bool) []int {
 	return []int{60} // late enough for the process to have taken two snapshots
 }
 
-// acknowledge is the body of the traced process. It performs every kind of write that a node does, and prints each one
-// once it is acknowledged.
+// acknowledge is the main function of the child process whose syncs are traced. It performs every kind of write that a
+// node does, and prints each write once the storage has acknowledged it.
 func acknowledge(t *testing.T, dir, fault string) {
 	store := map[bool]disk.LogStore{true: disk.WAL, false: disk.Bolt}[fault == ""]
 	disk, err := disk.OpenFolderWith(dir, func() disk.LogStore { return store })
@@ -144,8 +144,8 @@ func (noSyncStore) SyncsPerChange() int { return 0 }
 // ackedWrites maps each kind of write to the last one that the process acknowledged.
 type ackedWrites map[string]string
 
-// killedAfter runs the process until it has printed acks acknowledgements, and kills it. It returns the last
-// acknowledged writes, and a folder with only the synced data.
+// killedAfter runs a child process that writes to disk, and kills it once it has acknowledged acks writes. It returns
+// the last acknowledged writes, and a folder with only the data that the process had synced.
 func killedAfter(t *testing.T, acks int, plant string, overlook func(string, bool) bool) (ackedWrites, string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -171,7 +171,7 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 	return said, after
 }
 
-// listen reads the acknowledgements of the process, and kills it after the given number.
+// listen reads the writes that the child process acknowledges, and kills the process after acks of them.
 func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error) {
 	said = ackedWrites{}
 	for lines := bufio.NewScanner(out); lines.Scan() && acks > 0; {
@@ -180,8 +180,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error)
 		case strings.HasPrefix(lines.Text(), "syncs "):
 			var counted int
 			fmt.Sscan(lines.Text()[len("syncs "):], &counted)
-			// The node must not report more syncs than the tracer saw. The tracer may see more, such as those that
-			// created the files.
+			// The node must not report more syncs than the system-call tracer saw. The tracer may see additional syncs,
+			// such as those made while the files were created.
 			real := tr.synced("shard-1/raft.db") + tr.synced("shard-1/votes.db") + tr.synced("shard-1/wal/00000000000000000001-0000000000000000.wal")
 			if counted > real {
 				fault = fmt.Errorf("%d syncs of the log are counted, the kernel has seen %d", counted, real)

@@ -13,7 +13,7 @@ import (
 // import package sim, which imports node.
 var NextBootstrapStep = nextBootstrapStep
 
-// Limits overrides the limits on entries. Zero values keep the defaults.
+// Limits overrides a node's limits on log entries. Zero values keep the defaults.
 type Limits struct{ Depth, Bytes, Commands int }
 
 // SetLimits overrides the node's limits on log entries. It must be called before Open.
@@ -58,7 +58,8 @@ func (n *Node) TakeSnapshotKeeping(shard holdfast.ShardID, entries uint64) error
 	return g.raft.Snapshot().Error()
 }
 
-// GroupOf returns a value that identifies the current instance of a shard's group; nil while the group is being opened.
+// GroupOf returns a value that identifies the current instance of a shard's Raft group. It returns nil while the group
+// is being opened.
 func (n *Node) GroupOf(shard holdfast.ShardID) any {
 	if g := n.shards()[shard].currentGroup(); g != nil {
 		return g
@@ -66,7 +67,7 @@ func (n *Node) GroupOf(shard holdfast.ShardID) any {
 	return nil
 }
 
-// Restored makes the shard's group act as if it had just installed a snapshot at index.
+// Restored makes the shard's Raft group act as if it had just installed a snapshot at the given log index.
 func (n *Node) Restored(shard holdfast.ShardID, index uint64) {
 	n.shards()[shard].currentGroup().snapshotInstalled(index)
 }

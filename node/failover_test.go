@@ -33,8 +33,8 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 	})
 }
 
-// An election must start soon after the timeout. On its own, the Raft library checks for a missing leader so rarely
-// that a failover took more than 600 ms.
+// An election must start soon after the election timeout has passed. Without holdfast's help, the Raft library checks
+// for a missing leader so rarely that a failover took more than 600 ms.
 func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, losses = 1, 15
@@ -269,7 +269,8 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 					states[seat] = byte(ch.SeatStates[n])
 				}
 			}
-			// While the watcher is blocked in its first message, make more changes than the feed can keep.
+			// While the watcher is blocked handling its first message, make more seat changes than the node's change
+			// feed can store.
 			if messages == 1 {
 				for i := range 64 * 10 {
 					seats := make([]holdfast.SeatIndex, 62)

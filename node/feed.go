@@ -25,8 +25,8 @@ type Changes struct {
 }
 
 const (
-	// feedCapacity is the number of changes that a shard keeps for its watchers. They take 2 MiB. A watcher that is
-	// further behind gets the full state.
+	// feedCapacity is the number of recent changes that a shard keeps for its watchers, in 2 MiB of memory. A watcher
+	// that has missed more changes than this gets the full state instead.
 	feedCapacity = 1 << 16
 	// watchInterval is the minimum time between two messages to a watcher. Changes in between are merged.
 	watchInterval = 25 * time.Millisecond
@@ -50,7 +50,7 @@ type changeFeed struct {
 
 func newChangeFeed() *changeFeed { return &changeFeed{updated: make(chan struct{})} }
 
-// add appends the changes of one entry.
+// add appends the changes that one log entry made.
 func (f *changeFeed) add(changes []fsm.Change) {
 	if len(changes) == 0 {
 		return
@@ -74,7 +74,8 @@ func (f *changeFeed) notify() {
 	f.updated = make(chan struct{})
 }
 
-// reset invalidates all kept changes. It is called when a snapshot has replaced the state machine.
+// reset invalidates all changes that the feed has stored for watchers. It is called when a snapshot has replaced the
+// state machine.
 func (f *changeFeed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -100,9 +101,10 @@ func (f *changeFeed) head() uint64 {
 	return f.next
 }
 
-// since copies changes into buf, starting at sequence number from, and returns how many it copied. ok is false if the
-// change at from has already been overwritten. changed is closed when more changes are added. Callers should keep buf
-// small, because the feed is locked during the copy and the applier may be waiting for it.
+// since copies changes into buf, starting at the sequence number given by from, and returns how many it copied. The
+// result ok is false if the first of these changes has already been overwritten. The returned channel is closed when
+// more changes are added. Callers should keep buf small, because the copy locks the feed and can delay the goroutine
+// that applies log entries.
 func (f *changeFeed) since(from uint64, buf []fsm.Change) (n int, changed <-chan struct{}, ok bool, err error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

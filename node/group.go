@@ -82,8 +82,8 @@ type installedSnapshot struct {
 	at    time.Duration
 }
 
-// leaderState is what a leader keeps in memory for the frontends and their payment workers. It is not replicated, and
-// is valid for one leader epoch only: see lockLeaderState.
+// leaderState is what a leader keeps in memory for the frontends and their payment workers. It is not replicated.
+// lockLeaderState clears it when this node has begun a new period as leader.
 type leaderState struct {
 	mu             sync.Mutex
 	leaderEpoch    uint64
@@ -94,7 +94,8 @@ type leaderState struct {
 
 // leaderTaskState is the state of runLeaderTasks. Only that goroutine uses it.
 type leaderTaskState struct {
-	// assignmentsDone counts the event assignments in the directory that createAssignedEvents has already handled.
+	// assignmentsDone counts how many of the directory's assignments of events to shards have already been handled by
+	// createAssignedEvents.
 	assignmentsDone   int
 	servingSince      time.Duration // Clock.Monotonic when this node began serving as leader, or 0
 	lastTransferAt    time.Duration // Clock.Monotonic at the last attempt to transfer leadership; 0: none
@@ -247,8 +248,8 @@ func (f *pendingFutures) waitAll(timeout time.Duration) {
 // stop stops the proposer and then Raft, and returns a future that completes when Raft has shut down.
 //
 // An operation that is still pending when Raft shuts down may never complete. So stop first waits, up to timeout, for
-// pending operations to commit or fail. Even on a leader that has lost its followers this does not take long: it steps
-// down after Timing.Lease, which fails them all.
+// pending operations to commit or fail. The wait is short even on a leader that has lost its followers: such a leader
+// steps down after Timing.Lease, and all its pending operations then fail.
 func (g *group) stop(timeout time.Duration) raft.Future {
 	if g.stopping.CompareAndSwap(false, true) {
 		g.proposer.close(timeout)
@@ -257,8 +258,8 @@ func (g *group) stop(timeout time.Duration) raft.Future {
 		g.raftShutdown = g.raft.Shutdown()
 		close(g.stopped)
 	}
-	// Concurrent callers wait here for the first one. sync.Once would make them wait on a mutex, and the virtual time
-	// of tests (testing/synctest) cannot advance while a goroutine waits on a mutex.
+	// Concurrent callers wait here until the first caller has finished. A channel is used instead of sync.Once, which
+	// waits on a mutex: the virtual time of tests (testing/synctest) cannot advance while a goroutine waits on a mutex.
 	<-g.stopped
 	return g.raftShutdown
 }

@@ -26,8 +26,9 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(time.Second)
 	defer memberTicker.Stop()
 	defer queueTicker.Stop()
-	// A slow append wakes this loop, and transferIfUnhealthy then compares this node's disk with those of the
-	// followers. They may not have acknowledged the same entries yet, so recheckDisk repeats the check a little later.
+	// A slow write to the Raft log wakes this loop, and transferIfUnhealthy then compares this node's write speed with
+	// the followers'. At that moment the followers may not have acknowledged the same entries yet, so recheckDisk
+	// repeats the comparison a little later.
 	var recheckDisk <-chan time.Time
 	for {
 		checkMembers, checkQueues := false, false
@@ -175,8 +176,8 @@ func (g *group) addLearners(ctx context.Context) {
 	servers, own := g.servers(), g.storage.Identity()
 	for _, peer := range g.peers.Others() {
 		isMember := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
-		// Skip a recently removed member. If it died just before its removal, it counts as reachable for four more
-		// polls, and would be added again.
+		// Skip a recently removed member. If it died just before its removal, it still looks reachable for four more
+		// poll intervals, and would be added again.
 		if justRemoved := time.Since(g.tasks.removedAt[raft.ServerID(peer.ID)]) < 8*g.timing.PeerPoll; justRemoved {
 			continue
 		}
@@ -184,8 +185,8 @@ func (g *group) addLearners(ctx context.Context) {
 			continue
 		}
 		g.log.Info("adding a node as a learner", "shard", uint32(g.shard), "peer", peer.ID, "address", peer.Address)
-		// Append the id to the address. Raft requires unique addresses, and the node that this one replaces may still
-		// be a member with the same address.
+		// Append the node's id to its address, because Raft requires unique addresses. If the new node replaces an old
+		// one, the old one may still be a member with the same address.
 		address := raft.ServerAddress(peer.Address + transport.AddressSeparator + peer.ID)
 		if err := g.awaitFuture(ctx, g.raft.AddNonvoter(raft.ServerID(peer.ID), address, 0, 0)); err != nil {
 			g.log.Warn("could not add the node", "shard", uint32(g.shard), "peer", peer.ID, "error", err)
@@ -194,9 +195,9 @@ func (g *group) addLearners(ctx context.Context) {
 	}
 }
 
-// balanceLeaders spreads leaders evenly by handing this shard to the member chosen by preferredLeader. If this node's
-// clock is wrong, it hands the shard to any other member. It waits at least Timing.RebalanceInterval after this node
-// became leader, and again after each attempt.
+// balanceLeaders spreads the leaders of all shards evenly over the members, by transferring this shard's leadership to
+// the member chosen by preferredLeader. If this node's clock is wrong, any other member is acceptable. It waits at
+// least Timing.RebalanceInterval after this node became leader, and again after each attempt.
 func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 	tasks := &g.tasks
 	if now-tasks.servingSince < g.timing.RebalanceInterval || tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.RebalanceInterval {
@@ -258,7 +259,8 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
 		if !known && g.peers.Self().Zone != "" {
-			// Without this voter's zone, this node might pick a different preferred leader than the other members do.
+			// This voter's zone is unknown here. Choose no preferred leader, because other members might choose a
+			// different one.
 			return s, false
 		}
 		rankInZone[v.ID] = votersInZone[peer.Zone]

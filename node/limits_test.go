@@ -11,7 +11,8 @@ import (
 
 func TestStrictReadsAreLimited(t *testing.T) {
 	b := newProposerFixture(t)
-	// The new leader's first entry is never applied in this test, so every read keeps waiting.
+	// A new leader serves reads only after it has applied its first log entry. That never happens in this test, so
+	// every read keeps waiting.
 	b.setLeading(true)
 	c := make(chan error, pendingReadsMax)
 	for range pendingReadsMax {

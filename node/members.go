@@ -119,8 +119,9 @@ func (g *group) awaitNewLeader(ctx context.Context, to raft.Server) error {
 
 var errNoFollower = errors.New("no other member follows this leader")
 
-// transferLeadership hands leadership to the first of the given voters that accepts it. Raft rejects new entries during
-// a transfer, so commands are kept in the queue meanwhile. If the transfer fails, this node proposes them as usual.
+// transferLeadership hands leadership to the first candidate that accepts it. Raft rejects new entries during a
+// transfer, so commands wait in the proposer's queue meanwhile. If the transfer fails, this node proposes them as
+// usual.
 func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Server) (err error) {
 	candidates = slices.DeleteFunc(slices.Clone(candidates), func(s raft.Server) bool { return !g.isFollowing(s.ID) })
 	if len(candidates) == 0 {
@@ -136,8 +137,8 @@ func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Serve
 			return nil
 		}
 	}
-	// The transfer failed, and may have left Raft stuck. To find out, start a dummy read, which makes the proposer
-	// propose an entry. If Raft keeps refusing it, restartIfTransferStuck restarts the group.
+	// The transfer failed, and Raft may be stuck refusing new entries. To find out, start a dummy read, which makes
+	// this node propose an entry. If Raft keeps refusing the entry, restartIfTransferStuck restarts the group.
 	_ = g.proposer.enqueueRead(make(chan error, 1))
 	return err
 }

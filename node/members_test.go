@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// Leadership is transferred several times while commands keep arriving. The old leader must answer every command that
-// it has accepted, and may refuse only later ones.
+// Leadership is transferred several times while commands are in flight. No command may end with an unknown outcome:
+// the old leader must either execute it, or refuse it with NotLeader or Unavailable.
 func TestTransferLosesNoRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 4000, command.Rules{ManyOpenHolds: true, SeatsPerBuyer: 4000})
@@ -97,7 +97,8 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		if got := kind(leader, 9, name(follower)); got != holdfast.NotFound {
 			t.Errorf("of an unknown shard: %v", got)
 		}
-		// Disconnect one member. A transfer to it must fail both before and after the leader notices that it is gone.
+		// Disconnect one member. A leadership transfer to that member must fail, both before and after the leader
+		// notices the disconnection.
 		c.isolate(dead)
 		time.Sleep(100 * time.Millisecond)
 		if got := kind(leader, shard, name(dead)); got != holdfast.Unavailable {
@@ -114,8 +115,8 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 }
 
 // Leadership must not be transferred to a member that has just restarted. The Raft library backs off for up to ten
-// seconds before it replicates to that member again, so the transfer would block claims until it timed out. Repeating
-// the transfer could also leak goroutines (hashicorp/raft#696), which would make this test panic.
+// seconds before it replicates to that member again, so the transfer would block holds and sales until it timed out.
+// Repeating the transfer could also leak goroutines (hashicorp/raft#696), which would make this test panic.
 func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)

@@ -151,7 +151,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 			id := c.nodes[i].Status().ID
 			must(t, c.nodes[i].Leave(t.Context()))
 			c.change(node.Remove, id)
-			// Give the leaders time to add the removed member again, which they must not do.
+			// Wait long enough to notice if a leader wrongly adds the removed member again.
 			time.Sleep(5 * time.Second)
 			if got := c.voters(shard); slices.Contains(got, id) {
 				t.Errorf("the voters are %v", got)
@@ -348,7 +348,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		if r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5)); r[0].Outcome != holdfast.OK || r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
-		// Restart the two old members. They are a majority of the old cluster, but must not elect a leader.
+		// Restart the two old members. Although they are a majority of the old cluster, they must not elect a leader.
 		c.open(0)
 		c.open(1)
 		for range 100 {

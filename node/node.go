@@ -116,7 +116,8 @@ func (n *Node) addShards(lastID int) (added []*shard) {
 	return added
 }
 
-// machineKind returns the kind of state machine of a shard.
+// machineKind returns which state machine a shard runs: the directory of events for shard 0, and ticket sales for all
+// others.
 func (n *Node) machineKind(id holdfast.ShardID) machineKind {
 	if id == holdfast.Directory {
 		return directoryMachineKind(n.cfg.Shards)
@@ -265,7 +266,7 @@ func (g *group) checkBatch(b *Batch) error {
 	case !b.Priority && g.storage.DiskLow():
 		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
 			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
-		// If another member can lead, trigger a leadership transfer and let the caller retry soon.
+		// If another member can lead, trigger a leadership transfer and tell the caller to retry soon.
 		if len(g.healthyVoters()) > 0 {
 			g.notifyLeaderTasks()
 			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
@@ -290,9 +291,9 @@ func (g *group) withholdNewCommands(b *Batch) error {
 	b.Commands, b.Done = allowed, func(r Reply) {
 		if r.Err == nil {
 			var err error
-			// UpgradePending promises that a command was not executed. That is uncertain if the cluster version has
-			// been raised in the meantime: the command could be a retry, and a previous leader that already used the
-			// new version could have executed it. Report an unknown outcome in that case.
+			// The outcome UpgradePending promises that a command was not executed. This node cannot promise that if the
+			// cluster version has been raised in the meantime. The command could be a retry, which a previous leader
+			// could already have executed under the new version. Report an unknown outcome in that case.
 			if r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld); err != nil || g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}
@@ -336,8 +337,8 @@ func (n *Node) diskFailed(err error) {
 	}
 }
 
-// Failed delivers the error that stopped the node. The process should then exit with an error, so that its supervisor
-// restarts it.
+// Failed returns a channel that delivers the error that stopped the node. The process should then exit with an error,
+// so that its supervisor restarts it.
 func (n *Node) Failed() <-chan error { return n.failed }
 
 // pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:
@@ -347,7 +348,7 @@ const pollsPerKeySync = 5
 // PersonKeys returns this member's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
 
-// keySyncMembers returns the reachable members with which this node can exchange personal data keys.
+// keySyncMembers returns the reachable members with which this node can exchange the encryption keys of personal data.
 func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	self := n.storage.Identity()
 	for _, peer := range n.peers.All() {
@@ -358,7 +359,8 @@ func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	return members
 }
 
-// serveKeySync answers another member's request to exchange personal data keys, and closes the connection.
+// serveKeySync answers another member's request to exchange the encryption keys of personal data, and closes the
+// connection.
 func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 	defer conn.Close()
 	peers, cluster := n.peerTable(), n.storage.Identity().Cluster

@@ -26,8 +26,8 @@ func BenchmarkHolds(b *testing.B) {
 	}
 }
 
-// BenchmarkEntryLimits measures holds under different limits on the number of log entries in flight and on the entry
-// size.
+// BenchmarkEntryLimits measures the speed of hold commands while varying two limits: the number of log entries in
+// flight, and the size of an entry.
 func BenchmarkEntryLimits(b *testing.B) {
 	for _, depth := range []int{1, 2, 3, 4} {
 		for _, kib := range []int{64, 128, 256, 512, 1024} {
@@ -168,7 +168,7 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// loopback returns a cluster on real addresses and real disks.
+// loopback returns a three-node cluster that uses real TCP connections on this machine, and real disks.
 func loopback(t testing.TB, limits node.Limits) *cluster {
 	c := newNodes(t, 3, node.Config{})
 	c.config.Peers, c.tune = nil, func(n *node.Node) { n.SetLimits(limits) }

@@ -15,8 +15,8 @@ import (
 // the same time. It also asks the directory's leader for permits to call the payment provider, so that all workers
 // together stay within the provider's rate limit. Leases and permits exist only in the leader's memory.
 
-// lockLeaderState locks and returns g.leaderState, after clearing it if it is left over from an earlier leader epoch.
-// The caller must unlock its mu. It fails if this node is not serving as leader.
+// lockLeaderState locks and returns g.leaderState. State that is left over from an earlier period as leader is cleared
+// first. The caller must unlock the state's mu. lockLeaderState fails if this node is not serving as leader.
 func (g *group) lockLeaderState() (*leaderState, error) {
 	epoch, err := g.proposer.servingEpoch()
 	if err != nil {
@@ -42,8 +42,8 @@ type LeasedEffects struct {
 	Effects      []fsm.EffectView
 }
 
-// leaseRetryInterval is the minimum time between two searches for work while a call of LeaseEffects is waiting. Without
-// it, a busy shard would search after every applied entry.
+// leaseRetryInterval is the minimum time between two searches of the outbox while LeaseEffects is waiting for work.
+// Without this limit, a busy shard would search after every applied log entry.
 const leaseRetryInterval = 20 * time.Millisecond
 
 // LeaseEffects reserves effects (jobs such as captures and refunds) for the calling worker, the most urgent first. It
@@ -90,8 +90,8 @@ func (g *group) leaseEffects(request outbox.LeaseRequest) (leased LeasedEffects,
 	return leased, err
 }
 
-// withLeaderState calls use with a shard's locked leaderState and the current Clock.Monotonic. It fails if this node is
-// not the shard's leader.
+// withLeaderState locks a shard's leaderState, and passes it to the callback together with the monotonic time. It fails
+// if this node is not the shard's leader.
 func (n *Node) withLeaderState(shard holdfast.ShardID, use func(state *leaderState, now time.Duration)) error {
 	g, err := n.group(shard)
 	if err != nil {
@@ -113,8 +113,8 @@ func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.Paym
 	return accounts
 }
 
-// GrantPermits gives a worker permission to call a payment provider: see outbox.Budgets. This node must lead the
-// directory.
+// GrantPermits gives a settlement worker permits for calls to a payment provider, within the provider's rate limit: see
+// outbox.Budgets. This node must be the leader of the directory (shard 0).
 func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGrant, err error) {
 	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) })
 	return grant, err

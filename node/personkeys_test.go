@@ -119,8 +119,8 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	})
 }
 
-// A member that missed an erasure accepts a key for the erased hold. When the members sync, the erasure must win and
-// the key must not spread.
+// A member that missed the erasure of a hold's personal data still accepts an encryption key for that hold. When the
+// members sync, the erasure must win, and the key must not spread to other members.
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold

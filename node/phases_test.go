@@ -74,7 +74,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		state("before the members' waiting room", holdfast.QueueUnopened, holdfast.SaleDraft, 1180)
 		until(0, 9, 30)
 		state("in the members' waiting room", holdfast.QueueOpen, holdfast.SaleDraft, 1180)
-		// 20 members join, plus one visitor without an access code, as if a frontend had skipped the code check.
+		// 21 visitors join: 20 members and one without an access code, as if a frontend had skipped the code check.
 		cr.join(21)
 		until(0, 10, 0)
 		state("the presale", holdfast.QueueDrawn, holdfast.SaleOpen, 1180)
@@ -111,8 +111,8 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 }
 
 // The sale opens at 10:00 on 2026-12-15 in Vancouver. That is 18:00 UTC according to release 2025c of the time zone
-// database, but 17:00 UTC under the 2026 rules. The node must correct the opening time only if it was computed with an
-// older release than the node's own.
+// database, but 17:00 UTC under the 2026 rules. The node must correct the opening time only if that time was computed
+// with an older release of the database than the node has.
 func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 	for release, want := range map[string]holdfast.SaleState{"2025c": holdfast.SaleOpen, "2999a": holdfast.SaleDraft} {
 		synctest.Test(t, func(t *testing.T) {
@@ -149,7 +149,7 @@ func best(count uint8) []command.SeatSelection {
 	return []command.SeatSelection{{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: count, Adjacent: true}}
 }
 
-// buy lets each visitor whose turn has come start a session and buy two seats. Each visitor uses one access code, as
+// buy makes each visitor whose turn has come start a session and buy two seats. Each visitor uses one access code, as
 // long as there are codes left.
 func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()

@@ -200,8 +200,8 @@ func (p confirmedWrites) String() (text string) {
 	return text
 }
 
-// underPowerCuts runs a process that performs all of a node's disk operations, and kills it or cuts the power at random
-// points. It returns the first confirmed write that was lost.
+// underPowerCuts runs a process that performs every kind of disk operation that a node does. At random points, it kills
+// the process or cuts the power. It returns an error for the first confirmed write that was lost.
 func underPowerCuts(t *testing.T, loseSyncs string, cuts int, seed uint64) error {
 	t.Helper()
 	d, r := powerDisk(t, loseSyncs), rand.New(rand.NewPCG(seed, 7))
@@ -283,7 +283,7 @@ func readConfirmations(out io.Reader, told confirmedWrites, id *string) (fault e
 	return fault
 }
 
-// powerStores are all stores that a node has on its disk.
+// powerStores holds every store that a node keeps on disk, for the power-cut tests.
 type powerStores struct {
 	storage *storage.Store
 	one     *storage.Shard

@@ -93,9 +93,9 @@ func (p *proposer) needsEmptyEntry(now time.Duration) bool {
 	return readsWaiting || clockUpdateDue || p.scheduledChangeDue()
 }
 
-// nextEntry builds the next log entry from the queued batches, including the time by which it advances the hold clock.
-// The entry is nil if none is needed or none can be proposed now. Batches whose deadline has passed are left out of the
-// entry and returned in expired.
+// nextEntry builds the next log entry from the queued batches, and sets how far the entry advances the hold clock. It
+// returns a nil entry if none is needed or none can be proposed now. Batches whose deadline has passed are left out of
+// the entry, and are returned as the second result.
 func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,7 +103,8 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 	if !p.mayPropose(now) {
 		return nil, nil
 	}
-	// A new leader first proposes a barrier: an empty entry. Once it is applied, so are all entries of earlier terms.
+	// A new leader first proposes an empty entry as a barrier. Once that entry is applied, all entries of earlier terms
+	// have been applied too.
 	if !p.barrierProposed {
 		p.barrierProposed = true
 		e = p.newEntry()
@@ -130,7 +131,7 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 		}
 		p.emptyInFlight++
 	}
-	// The entry takes the waiting reads, and hands over its own empty slice for reuse.
+	// Attach the pending read requests to the log entry. The swap lets the proposer reuse the entry's empty slice.
 	e.reads, p.pendingReads = p.pendingReads, e.reads
 	e.clockDelta = p.stopwatch.NextDelta(now)
 	p.commitStats.recordPacked(now, e)

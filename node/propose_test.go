@@ -18,7 +18,7 @@ type manualClock struct{ now time.Duration }
 func (c *manualClock) Now() time.Time           { return time.UnixMilli(1_000_000).Add(c.now) }
 func (c *manualClock) Monotonic() time.Duration { return c.now }
 
-// proposerFixture is a proposer without Raft: the test packs and applies the entries.
+// proposerFixture runs a proposer without Raft. The test itself builds the log entries and applies them.
 type proposerFixture struct {
 	*proposer
 	t       *testing.T
@@ -52,7 +52,8 @@ func (b *proposerFixture) offer(count int) {
 	}
 }
 
-// pack builds all entries that are due, and fails the test unless it gets the expected number.
+// pack makes the proposer pack waiting commands into all the log entries that are due. It fails the test unless the
+// number of entries equals want.
 func (b *proposerFixture) pack(want int) (packed []*entry) {
 	b.t.Helper()
 	for {
@@ -198,7 +199,8 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 	b := newProposerFixture(t).serve()
 	b.cacheMachineState(true, 0, tableUsage{used: 900, capacity: 1000})
 	b.offer(30)
-	// With 930 stored results and 30 queued commands, the deduplication table has room only for priority batches.
+	// The deduplication table has 900 of its 1,000 entries used, and 30 more commands are queued. The remaining room is
+	// reserved for commands that free seats or complete a payment.
 	if err := b.submit(b.batch(30)); !errors.Is(err, holdfast.Overloaded) {
 		t.Errorf("a hold above its share of the table: %v", err)
 	}
@@ -350,7 +352,7 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	}
 }
 
-// A snapshot that fails must become due again, even if more entries were applied while it was in progress.
+// If a snapshot fails, the schedule must request another one, even if more entries were applied in the meantime.
 func TestFailedSnapshotStaysDue(t *testing.T) {
 	a := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: 100}
 	for len(a.due) == 0 {

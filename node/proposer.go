@@ -75,8 +75,9 @@ type proposer struct {
 	term              uint64 // term of the barrier entry
 	pausedForTransfer bool   // true during a leadership transfer, which stops packing
 
-	// A disk stall sets both flags. diskStalled is cleared as soon as the write returns. fencedByDiskStall stays set
-	// until resumeLeadership is called, which leaves time to transfer leadership first.
+	// A disk stall sets both flags below. diskStalled is cleared as soon as the write returns. fencedByDiskStall stays
+	// set until resumeLeadership is called, so that the node has time to transfer leadership before it would serve
+	// again.
 	diskStalled       bool // a write to the Raft log is hanging
 	fencedByDiskStall bool // this node refuses requests and proposes nothing, even if it is still Raft's leader
 
@@ -84,7 +85,7 @@ type proposer struct {
 	stopwatch     holdclock.Stopwatch // measures the time that each entry adds to the hold clock
 	commitStats   commitStats         // throughput and latency, for the admission controller
 
-	// cacheMachineState copies these from the state machine after each entry.
+	// The next three fields are copied from the state machine after each log entry, by cacheMachineState.
 	expiriesPending bool       // something, such as a hold, will expire, so entries must keep advancing the hold clock
 	nextScheduledMs int64      // Unix ms of the next scheduled change, such as the opening of a sale; 0 if none
 	dedupUsage      tableUsage // how full the deduplication table is
@@ -251,8 +252,8 @@ func (p *proposer) isServing() bool {
 	return p.serving
 }
 
-// servingEpoch returns the current leader epoch, or an error if this node is not serving as leader. If two calls return
-// the same epoch, the node has served without interruption in between.
+// servingEpoch returns the leader epoch, a counter of this node's periods as leader, or an error if it is not serving
+// as leader now. If two calls return the same epoch, the node has served without interruption in between.
 func (p *proposer) servingEpoch() (uint64, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -295,8 +296,9 @@ func (p *proposer) isFencedByDiskStall() bool {
 	return p.fencedByDiskStall
 }
 
-// resumeLeadership allows this node to lead again after a disk stall; it has no effect while the stall lasts. If Raft
-// still considers this node the leader, the node starts like a newly elected leader, with a barrier.
+// resumeLeadership allows this node to lead again once its disk has recovered from a stall. It has no effect while the
+// stall lasts. If Raft still considers this node the leader, the node first proposes an empty entry (the barrier), as a
+// newly elected leader does.
 func (p *proposer) resumeLeadership() {
 	p.mu.Lock()
 	p.fencedByDiskStall = p.diskStalled
@@ -363,8 +365,8 @@ type wallClock struct{ Clock }
 
 func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
 
-// answerEarly is an injected fault: it reports success for priority batches before they are committed. It has to guess
-// the log position, so it does nothing while another entry is in flight.
+// answerEarly is a deliberate bug for tests: it reports success for priority batches before they are committed. It has
+// to guess their log position, which is possible only if no other entry is in flight; otherwise it does nothing.
 func answerEarly(p *proposer, e *entry) {
 	p.mu.Lock()
 	alone := len(p.inFlight) == 1
@@ -391,5 +393,6 @@ func answerEarly(p *proposer, e *entry) {
 	}
 }
 
-// lastAnswerClocks maps each proposer to the hold clock of its latest reply. answerEarly uses it to fake a reply.
+// lastAnswerClocks maps each proposer to the hold clock in its latest reply. The deliberate bug in answerEarly needs
+// that clock to fake a reply.
 var lastAnswerClocks sync.Map

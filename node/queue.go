@@ -20,8 +20,8 @@ import (
 // not the leader's job: the state machine does that.
 
 const (
-	// drawSecretLeadTime is how long before a waiting room opens the leader picks the secret for its draw. The hash of
-	// the secret is published, and from then on the draw's schedule and source of randomness cannot change.
+	// drawSecretLeadTime says how far ahead of a waiting room's opening the leader picks the secret for the draw. The
+	// hash of the secret is published, and from then on the draw's schedule and source of randomness cannot change.
 	drawSecretLeadTime = time.Minute
 	// commandCost is the processing time that each additional command adds to a log entry: see docs/performance.md.
 	commandCost = 2 * time.Microsecond
@@ -34,8 +34,9 @@ const (
 	_ = uint(admission.RecentCallDivisor - fsm.RecentCallDivisor)
 )
 
-// manageWaitingRooms submits the commands that open, draw and advance the shard's waiting rooms. It is called once a
-// second and does not wait for the results. It submits nothing while earlier commands are unanswered.
+// manageWaitingRooms submits the commands that open the shard's waiting rooms, run their lotteries, and admit visitors.
+// It is called once a second and does not wait for the results. It submits nothing while earlier commands are
+// unanswered.
 func (g *group) manageWaitingRooms(now time.Duration) {
 	if g.shard == holdfast.Directory {
 		return
@@ -78,7 +79,8 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 }
 
 // nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do. utilization
-// is the shard's, from 0 to 1. admittingEvents counts the shard's events that are admitting visitors.
+// says how busy the shard is, from 0 to 1. admittingEvents is the number of the shard's events that are admitting
+// visitors.
 func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, utilization float64, admittingEvents int) command.Command {
 	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
 	switch {
@@ -86,18 +88,21 @@ func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, util
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		return nil
 	case queue.Commitment == [32]byte{}: // no secret has been picked for the draw yet
-		// This queue has not been opened yet, so any controller is left over from an earlier sale phase.
+		// This queue has not been opened yet. If it has an admission controller, that is left over from an earlier sale
+		// phase.
 		delete(g.tasks.waitingRooms.controllers, e.ID)
 		if e.Rules.OpensMs == 0 || wallMs < e.Rules.OpensMs-drawSecretLeadTime.Milliseconds() {
 			return nil
 		}
-		// OpenQueue only fixes the secret of the random draw. The state machine opens the queue later, at OpensMs.
+		// Despite its name, OpenQueue here only records the secret for the random draw. The state machine opens the
+		// queue later, at OpensMs.
 		c := &command.OpenQueue{}
 		rand.Read(c.Secret[:])
 		return c
 	case queue.State == holdfast.QueueFrozen: // the cut-off has passed, so the draw is due
-		// A draw can include a value from a public randomness beacon, such as drand. A frontend fetches that value and
-		// submits the draw. The leader draws without the value only if it does not arrive in time.
+		// The waiting room's lottery (the draw) can include a value from a public randomness beacon, such as drand. In
+		// that case a frontend fetches the value and submits the draw. If that has not happened by FallbackAtMs, the
+		// leader makes the draw without the value.
 		if e.Rules.Beacon.Kind != holdfast.BeaconNone && wallMs < queue.FallbackAtMs {
 			return nil
 		}
@@ -173,7 +178,8 @@ func controllerInputs(e *fsm.QueuedEvent) admission.Inputs {
 	return inputs
 }
 
-// proposeQueueCommands submits the commands of manageWaitingRooms.
+// proposeQueueCommands submits the waiting room commands that manageWaitingRooms has built. It does not wait for the
+// results.
 func (g *group) proposeQueueCommands(encoded []byte, count int) {
 	answered := make(chan struct{})
 	err := g.submit(Batch{Shard: g.shard, Commands: encoded, Count: count, Done: func(r Reply) {

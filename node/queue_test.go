@@ -24,7 +24,7 @@ type crowd struct {
 	called []sample
 }
 
-// sample records how many visitors had been invited into the shop by a given time.
+// A sample is the number of visitors who had been invited into the shop by a given time.
 type sample struct {
 	at     time.Time
 	served int
@@ -175,7 +175,7 @@ func (c *crowd) fastest(from, to int) (most, mean float64) {
 	return most, rate(c.called[from], c.called[to])
 }
 
-// inOrder checks that no visitor got a shopping session before their turn.
+// inOrder checks that no visitor got a shopping session before reaching the front of the queue.
 func (c *crowd) inOrder(v fsm.QueueView) {
 	c.t.Helper()
 	for i := range c.people {
@@ -337,8 +337,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		cr := newCrowd(t, c, 100, command.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second, 6*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
-		// Wait past the time of the draw. No frontend submits the randomness beacon's value, so the queue must stay
-		// frozen.
+		// Wait until the draw is due. The draw needs a value from the randomness beacon, but no frontend submits one,
+		// so the queue must stay frozen.
 		time.Sleep(15 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueFrozen || v.BeaconRound == 0 {
 			t.Errorf("before the fallback is due the queue is %s, waiting for round %d", v.State, v.BeaconRound)

@@ -13,10 +13,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// This file implements reads. To make a read linearizable, the leader packs a new log entry after the read arrives, and
-// waits until that entry is applied. This proves that it still leads and has applied all earlier writes. Concurrent
-// reads share one entry. Raft's cheaper VerifyLeader is not safe enough: a leader that wakes from a pause can mistake
-// old responses of its followers for a confirmation (decision 11 in docs/decisions).
+// This file implements reads. To make a read linearizable, the leader proposes a new log entry after the read arrives,
+// and waits until that entry is applied. This proves that the node is still the leader and has applied all earlier
+// writes. Concurrent reads share one entry. Raft's cheaper VerifyLeader is not safe enough: a leader that wakes from a
+// pause can mistake old responses of its followers for a confirmation (decision 11 in docs/decisions).
 
 // Read calls read with the state machine of a sales shard. The callback must be quick, because it blocks the shard, and
 // must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers, and the state
@@ -31,7 +31,8 @@ func (n *Node) Read(ctx context.Context, shard holdfast.ShardID, allowStale bool
 	})
 }
 
-// ReadDirectory is like Read, but reads the directory.
+// ReadDirectory calls read with the state machine of the directory, which assigns events to shards. The rules for the
+// callback and for allowStale are those of Read.
 func (n *Node) ReadDirectory(ctx context.Context, allowStale bool, read func(*directory.Machine)) (holdfast.LogPosition, error) {
 	return n.read(ctx, holdfast.Directory, allowStale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
@@ -44,7 +45,8 @@ func (n *Node) StateView(ctx context.Context, shard holdfast.ShardID, allowStale
 	return n.ReadWithView(ctx, shard, allowStale, func(*fsm.Machine) {})
 }
 
-// ReadWithView combines Read and StateView; both see the same log index.
+// ReadWithView calls read with the shard's state machine, as Read does, and also returns a read-only view of the state
+// at the same log index. The caller must release the view.
 func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	read func(*fsm.Machine)) (*fsm.StateView, holdfast.LogPosition, error) {
 	var view *fsm.StateView
@@ -59,8 +61,9 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowSt
 	return view, at, err
 }
 
-// read calls visit with the shard's state machine. withMachine is applier.withMachine or applier.withMachineExclusive,
-// depending on the lock that visit needs. visit returns false if it expects a sales shard but gets the directory.
+// read calls visit with the shard's state machine. As withMachine, pass applier.withMachine or
+// applier.withMachineExclusive, depending on the lock that visit needs. The visit callback must return false if it
+// expects a shard with events but gets the directory.
 func (n *Node) read(ctx context.Context, shard holdfast.ShardID, allowStale bool,
 	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
@@ -136,8 +139,8 @@ func (g *group) withStaleness(at holdfast.LogPosition) holdfast.LogPosition {
 	return at
 }
 
-// sinceLeaderContact returns the time since this node last heard from the leader; 0 on the leader, negative if it never
-// did.
+// sinceLeaderContact returns the time since this node last heard from the leader. The result is 0 on the leader itself,
+// and negative if the node has never heard from a leader.
 func (g *group) sinceLeaderContact() time.Duration {
 	if g.raft.State() == raft.Leader {
 		return 0

@@ -68,8 +68,8 @@ type BackupContent struct {
 	ErasedHolds []holdfast.HoldID    // holds whose personal data was erased; their keys are not restored
 }
 
-// restoreTermIncrement is added to the Raft term of a backup when it is restored. Clients ignore data from terms lower
-// than one that they have seen, so the restored cluster must start well above the old cluster's last term.
+// restoreTermIncrement is added to the Raft term of a backup when it is restored. A client ignores data whose term is
+// lower than the highest term it has seen, so the restored cluster must start well above the old cluster's last term.
 const restoreTermIncrement = 1_000_000
 
 // Restore creates the data of a node from a backup. The node's data folder must be empty.
@@ -112,7 +112,8 @@ func openOffline(ctx context.Context, cfg Config, cluster string) (*Node, error)
 	if err != nil {
 		return nil, err
 	}
-	// The epoch is the time in seconds, so that two restores of the same backup have different epochs.
+	// Use the current time in seconds as the restore epoch, so that two restores of the same backup get different
+	// epochs.
 	n.restoreEpoch = holdfast.RestoreEpoch(min(n.cfg.Clock.Now().Unix(), math.MaxUint32))
 	if err = n.openStorageAndTransport(); err == nil {
 		err = sleep(ctx, 3*n.cfg.Timing.PeerPoll, nil) // gives running peers time to answer
@@ -216,8 +217,8 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 
 // appendRestoreEpoch appends a SetRestoreEpoch command to the log of a sales shard, right after its newest snapshot.
 // The command suspends holds and payments, because the provider may know of payments that the restored data lacks. It
-// also sets the new restore epoch, which is part of the idempotency keys of new payments and keeps them distinct from
-// those of the lost ones.
+// also sets a new restore epoch. The epoch is part of every idempotency key, so new payments cannot reuse the keys of
+// payments that were lost in the restore.
 func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard, clock holdfast.Clock) error {
 	if shard == holdfast.Directory {
 		return nil

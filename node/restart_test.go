@@ -88,7 +88,7 @@ func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 		if s := c.nodes[away].Status().Shards[shard]; s.SnapshotIndex == 0 {
 			t.Errorf("the follower got no snapshot: %+v", s)
 		}
-		// Restart the follower, because a node checks at startup that its archive is complete.
+		// Restart the follower to verify its archive: a node checks at startup that its archive is complete.
 		c.kill(away)
 		c.open(away)
 		c.awaitReady()
@@ -124,7 +124,8 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		})
 		c.checkReplicas(shard)
 
-		// The wiped member is only a learner and does not vote. So losing one more voter must leave no majority.
+		// The member whose disk was wiped has rejoined as a learner, which does not vote. Killing one of the two
+		// remaining voters must therefore leave the shard without a leader.
 		other := 3 - wiped - c.awaitLeader(shard)
 		c.kill(other)
 		c.await("no member leads", func() bool { return c.leader(shard) < 0 })
@@ -151,7 +152,7 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 	})
 }
 
-// A waiting call of Digest must return an error when the shard's Raft group restarts. In a simulation (jepsen sim, seed
+// A pending call of Digest must return an error when the shard's Raft group restarts. In a simulation (jepsen sim, seed
 // 389), such a restart once caused a false report that the replicas had no common state.
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {

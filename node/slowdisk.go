@@ -9,25 +9,26 @@ import (
 	"github.com/holdfast-db/holdfast/node/transport"
 )
 
-// This file replaces a leader whose disk hangs. Raft does not do so itself, because the leader's heartbeats need no
-// disk and keep the followers from starting an election. A watchdog therefore times each log append. If one takes too
-// long, the leader refuses requests (proposer.setDiskStalled) and stops sending messages
-// (transport.RaftTransport.Muted). The followers see a disconnected leader and elect a new one.
+// This file makes the cluster elect a new leader if the current leader's disk hangs. Raft does not do so itself,
+// because the leader's heartbeats need no disk and keep the followers from starting an election. A watchdog therefore
+// times each log append. If one takes too long, the leader refuses requests (proposer.setDiskStalled) and stops sending
+// messages (transport.RaftTransport.Muted). The followers see a disconnected leader and elect a new one.
 //
 // If the leader's disk is slow but does not hang, the leader transfers leadership to a follower with a much faster disk
 // (transferIfUnhealthy). If all disks are slow, it stays, because an election would only add more disk writes.
 
 const (
-	// stallTimeoutFactor is how many election timeouts an append may take before the leader steps down. Electing a new
-	// leader takes about that long too. So even if the disk was just about to recover, callers wait at most twice as
-	// long.
+	// stallTimeoutFactor is how many election timeouts a log append may take before the leader steps down. Electing a
+	// new leader takes about as long as this limit. So even if the disk was just about to recover, stepping down at
+	// most doubles the time that callers wait.
 	stallTimeoutFactor = 2
-	// fasterDiskFactor is how many times faster the disk of another member must be to justify a transfer.
+	// fasterDiskFactor is how many times faster another member's disk must be to justify transferring leadership to
+	// that member.
 	fasterDiskFactor = 3
 )
 
-// appendTimeout returns how long an append may take before this leader steps down. The timeout is longer if even the
-// fastest follower is slow, because a new leader would do no better.
+// appendTimeout returns how long a log append may take before this leader steps down. If all followers are slow too,
+// the timeout is longer, because a new leader would do no better.
 func (g *group) appendTimeout() time.Duration {
 	return max(stallTimeoutFactor*g.timing.ElectionTimeout, fasterDiskFactor*g.transport.Acks.Fastest())
 }
@@ -36,16 +37,16 @@ func (g *group) appendTimeout() time.Duration {
 // long should not lead.
 func (g *group) slowAppendThreshold() time.Duration { return g.timing.ElectionTimeout }
 
-// onDiskStall is the append watchdog's callback. stalled is true when a log append has timed out, and false when that
-// append finally completes.
+// onDiskStall is called by the watchdog that times log appends. Its argument is true when an append has timed out, and
+// false when that append finally completes.
 func (g *group) onDiskStall(stalled bool) {
 	if g.proposer.setDiskStalled(stalled) {
 		g.log.Warn("the disk of the log does not respond: this leader steps down", "shard", uint32(g.shard))
 	}
 }
 
-// onAppendDone records the duration of a log append. After a slow append it wakes runLeaderTasks, which may hand
-// leadership to a faster member, or resume leading now that the disk has responded.
+// onAppendDone records the duration of a log append. After a slow append it wakes runLeaderTasks. That function may
+// transfer leadership to a member with a faster disk, or let this node resume leading now that its disk has responded.
 func (g *group) onAppendDone(took time.Duration) {
 	g.tally.RecordAppend(took)
 	if took >= g.slowAppendThreshold() {
@@ -82,8 +83,8 @@ func (g *group) healthyVoters() []raft.Server {
 	})
 }
 
-// canLead reports whether a member answers, follows this leader, has free disk space, is not being drained, and
-// appended its last entries quickly.
+// canLead reports whether a member could take over leadership. The member must respond, follow this leader, have free
+// disk space, not be draining, and have appended its last entries quickly.
 func (g *group) canLead(peer transport.Peer) bool {
 	id := raft.ServerID(peer.ID)
 	took := g.transport.Acks.Of(id).Took

@@ -37,8 +37,8 @@ type snapshot struct {
 	counts  entryCounts // what had been applied when the view was captured
 }
 
-// Persist writes the snapshot. Raft truncates its log afterwards, so Persist first makes sure that the archive has
-// those entries on disk.
+// Persist writes the snapshot. Afterwards Raft deletes log entries that the snapshot covers, so Persist first makes
+// sure that the archive has those entries on disk.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	a := s.applier.archive
 	if err := a.Sync(); err != nil {
@@ -90,8 +90,8 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	}
 	// Read these values now, before other goroutines can access the machine.
 	index, expiriesPending, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
-	// If the snapshot is ahead of the archive, the entries in between will never arrive. Write a checkpoint, a copy of
-	// the whole state, from which the archive can continue.
+	// If the snapshot is ahead of the archive, this node will never receive the log entries between the two. Write a
+	// checkpoint, a copy of the whole state, from which the archive can continue.
 	if index > a.archive.Last() {
 		view := m.stateView()
 		defer view.Release()
@@ -115,7 +115,7 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	return nil
 }
 
-// restoreMachine reads a machine from a snapshot. It returns the panic of a failed assertion as an error.
+// restoreMachine reads a state machine from a snapshot. If an assertion panics while doing so, it returns an error.
 func (a *applier) restoreMachine(from io.Reader) (m machine, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -125,8 +125,8 @@ func (a *applier) restoreMachine(from io.Reader) (m machine, err error) {
 	return a.machineKind.restore(from)
 }
 
-// newestSnapshot returns the metadata of the newest snapshot. That is the one being restored, unless it is damaged and
-// Raft fell back to an older one.
+// newestSnapshot returns the metadata of the newest stored snapshot. During a restore, this is normally the snapshot
+// being restored. The exception is when the newest is damaged and Raft has fallen back to an older one.
 func (a *applier) newestSnapshot() raft.SnapshotMeta {
 	if metas, err := a.snapshotStore.List(); err == nil && len(metas) > 0 {
 		return *metas[0]
@@ -172,9 +172,9 @@ func (g *group) takeSnapshot() error {
 // snapshot from the leader is never slowed down.
 func (g *group) shouldThrottle() bool { return g.snapshotting.Load() && !g.stopping.Load() }
 
-// snapshotInstalled restarts the group if the same snapshot from the leader is installed twice. That happens when the
-// Raft library keeps log entries that conflict with the snapshot (hashicorp/raft#697), and it would repeat forever. The
-// restart removes those entries: see storage.Shard.RepairLog.
+// snapshotInstalled restarts the Raft group if the same snapshot from the leader is installed twice. That happens when
+// the Raft library keeps log entries that conflict with the snapshot (hashicorp/raft#697). Without a restart, the
+// installation would repeat forever. The restart removes the conflicting entries: see storage.Shard.RepairLog.
 func (g *group) snapshotInstalled(index uint64) {
 	now := g.clock.Monotonic()
 	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {

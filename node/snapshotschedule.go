@@ -15,8 +15,8 @@ const (
 	snapshotCommandsMax = 1_000_000 // replaying this many after a restart takes about one CPU second
 	snapshotEntriesMax  = 200_000   // even entries without commands take time to replay
 
-	// trailingBytes is the size of the older entries that stay in the log after a snapshot, for followers that are
-	// slightly behind. Followers that are further behind receive the snapshot.
+	// trailingBytes is how many bytes of log entries are kept after a snapshot, so that followers that are slightly
+	// behind can catch up from the log. Followers that are further behind receive the snapshot.
 	trailingBytes      = 32 << 20
 	trailingEntriesMin = 64
 	trailingEntriesMax = 10_000
@@ -25,8 +25,8 @@ const (
 	// snapshots during a membership change or a leadership transfer.
 	snapshotRetryDelay = 2 * time.Second
 
-	// reinstallWindow detects the loop of hashicorp/raft#697: Raft is considered stuck if it installs the same snapshot
-	// twice within this time.
+	// If Raft installs the same snapshot twice within reinstallWindow, it is considered stuck in an endless loop (the
+	// bug hashicorp/raft#697), and the Raft group is restarted.
 	reinstallWindow = time.Minute
 )
 
@@ -63,13 +63,13 @@ func (s *snapshotSchedule) recordEntry(commands, bytes int) {
 	}
 }
 
-// sinceSnapshot returns the counts accumulated since the last snapshot.
+// sinceSnapshot returns how many entries, commands and bytes have been applied since the last snapshot.
 func (s *snapshotSchedule) sinceSnapshot() entryCounts {
 	return entryCounts{s.total.entries - s.inSnapshot.entries, s.total.commands - s.inSnapshot.commands, s.total.bytes - s.inSnapshot.bytes}
 }
 
-// isDue reports whether a snapshot is due. The first one is due later, by delayPercent, so that the replicas take their
-// snapshots at different times.
+// isDue reports whether a snapshot is due. For the first snapshot, the thresholds are raised by delayPercent, so that
+// the replicas take their snapshots at different times.
 func (s *snapshotSchedule) isDue() bool {
 	since, bytesMax := s.sinceSnapshot(), max(int64(snapshotBytesMin), s.snapshotBytes)
 	bytesMax += bytesMax * int64(s.delayPercent) / 100
@@ -94,8 +94,9 @@ func (s *snapshotSchedule) appliedCounts() entryCounts {
 	return s.total
 }
 
-// snapshotWritten records that a snapshot covering the given counts is on disk, and starts counting toward the next
-// one. It is not called for a failed snapshot, which therefore stays due.
+// snapshotWritten records that a snapshot is on disk, and starts counting entries toward the next one. covered is the
+// value of s.total when the snapshot was taken. If a snapshot fails, this method is not called, so a snapshot remains
+// due.
 func (s *snapshotSchedule) snapshotWritten(index uint64, bytes int64, covered entryCounts) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

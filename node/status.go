@@ -61,8 +61,8 @@ type ShardStatus struct {
 	Entries          uint64 // log entries applied since the node started
 	Commands         uint64 // commands applied since the node started
 
-	// Totals of the commands that this node has answered as the leader. Refused counts those with an outcome other than
-	// OK, such as a hold on a seat that is taken.
+	// Answered counts the commands that this node has answered as the leader. Refused counts those with an outcome
+	// other than OK, such as a hold on a seat that is taken.
 	Answered, Refused uint64
 	CommitTime        time.Duration // time from queueing to the reply, summed over all answered commands
 }
@@ -115,7 +115,8 @@ func (n *Node) Ready() bool {
 	return true
 }
 
-// startupLeaderTimeout is how long after Open the method Started keeps waiting for shards that have no leader.
+// startupLeaderTimeout limits how long a shard without a leader can keep Node.Started false. It counts from the end of
+// Open.
 const startupLeaderTimeout = 15 * time.Second
 
 // Started reports whether the node has caught up with the leaders of its shards since it was started. A rolling restart
@@ -139,7 +140,7 @@ func (n *Node) Started() bool {
 // than three members are reachable.
 func (n *Node) ClockSkew() time.Duration { return n.peers.ClockSkew() }
 
-// Tally returns a shard's counters. The shard must be one that Status lists.
+// Tally returns this node's statistics for a shard. The shard must be listed in the result of Node.Status.
 func (n *Node) Tally(shard holdfast.ShardID) *tally.Shard { return &n.shards()[shard].tally }
 
 // IsLeader reports whether this node leads the shard and is ready to execute its commands.

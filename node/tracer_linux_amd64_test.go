@@ -57,7 +57,8 @@ const (
 	callDatasync = 75
 )
 
-// run starts the process and traces it until it ends. It closes out as soon as the process has inherited it.
+// run starts the process and traces it until it ends. It closes the argument out as soon as the new process has
+// inherited that file.
 func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	runtime.LockOSThread() // only the thread that started a process may trace it
 	defer runtime.UnlockOSThread()
@@ -123,7 +124,7 @@ func (tr *tracer) loop() error {
 	}
 }
 
-// call handles the start or end of a system call.
+// call handles a ptrace stop of thread tid at the start or end of a system call.
 func (tr *tracer) call(tid int, pending map[int]func()) error {
 	var regs syscall.PtraceRegs
 	if err := syscall.PtraceGetRegs(tid, &regs); err != nil {
@@ -152,8 +153,8 @@ func (tr *tracer) call(tid int, pending map[int]func()) error {
 	return err
 }
 
-// begins is called when a sync of path starts, and copies the current content of path. The caller calls done if the
-// sync succeeds, which records that copy as durable.
+// The begins method is called when the traced process starts to sync path, and copies the current content of path. If
+// the sync succeeds, the caller must call done, which records that copy as durable.
 func (tr *tracer) begins(path string) (done func(), err error) {
 	rel, err := filepath.Rel(tr.dir, path)
 	if err != nil || strings.HasPrefix(rel, "..") {

@@ -70,7 +70,8 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 			if view, found = sales.Event(w.event); found {
 				w.next, behind, w.sale = w.group.feed.head(), view.Revision < w.revision, view.Sale
 				if w.minRevision = view.Revision; w.minRevision > w.revision {
-					// The watcher has missed changes. Read the feed from its start; catchUp skips those already seen.
+					// This replica has changes that the client has missed. Read the change feed from its start; catchUp
+					// skips the changes that the client already has.
 					w.next = w.group.feed.oldest()
 				}
 			}
@@ -88,8 +89,8 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 }
 
 // awaitReplica waits briefly for this replica to reach the revision that the client already has. It returns an error if
-// the deadline has passed or the event has moved to another shard. eventFound says whether this replica knows the event
-// at all.
+// the deadline has passed or the event has moved to another shard. The flag eventFound says whether this replica knows
+// the event at all, and selects the error after a timeout.
 func (w *watcher) awaitReplica(ctx context.Context, deadline time.Time, eventFound bool) error {
 	if err := w.movedError(); err != nil {
 		return err
@@ -179,7 +180,8 @@ func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err err
 	return changed, w.sendChanges()
 }
 
-// addChange adds a change to the next message. It returns false if the revisions have a gap before this change.
+// addChange adds a change to the next message. It returns false if any revisions are missing between the previous
+// change and this one.
 func (w *watcher) addChange(change *fsm.Change) bool {
 	if change.Event != w.event || change.Revision <= w.revision {
 		return true

@@ -74,7 +74,7 @@ func (e *watchedEvent) change(times int) {
 	}
 }
 
-// last is the revision after the last change.
+// last returns the event's revision after the most recent change.
 func (e *watchedEvent) last() holdfast.Revision {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -116,7 +116,8 @@ type seatMap struct {
 	cuts     int
 }
 
-// take applies a watch message to the seat map, and checks that every seat has the state expected at that revision.
+// take applies a message from a watch to the seat map. It checks that every seat then has the expected state for the
+// message's revision of the event.
 func (m *seatMap) take(c client.Changes) {
 	if c.Revision < m.revision {
 		m.event.t.Errorf("the watcher was sent revision %d after %d", c.Revision, m.revision)
@@ -134,8 +135,8 @@ func (m *seatMap) take(c client.Changes) {
 	}
 }
 
-// fallBehind disconnects a follower until the others have deleted the log entries that it lacks, so that it needs a
-// snapshot to catch up.
+// fallBehind disconnects a follower until the other members have deleted the log entries that it has missed. The
+// follower then needs a snapshot to catch up.
 func (e *watchedEvent) fallBehind(follower, changes int) {
 	e.t.Helper()
 	e.isolate(follower)
@@ -200,8 +201,8 @@ func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 	})
 }
 
-// A watch that resumes on a member that has installed a snapshot must get the full state again, unless the watcher has
-// already seen every change that the snapshot covers.
+// If a watch resumes on a member that has installed a Raft snapshot, the watcher must get the event's full state again.
+// This is not necessary if the watcher has already seen every change that the snapshot covers.
 func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		e := c.watchedEvent(50)

@@ -55,7 +55,8 @@ func (l RateLimits) OrdersPerSecond() float64 {
 	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
 }
 
-// Permits holds a number of provider calls for each PriorityClass, as requested from or granted by a RateBudget.
+// Permits counts provider calls for each PriorityClass. It says how many calls are requested from a RateBudget, or how
+// many were granted.
 type Permits [NumPriorityClasses]uint32
 
 const (
@@ -88,7 +89,8 @@ type bucket struct {
 	hasReserve        [NumPriorityClasses]bool   // false for classes that never use this bucket
 }
 
-// NewRateBudget returns a budget that starts with l.Burst worth of requests available.
+// NewRateBudget returns a budget whose initial balance is the number of requests that l allows within the duration
+// l.Burst.
 func NewRateBudget(l RateLimits) *RateBudget {
 	if l.Burst <= 0 {
 		l.Burst = time.Second

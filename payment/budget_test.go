@@ -23,13 +23,14 @@ func TestUrgentClassesGetPermitsFirst(t *testing.T) {
 			got[c] += n
 		}
 	}
-	// The budget allows 1,000 writes in ten seconds, of which 20 are reserved for each class that writes. The class
-	// PriorityCreate has the highest priority, so it gets all the rest.
+	// The budget allows 1,000 calls that write to the provider in ten seconds. Of these, 20 are reserved for each
+	// priority class that makes such calls. PriorityCreate has the highest priority, so it gets all the rest.
 	if got[payment.PriorityCreate] < 880 {
 		t.Errorf("creates got %d of 1,000 writes", got[payment.PriorityCreate])
 	}
 	for _, c := range []payment.PriorityClass{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
-		// Each class has 20 reserved writes, and may get a few more from fractions that PriorityCreate leaves unused.
+		// Each of these priority classes has 20 reserved writes. It may get a few more, because PriorityCreate cannot
+		// use fractions of a permit.
 		if got[c] < 15 || got[c] > 40 {
 			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
 		}

@@ -50,8 +50,8 @@ var methodRules = map[string]methodRule{
 // pays would block the seats for all that time.
 var neverOffered = methodRule{capturesImmediately: true, takesDays: true}
 
-// directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit, but it
-// can still be offered, because the buyer has nothing more to do after checkout.
+// directDebit returns the rule for a direct debit in the given currency. The bank takes days to confirm a debit. The
+// method can be offered nevertheless, because it needs no further action from the buyer after checkout.
 func directDebit(currency string) methodRule {
 	return methodRule{capturesImmediately: true, takesDays: true, currencies: currency}
 }

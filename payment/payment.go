@@ -63,8 +63,8 @@ type Provider interface {
 	Refund(ctx context.Context, op Operation) (Refund, error)
 	// Refunds returns every refund of a payment, including those made in the provider's dashboard.
 	Refunds(ctx context.Context, ref Ref) ([]Refund, error)
-	// List returns one page of the account's payments that were created in the period, newest first. It says whether
-	// a payment has a dispute, but not the dispute's state.
+	// List returns one page of the account's payments that were created in the period, newest first. Each result says
+	// whether the payment is disputed, but does not give the dispute's state.
 	List(ctx context.Context, period TimeRange, after Cursor) (Page, error)
 
 	// ParseWebhook verifies a webhook request and says which payment it is about. body is the unchanged request body,
@@ -77,8 +77,8 @@ type Provider interface {
 const IdempotencyKeyValidFor = 20 * time.Hour
 
 // IdempotencyKeyMayHaveExpired reports whether the provider may have forgotten an operation's idempotency key. If so, a
-// retry could execute the operation twice, so a Provider must read the payment's state beforehand. firstSentAt is a
-// lower bound for the key's first use, or zero if that is unknown.
+// retry could execute the operation twice, so a Provider must read the payment's state beforehand. firstSentAt is the
+// earliest time at which the key can have been used, or zero if that is unknown.
 func IdempotencyKeyMayHaveExpired(firstSentAt, now time.Time) bool {
 	return firstSentAt.IsZero() || now.Sub(firstSentAt) >= IdempotencyKeyValidFor
 }
@@ -103,8 +103,8 @@ type Operation struct {
 	// Effect is our unique id of a refund, and is used only by Refund. (An effect is a background task in the cluster;
 	// each refund is made by one such task.)
 	Effect holdfast.EffectID
-	// FirstSentAt is a lower bound for when this operation was first sent. If it is zero (unknown), the
-	// idempotency key may have expired, so the payment's state is read first.
+	// FirstSentAt is the earliest time at which this operation can have been sent to the provider. Zero means unknown.
+	// In that case the idempotency key may have expired, so the payment's state is read before the operation is sent.
 	FirstSentAt time.Time
 }
 
@@ -129,7 +129,7 @@ func (s Status) String() string {
 	return statusNames[0]
 }
 
-// Payment is the state of a payment when the provider was asked.
+// Payment is a payment's state at the moment when it was read from the provider.
 type Payment struct {
 	Ref           Ref
 	Key           Key                  // zero if the payment was not created by holdfast
@@ -180,7 +180,7 @@ type Refund struct {
 	Created       time.Time
 }
 
-// TimeRange is a period by the provider's clock, including both ends.
+// TimeRange is a period of time, measured on the payment provider's clock. Both ends are included.
 type TimeRange struct{ From, To time.Time }
 
 // Cursor marks where the next page of a list starts. The empty cursor is the beginning.
@@ -209,8 +209,8 @@ type WebhookEvent struct {
 	Type    string // the provider's name for the type of event
 	Kind    WebhookEventKind
 	Payment Ref
-	// Key is the payment's key. It is zero in webhooks about refunds and disputes. Several clusters can share a
-	// provider account, so check that it is one of ours.
+	// Key is our own id of the payment. It is zero in webhooks about refunds and disputes. Several clusters can share a
+	// provider account, so the caller must check that the key belongs to this cluster.
 	Key     Key
 	Created time.Time
 	// StillPayable is set if the payment is not complete yet, for example after a declined card. Paid is set if the

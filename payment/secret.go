@@ -14,7 +14,7 @@ import (
 // as ***. Only Reveal returns the real value.
 type Secret struct{ text string }
 
-// secretBytesMax is the maximum size of a secret's file, so that a wrong path does not read a huge file.
+// secretBytesMax is the maximum size of a secret's file. It keeps a mistyped path from loading a huge file.
 const secretBytesMax = 4096
 
 // NewSecret returns text as a Secret.
@@ -54,8 +54,8 @@ func ReadSecret(file, variable string) (Secret, error) {
 	return all[0], nil
 }
 
-// ReadSecrets is like ReadSecret, but accepts several secrets, one per line. This lets the old and the new secret both
-// be valid during a rotation.
+// ReadSecrets reads one or more secrets, one per line, from the named file, or from the environment variable if file is
+// "". Several secrets let the old and the new one both be valid during a rotation.
 func ReadSecrets(file, variable string) ([]Secret, error) {
 	fail := func(message string, err error) ([]Secret, error) {
 		return nil, &Error{Kind: Invalid, Op: "read secret", Message: message, Err: err}

@@ -28,7 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
-// guarded is an RPC server that requires client certificates. It serves the first node of a test cluster.
+// A guarded is an RPC server that requires client certificates. It serves the first node of a test cluster.
 type guarded struct {
 	t         *testing.T
 	pipe      *bufconn.Listener
@@ -120,8 +120,8 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 					t.Errorf("%s has no row in package access", method)
 				}
 				if role == identity.Edge && (method == "/holdfast.v1.Events/Orders" || method == "/holdfast.v1.Events/Codes") {
-					// The Edge role may call these methods only with a filter for one buyer or access code, but this
-					// test sends empty requests. TestEdgeFrontendCannotActAsOperator covers them.
+					// Skip these two methods. The Edge role may call them only with a filter for one buyer or access
+					// code, and this test sends empty requests. TestEdgeFrontendCannotActAsOperator covers them.
 					continue
 				}
 				if got := call(t.Context(), conn, method); (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {

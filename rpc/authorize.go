@@ -86,8 +86,8 @@ func (s *checkedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	// Avoid a data race: Claims.Stream uses s.ctx in two goroutines. Its requests name no event, so withEventOf returns
-	// the same context, and s.ctx is not written.
+	// Write s.ctx only if it changes, to avoid a data race in Claims.Stream, which uses s.ctx in two goroutines. The
+	// requests of that method name no event, so for them withEventOf returns s.ctx unchanged.
 	if ctx := withEventOf(s.ctx, m); ctx != s.ctx {
 		s.ctx = ctx
 	}

@@ -57,8 +57,9 @@ func (c *claims) submitToNode(ctx context.Context, decoder *command.Decoder, bat
 			return err
 		}
 		author = caller.String()
-		// Buyers' commands are logged without an author. Staff can send some of the same commands, such as MailOrder.
-		// If the audit log records one of them, keep the author, so that it names the staff user.
+		// Buyers' commands are written to the log without an author. But staff can send some of the same commands, such
+		// as MailOrder. If a staff user sends a command that appears in the audit log, keep the author, so that the
+		// audit log names that user.
 		omitAuthor = omitAuthor && !(summary.AnyAudited && caller.IsStaff())
 	}
 	if omitAuthor {
@@ -100,15 +101,15 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		}
-		// A nil channel means that the client has finished sending, or that the server is closing. In both cases,
-		// return once every accepted batch is answered.
+		// received is nil once the client has finished sending, and closing is nil once the server is shutting down. In
+		// both cases, return as soon as every accepted batch is answered.
 		if (received == nil || closing == nil) && len(s.unanswered) == 0 {
 			return streamErr
 		}
 	}
 }
 
-// batchStream is the state of one stream of batches.
+// batchStream is the state of one gRPC stream on which a client sends batches of commands.
 type batchStream struct {
 	*claims
 	stream     grpc.BidiStreamingServer[api.Batch, api.BatchResult]

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Measures, in virtual time, how long client calls take when a shard's leader goes silent. Its connections stay open,
-// so the client can detect the failure only by timeouts. Electing a new leader takes 300 to 600 ms; any further delay
-// is due to the client.
+// This test measures, in virtual time, how long client calls take when a shard's leader stops responding. The leader's
+// connections stay open, so the client can detect the failure only by timeouts. Electing a new leader takes 300 to 600
+// ms; any further delay is due to the client.
 func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 	const most = 900 * time.Millisecond
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {

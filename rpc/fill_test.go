@@ -28,7 +28,7 @@ type filler struct {
 // roundsMin is the minimum number of rounds: enough to try every value of the largest enum.
 const roundsMin = holdfast.QueueEntryStateCount
 
-// limited holds generators for types in which only some values are valid.
+// The map limited has a generator of test values for each type in which only some values are valid.
 var limited map[reflect.Type]func(*filler) any
 
 func init() {
@@ -52,8 +52,8 @@ func init() {
 		reflect.TypeFor[holdfast.BeaconKind](): oneOf(holdfast.BeaconChain),
 		reflect.TypeFor[holdfast.Kind]():       oneOf(holdfast.Kinds()...),
 		reflect.TypeFor[error]():               func(f *filler) any { return fmt.Errorf("cause %d", f.next()) },
-		// Each generated Clock is smaller than the last. Test cases list the current time after their deadlines, so the
-		// deadlines always lie in the future.
+		// Each generated Clock is smaller than the previous one. Test cases declare their deadline fields before the
+		// field for the current time, so the deadlines always lie in the future.
 		reflect.TypeFor[holdfast.Clock]():      func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
 		reflect.TypeFor[holdfast.ShardID]():    func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
 		reflect.TypeFor[command.SaleKind]():    oneOf(command.SoldByPayment, command.SoldWithoutCharge, command.SoldByInvoice),
@@ -177,7 +177,7 @@ func (c coverage) add(typ reflect.Type, field int, had bool) {
 	c[typ][field] = c[typ][field] || had
 }
 
-// note records the fields that are set in v, recursively.
+// The note method records which fields of v are set, including nested fields.
 func (c coverage) note(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Invalid:
@@ -199,8 +199,8 @@ func (c coverage) note(v reflect.Value) {
 	}
 }
 
-// trace finds the fields of v that a conversion ignores. It changes one field at a time, runs the conversion again by
-// calling runConversion, and records whether the output changed.
+// trace finds the fields of v that a conversion ignores. It changes one field at a time, calls runConversion, and
+// records whether the output changed.
 func (c coverage) trace(f *filler, v reflect.Value, runConversion func() any) {
 	v = inner(v)
 	before := runConversion()
@@ -249,14 +249,15 @@ type exempt struct {
 	offset uintptr // the field's byte offset in the struct
 }
 
-// field excludes one field of T from the coverage check. The callback selects the field by returning its address. The
-// argument why only documents the reason.
+// The field function excludes one field of T from the coverage check. The callback selects the field by returning its
+// address. The string argument documents the reason, and is otherwise unused.
 func field[T any](of func(*T) any, why string) exempt {
 	v := new(T)
 	return exempt{reflect.TypeFor[T](), reflect.ValueOf(of(v)).Pointer() - reflect.ValueOf(v).Pointer()}
 }
 
-// check reports the fields of a type that no test has used, and exemptions that are not needed.
+// check fails the test for each field of typ that no conversion has used, unless except lists it. It also fails if a
+// field in except was used.
 func (c coverage) check(t *testing.T, typ reflect.Type, except []exempt) {
 	t.Helper()
 	for i := range typ.NumField() {

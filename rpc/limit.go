@@ -39,7 +39,7 @@ const (
 
 // limitOptions returns the gRPC options that enforce the limits above. MaxConnectionAge is deliberately unset: closing
 // a busy connection would leave the client without the outcomes of its commands. The flow-control windows have a fixed
-// size, so that gRPC sends no pings to estimate the bandwidth.
+// size, because gRPC would otherwise send pings to estimate the bandwidth and adjust them.
 func limitOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(streamsMax),
@@ -79,7 +79,8 @@ func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnarySe
 	return answer, nil
 }
 
-// interceptStream is the interceptor for streaming calls. It is like interceptUnary, but sets no time limit.
+// interceptStream wraps every streaming call: it authorizes the caller, counts the call, and turns a panic into an
+// error. Unlike interceptUnary, it sets no time limit.
 func (s *Server) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
 	defer s.countCall(info.FullMethod, &err)
 	defer s.recoverPanic(info.FullMethod, &err)

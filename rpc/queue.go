@@ -67,7 +67,8 @@ func (s *queues) Keys(ctx context.Context, req *api.KeysRequest) (*api.KeysRespo
 
 // ReportLatency passes a frontend's response times to the controller that decides how many visitors to admit.
 func (s *queues) ReportLatency(ctx context.Context, req *api.LatencyReport) (*api.LatencyReported, error) {
-	// Read the queue first, only to refuse reports for an event that is unknown or has moved to another shard.
+	// The result of this read is not used. It only rejects reports for an event that is unknown or has moved to another
+	// shard.
 	if _, err := s.Get(ctx, &api.GetQueueRequest{Shard: req.GetShard(), Event: req.GetEvent(), Consistency: api.Consistency_STALE}); err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 	})
 }
 
-// watchBriefly watches the event several times and leaves each time after the first message.
+// watchBriefly starts watching the event the given number of times, and stops each time after the first message.
 func (s *served) watchBriefly(c *client.Client, event client.EventRef, times int) {
 	next := holdfast.Revision(0)
 	for range times {
@@ -77,7 +77,8 @@ type submitter struct {
 	made  byte // number of commands so far
 }
 
-// holdAndRelease holds the seat and releases it. It sends each command first on a stream that it cancels.
+// holdAndRelease repeatedly holds the seat and releases it. Each command is first sent on a stream that is then
+// cancelled.
 func (p *submitter) holdAndRelease(rounds int) {
 	buyer := holdfast.BuyerID{byte(p.seat) + 1}
 	for round := range rounds {

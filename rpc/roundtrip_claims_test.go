@@ -34,7 +34,8 @@ func entryStatusOf(d decided) client.EntryStatus {
 		Until: d.Result.SessionDeadline, Remaining: d.LogPosition.Clock.Until(d.Result.SessionDeadline), LogPosition: d.LogPosition}
 }
 
-// plain wraps a client method that returns only an error, giving it the (result, error) signature that claims expects.
+// plain wraps a client method that returns only an error, giving it the (result, error) signature that the claims
+// helper expects.
 func plain[Q any](ask func(*client.Client, context.Context, Q) error) func(*client.Client, context.Context,
 	Q) (struct{}, error) {
 	return func(c *client.Client, ctx context.Context, q Q) (struct{}, error) { return struct{}{}, ask(c, ctx, q) }

@@ -16,8 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// testRefusals checks that each outcome with which a shard can refuse a command reaches the caller with all its
-// details.
+// testRefusals checks that, whenever a shard refuses a command, the caller receives the reason and all its details.
 func testRefusals(t *testing.T, w *wire) {
 	type refused struct {
 		Q       client.HoldRequest

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// testMembers covers node status, users and routes. The client returns status and routes as protobuf messages, so the
-// test converts them back before comparing.
+// testMembers tests the client calls that read node status, users and routes. The client returns status and routes as
+// protobuf messages, so the test converts them back to the server's types before comparing.
 func testMembers(t *testing.T, w *wire) {
 	reads(t, w, func(n node.Status) []proto.Message { return single(rpc.StatusMessage(n)) },
 		func(ctx context.Context, c *client.Client, _ node.Status) (node.Status, error) {

@@ -83,8 +83,8 @@ func testNode(t *testing.T, w *wire) {
 	})
 }
 
-// create sets p.event to a new event that would expose mixed-up ids. The event shares its shard with another event, and
-// its id differs from the shard's id.
+// create sets p.event to a new event, chosen so that tests notice if ids are mixed up: the event shares its shard with
+// another event, and its id differs from the shard's id.
 func (p *shop) create(spec command.EventSpec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
@@ -97,7 +97,7 @@ func (p *shop) create(spec command.EventSpec) {
 	p.Fatal("no event on the second shard")
 }
 
-// machine reads the event's state machine directly.
+// machine calls read with the state machine of the event's shard, bypassing the client, and returns the result.
 func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	p.Helper()
 	_, err := p.s.nodes[0].Read(p.Context(), p.event.Shard, false, func(m *fsm.Machine) { found = read(m) })
@@ -105,8 +105,8 @@ func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	return found
 }
 
-// same checks that both a linearizable and a stale read through the client return the expected value. It does not
-// compare the log position.
+// same checks that both a linearizable and a stale read through the client return the expected value. The log position
+// in the answer only has to be set and to name the event's shard.
 func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPosition func(T) holdfast.LogPosition,
 	want func(holdfast.LogPosition) T) {
 	p.Helper()
@@ -121,7 +121,7 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 	}
 }
 
-// sale sells and refunds tickets, and reads holds, orders and seats.
+// sale exercises the client's calls that sell and refund tickets, and those that read holds, orders and seats.
 func (p *shop) sale() {
 	ctx, c := p.Context(), p.c
 	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
@@ -269,7 +269,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	must(p, err)
 }
 
-// queue admits visitors and reads the queue.
+// queue exercises the client's waiting-room calls: it admits visitors and reads the queue's state.
 func (p *shop) queue() {
 	ctx, c := p.Context(), p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -323,7 +323,7 @@ func (p *shop) queue() {
 	}
 }
 
-// persons stores and erases personal data.
+// persons exercises the client's calls that store and erase personal data.
 func (p *shop) persons() {
 	ctx, c := p.Context(), p.c
 	k := filled[holdfast.PersonKey](&filler{})

@@ -63,7 +63,7 @@ var notSet = []exempt{
 	field(func(v *client.PersonsSummary) any { return &v.Err }, "no member is away"),
 }
 
-// notCarried lists the fields that need not affect the converted message, each with the reason.
+// notCarried lists the fields that may be lost in the conversion to a protobuf message, each with the reason.
 var notCarried = []exempt{
 	field(func(v *directory.Assignment) any { return &v.MoveCount }, "only leaders and restores need it"),
 	field(func(v *draw.Record) any { return &v.Drawn }, "set in every case, because a record contains its secret only then"),

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// sell sells a seat for an authorised payment, so that its capture is pending.
+// The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.
 func (s *served) sell(c *client.Client, event client.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
@@ -82,13 +82,13 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			t.Errorf("c got %d effects that are leased to b", len(l.Effects))
 		}
 		number++
-		// Each request lists the tasks that the worker is still running. This one lists none, so worker b gives up all
-		// its tasks.
+		// A lease request lists the tasks that the worker is still running. This request lists none, so worker b gives
+		// up all its tasks.
 		if _, err := c.LeaseEffects(t.Context(), client.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
 			t.Fatal(err)
 		}
 
-		// A task that is reported as done leaves the outbox, so a second report of it is refused.
+		// A task leaves the outbox once it is reported as done, so a second report for the same task is refused.
 		must(t, c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}}))
 		err := c.ReportEffect(t.Context(), client.EffectReport{Effect: id, Event: event, Result: holdfast.EffectDone, Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"}})
 		if !errors.Is(err, holdfast.EffectNotFound) {

@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// A leadership transfer works whichever member the client contacts, and errors reach the caller with their original
-// Kind.
+// A leadership transfer must work no matter which member the client contacts. Errors must reach the caller with their
+// original Kind.
 func TestTransferThroughAnyMember(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()

@@ -29,7 +29,8 @@ type wire struct {
 	answer      func(proto.Message) ([]proto.Message, error)
 	lastRequest proto.Message // the client's last request
 	// fabricatedAnswer is true while a test case answers with a generated protobuf message instead of one that the
-	// server's code has built. Such a message proves nothing about the server, so its fields are not recorded in seen.
+	// server's code has built. Such a message proves nothing about the server, so its fields do not count as covered in
+	// wire.seen.
 	fabricatedAnswer bool
 	seen             coverage // fields that were set in messages, in commands, and in the client's results
 	traced           coverage // input fields that were shown to affect the resulting message
@@ -48,7 +49,7 @@ func newWire(t *testing.T) *wire {
 	return w
 }
 
-// carry plays the server: it returns the responses to request q.
+// carry acts as the server: it returns the responses to request q.
 func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	if _, ok := q.(*api.RoutesRequest); ok && !w.customRoutes {
 		routes := &api.RoutesResponse{Cluster: "cluster", Members: []*api.Member{{Id: "id", Name: "n1",
@@ -77,7 +78,7 @@ func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	return answers, err
 }
 
-// answers sets the function with which the fake server answers later requests.
+// The answers method sets the function that the fake server uses to answer later requests.
 func (w *wire) answers(how func(proto.Message) ([]proto.Message, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -138,8 +139,8 @@ func (s *wireStream) RecvMsg(answer any) error {
 
 func (s *wireStream) CloseSend() error { return nil }
 
-// reads tests one read method of the client. For each generated value of type F, serve builds the server's messages,
-// ask calls the client, and the result must equal what want returns.
+// The reads helper tests one of the client's read methods on generated values of type F. For each value, serve builds
+// the server's messages, ask calls the client method, and want returns the expected result.
 func reads[F, A any](t *testing.T, w *wire, serve func(F) []proto.Message,
 	ask func(context.Context, *client.Client, F) (A, error), want func(F) A) {
 	t.Helper()
@@ -173,8 +174,8 @@ func packed(messages []proto.Message) (all [][]byte) {
 	return all
 }
 
-// rounds yields generated values of type F, enough for each boolean to be true once and each enum to take all its
-// values.
+// The rounds iterator yields generated values of type F. It yields enough of them for each boolean field to be true
+// once, and for each enum field to take all its values.
 func rounds[F any](yield func(*filler, F) bool) {
 	for round, most := 0, roundsMin; round < most; round++ {
 		f := &filler{round: round}
@@ -193,14 +194,15 @@ func (w *wire) checked(t *testing.T, f *filler, got, want any) {
 	compare(t, fmt.Sprintf("round %d: %T", f.round, got), reflect.ValueOf(got), reflect.ValueOf(want))
 }
 
-// decided is a shard's answer to a command.
+// The decided type holds a shard's answer to a command.
 type decided struct {
 	Result      command.Result
 	LogPosition holdfast.LogPosition
 }
 
-// claims tests a client method that sends a command. It calls the method (ask) with a generated request q, and replies
-// with a generated answer d. The client must send the command sent(q), and return want(q, d).
+// The claims helper tests a client method that sends a command. It calls the method (the argument ask) with a generated
+// request q, and the fake server replies with a generated answer d. The client must send the command that sent(q)
+// returns, and its result must equal want(q, d).
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
 	sent func(Q) command.Command, want func(Q, decided) A) {
 	t.Helper()
@@ -242,8 +244,8 @@ func shardOf(v reflect.Value) holdfast.ShardID {
 	return holdfast.Directory
 }
 
-// decide prepares w for the client's next command: w checks that the command equals want, ignoring an id that the
-// client generated, and answers with d.
+// decide prepares the fake server for the client's next command. The server will check that the command equals want,
+// apart from an id that the client generated, and will answer with d.
 func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 	w.answers(func(q proto.Message) ([]proto.Message, error) {
 		b := q.(*api.Batch)

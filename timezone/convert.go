@@ -75,8 +75,8 @@ func Recompute(spec *command.EventSpec, now time.Time) (next command.EventSpec, 
 	return next, changed
 }
 
-// instant interprets the date and time of day in wall as a local time in zone. wall's own location must be UTC. It
-// fails if a clock change skips or repeats that local time.
+// instant returns the moment at which the clocks in zone show the date and time of day in wall. The location of wall
+// must be UTC. It fails if a clock change skips or repeats that local time.
 func instant(wall time.Time, zone string) (time.Time, error) {
 	loc, err := Load(zone)
 	if err != nil {

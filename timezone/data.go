@@ -30,7 +30,7 @@ type zoneData struct {
 	read    func(name string) ([]byte, error)
 }
 
-// current returns the zone data that this process uses. It is chosen on the first call.
+// The current function returns the time zone data that this process uses. It chooses the data on its first call.
 var current = sync.OnceValue(func() *zoneData {
 	newest := embedded()
 	for _, folder := range systemFolders {
@@ -41,7 +41,7 @@ var current = sync.OnceValue(func() *zoneData {
 	return newest
 })
 
-// embedded returns the data in the binary.
+// The embedded function returns the time zone data that is compiled into the binary.
 var embedded = sync.OnceValue(func() *zoneData {
 	files, err := unpack(embeddedArchive)
 	if err != nil {
@@ -80,7 +80,8 @@ func unpack(compressed []byte) (map[string][]byte, error) {
 	}
 }
 
-// system returns the operating system's zone data in folder. The release is empty if the folder has no version file.
+// system returns the operating system's time zone data, read from folder. The result's release name (such as 2026f) is
+// empty if the folder has no version file.
 func system(folder fs.FS) *zoneData {
 	d := &zoneData{read: func(name string) ([]byte, error) { return fs.ReadFile(folder, name) }}
 	if text, err := fs.ReadFile(folder, "tzdata.zi"); err == nil { // Linux names the release in this file's first line

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Covers the zones whose rules changed in 2026, and some whose rules did not.
+// 10:00 local time on 15 December 2026 must convert to the right UTC time. The test covers the time zones whose rules
+// changed in 2026, and some whose rules did not.
 func TestTenInTheMorningOnTheFifteenthOfDecember(t *testing.T) {
 	for zone, want := range map[string]string{
 		"America/Vancouver": "17:00", "America/Edmonton": "16:00", "America/Winnipeg": "15:00", "Africa/Casablanca": "10:00", "America/Havana": "14:00",

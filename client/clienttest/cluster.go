@@ -246,8 +246,8 @@ func (c *Cluster) DropReply(n int) {
 	c.drops += n
 }
 
-// Stall ignores the next n batches: it does not execute or answer them, like a leader that was cut off from the
-// network.
+// Stall makes the cluster ignore the next n batches of commands. They are neither executed nor answered, as if the
+// leader were cut off from the network.
 func (c *Cluster) Stall(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// reports is the Reports service of one member.
+// reports implements the Reports gRPC service for one member of the in-memory cluster.
 type reports struct {
 	api.UnimplementedReportsServer
 	member *member

@@ -217,7 +217,8 @@ func (m *member) GetOrder(_ context.Context, q *api.GetOrderRequest) (*api.Order
 	})
 }
 
-// withView passes a read-only view of a shard to use, which runs without the cluster's lock and so may stream pages.
+// withView calls the function use with a read-only view of a shard. The function runs without the cluster's lock, so it
+// may take its time to stream a long response.
 func (m *member) withView(shard uint32, how api.Consistency, use func(*fsm.StateView, *api.LogPosition) error) error {
 	var at *api.LogPosition
 	view, err := read(m, shard, how, func(machine *fsm.Machine, logPosition *api.LogPosition) (*fsm.StateView, error) {
@@ -292,7 +293,7 @@ func (m *member) Watch(q *api.WatchRequest, stream grpc.ServerStreamingServer[ap
 }
 
 // changesSince returns an event's changes starting at the given revision, or its full state if the revision is 0. If
-// there are no changes yet, it returns a heartbeat if idle is true, and otherwise nil.
+// there are no changes yet, it returns nil, or a heartbeat message without changes if idle is true.
 func (s *shard) changesSince(id holdfast.EventID, from holdfast.Revision, logPosition *api.LogPosition, idle bool) (*api.Changes, error) {
 	e, ok := s.machine.Event(id)
 	if !ok {
@@ -351,8 +352,8 @@ func (m *member) Status(context.Context, *api.StatusRequest) (*api.StatusRespons
 	return answer, nil
 }
 
-// Digest returns the hash of a shard's state. Unlike a real node, it works only if the requested HashState command is
-// in the shard's last log entry.
+// Digest returns the hash of a shard's state. Unlike on a real node, this works only while the HashState command that
+// asked for the hash is in the shard's last log entry.
 func (m *member) Digest(_ context.Context, q *api.DigestRequest) (*api.DigestResponse, error) {
 	return read(m, q.GetShard(), api.Consistency_STALE, func(machine *fsm.Machine, _ *api.LogPosition) (*api.DigestResponse, error) {
 		if !machine.HashRequested() || machine.Index() != q.GetIndex() {

@@ -7,7 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Suspended is one batch that waits in the cluster until the test resumes it.
+// Suspended is a batch of commands that the test has paused with SuspendNext. It waits in the cluster until the test
+// resumes it.
 type Suspended struct {
 	shard    holdfast.ShardID
 	executed bool
@@ -29,7 +30,7 @@ func (c *Cluster) SuspendNext(shard holdfast.ShardID, executed bool) *Suspended 
 	return s
 }
 
-// Arrived returns a channel that is closed when the batch has arrived.
+// Arrived returns a channel that is closed when the batch of commands reaches the point at which it is paused.
 func (s *Suspended) Arrived() <-chan struct{} { return s.arrived }
 
 // Resume lets the batch continue. It may be called more than once.

@@ -25,8 +25,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. The
-// frontend must have the settlement role.
+// Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. It
+// must be a settlement frontend: the kind that serves the organizers' dashboard.
 type Site struct {
 	URL string
 	TLS *tls.Config // if nil, the system's certificate authorities are trusted
@@ -159,8 +159,8 @@ func (s Site) session(ctx context.Context, path string, in fields) (Session, err
 	return session, s.call(ctx, path, in, &session)
 }
 
-// Options returns the arguments for client.New that connect a client through this site, as the session's user in the
-// given organization. The organization may be empty if the user belongs to only one.
+// Options returns the arguments for client.New. The resulting client reaches the cluster through this site, and acts as
+// the session's user in the given organization. The organization may be empty if the user belongs to only one.
 func (s Site) Options(session Session, organization string) (endpoints []string, options []client.Option, err error) {
 	u, err := url.Parse(s.URL)
 	if err != nil || u.Scheme != "https" || u.Host == "" {
@@ -193,7 +193,8 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 	}, nil
 }
 
-// anyMember is a placeholder endpoint that lets the site choose a member. It is used until the members are known.
+// anyMember is a placeholder address that lets the frontend choose a cluster member. The client uses it until it has
+// learned the members' addresses.
 const anyMember = "any"
 
 // toMember adds metadata that tells the site which cluster member to forward the call to.
@@ -205,8 +206,8 @@ func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "holdfast-member", member)
 }
 
-// tokens exchanges a login session for short-lived user tokens. It caches the current token until shortly before it
-// expires.
+// The tokens type exchanges a login session for short-lived user tokens. It caches the current token until shortly
+// before it expires.
 type tokens struct {
 	site                  Site
 	session, organization string

@@ -140,10 +140,11 @@ func (c *Call) FinalError(err *holdfast.Error) *holdfast.Error {
 		Message: "the command may have been executed; repeat the request with this id to get its result"}
 }
 
-// inconclusive examines the results of a retry whose earlier try may have been executed. If the shard refused the
-// retry only because of its command id, the fate of that try is still unknown, so inconclusive returns an error of
-// kind holdfast.Unknown. The error does not wrap the refusal, which callers could mistake for the command's result. The
-// second return value is true if the id has expired, so that further retries are pointless.
+// inconclusive examines the results of a retry, in the case that an earlier try may have been executed. If the shard
+// refused the retry without examining the command, for example because its id has expired, the outcome of the earlier
+// try is still unknown. inconclusive then returns an error of kind holdfast.Unknown. The error does not wrap the
+// refusal, which callers could mistake for the command's result. The result expired is true if the id has expired,
+// which makes further retries pointless.
 func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) {
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if outcome := holdfast.Outcome(rest[2]); !outcome.Remembered() && outcome != holdfast.CommandReused {

@@ -8,7 +8,8 @@ import (
 )
 
 // Validity is how long a new command id is valid, counted from the client's latest reading of the shard's hold clock.
-// Shards accept ids that expire up to twice as far ahead, in case that reading is ahead of their actual clock.
+// Shards accept ids that expire up to 2 × Validity in the future, in case the client's reading is ahead of the shard's
+// actual clock.
 const Validity = 30 * time.Second
 
 // clockAgeMax is how old a reading of the shard's clock may be and still be used to compute a new id's expiry. A new id

@@ -6,8 +6,8 @@ type Leader struct {
 	Term    uint64
 }
 
-// UpdateFromHint returns l with the address from a member's redirect. Redirects carry no Raft term, so the term stays
-// the same and the next leader lookup can override the address.
+// UpdateFromHint returns a copy of l with the leader's address that a member sent in a redirect. Redirects carry no
+// Raft term, so l's term is kept. This allows the next leader lookup to override the address.
 func (l Leader) UpdateFromHint(address string) Leader { return Leader{address, l.Term} }
 
 // UpdateFromMember returns the leader to use after a member has reported this address and Raft term. It ignores the

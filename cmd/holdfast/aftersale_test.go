@@ -158,7 +158,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 			t.Fatalf("not refunded once: %+v", payment)
 		}
 	}
-	// The killed frontend may cause an email to be sent twice, so count distinct recipients and message ids.
+	// Killing the frontend may have caused an email to be sent twice, so count distinct recipients and message ids.
 	informed, ids := map[string]bool{}, map[string]bool{}
 	for _, mail := range s.mails.Mails() {
 		if header := mail.Message(t).Header; header.Get("Subject") == "Gig is cancelled" {
@@ -192,7 +192,7 @@ func (d *device) read(r *http.Response, err error) {
 	d.page = html.UnescapeString(string(text))
 }
 
-// open reloads a page until it contains want.
+// open loads the page at path repeatedly until it contains the text in want.
 func (d *device) open(path, want string) string {
 	d.t.Helper()
 	await(d.t, want+" on "+path, patience, func() bool {
@@ -202,7 +202,8 @@ func (d *device) open(path, want string) string {
 	return d.page
 }
 
-// submit submits the page's form whose action contains the given string, including its hidden fields.
+// submit posts a form of the current page, including its hidden fields. It picks the form whose action attribute
+// contains the string action.
 func (d *device) submit(action string, fields url.Values, want string) {
 	d.t.Helper()
 	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).FindStringSubmatch(d.page)

@@ -36,8 +36,8 @@ func init() {
 	if os.Getenv(faultsEnv) != "" {
 		installTestHooks = func(c *node.Config) error {
 			folder, err := disk.OpenFolderWith(c.Dir,
-				// Store the Raft log in Bolt. The faultyLog wrapper cannot wrap the default store, whose extra methods
-				// it would hide.
+				// Store the Raft log in Bolt instead of the default store. The default store has extra methods, which
+				// the faultyLog wrapper would hide.
 				func() disk.LogStore { return disk.Bolt })
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
 			c.Disk, c.Clock = machine, machine
@@ -206,8 +206,8 @@ func (d *alertDrill) expect(alerts string, fault func()) {
 	d.Logf("%s: %.1f s", alerts, time.Since(began).Seconds())
 }
 
-// expectWhile is like expect, but injects the faults by creating marker files (see faultsEnv), and removes them
-// afterwards.
+// expectWhile checks that the given alerts fire while the given faults are active (see expect). It activates each fault
+// by creating a marker file (see faultsEnv), and removes the files afterwards.
 func (d *alertDrill) expectWhile(alerts string, faults ...string) {
 	d.Helper()
 	d.expect(alerts, func() {
@@ -248,7 +248,8 @@ func TestAlerts(t *testing.T) {
 
 	d.normalSale()
 	d.startBuyers(4 * time.Second)
-	// Test this alert first, because the other faults leave unfinished payments behind, which would also fire it.
+	// Test the PaymentHangs alert first, because the other faults leave unfinished payments behind, which would also
+	// fire this alert.
 	d.expect("PaymentHangs", func() {
 		must(t, d.bank.SetFaults(sandbox.Fault{Kind: sandbox.Unavailable, Op: "capture"}))
 	})
@@ -303,7 +304,7 @@ func (d *alertDrill) machineFaults() {
 		c := d.connect()
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
-				// Some transfers may fail; the loop repeats until the alert fires.
+				// A leadership transfer may fail. Ignore the error: the loop keeps trying until the alert fires.
 				_ = c.TransferLeadership(d.Context(), 0, p.name)
 			}
 			return d.firing("LeaderChangesOften")

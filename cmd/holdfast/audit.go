@@ -26,8 +26,8 @@ func (a *app) auditCommand() *cobra.Command {
 	return c
 }
 
-// auditOutput is one record of the audit log. After holds the new values, and Before the previous ones if they are
-// known.
+// auditOutput is one record of the audit log. Its After field holds the new values. Its Before field holds the previous
+// values, if they are known.
 type auditOutput struct {
 	Time     time.Time      `json:"time"`
 	Author   string         `json:"author"`

@@ -44,8 +44,8 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		createPendingCaptures(b, c, event, n, 1000)
 	}
 	measureHolds(b, c, event, "waiting", 0)
-	// Measure the higher rate first. The cluster enforces the lowest rate limit that any worker has reported in the
-	// last 30 seconds, so a run at 80 would throttle a following run at 1000.
+	// Measure the higher rate of provider calls first. The cluster enforces the lowest rate limit that any worker has
+	// reported in the last 30 seconds, so a run at 80 calls per second would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
 		w, err := settlement.New(ctx, settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,

@@ -184,8 +184,8 @@ func (a *app) membersList() *cobra.Command {
 }
 
 // findMember returns the member with the given name or id. Two members can have the same name while a node that lost
-// its data is being replaced. preferVoter then chooses between the voting and the non-voting one. If neither votes,
-// findMember returns the one that responds.
+// its data is being replaced. In that case it returns the voter if preferVoter is true, and the non-voter otherwise. If
+// both are non-voters, it prefers the member that responds.
 func (a *app) findMember(cmd *cobra.Command, c *client.Client, name string, preferVoter bool) (clusterstatus.Member, error) {
 	found := clusterstatus.Member{}
 	status, err := a.surveyLeaders(cmd, c)
@@ -255,7 +255,7 @@ of the other nodes in --peers, and without --bootstrap-expect.`,
 }
 
 // awaitPromotion keeps trying to promote the named node to voter until it succeeds or times out. If the node replaces a
-// failed member, deadID is that member's id. It tells the two apart if they have the same name.
+// failed member, deadID is that member's id, which is needed because both may have the same name.
 func (a *app) awaitPromotion(cmd *cobra.Command, c *client.Client, name, deadID string, timeout time.Duration) error {
 	lastMessage := ""
 	for deadline := time.Now().Add(timeout); ; {

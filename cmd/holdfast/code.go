@@ -147,8 +147,8 @@ func (o codeCountOutput) Table(w io.Writer) {
 	console.Row(w, o.Event, o.Codes)
 }
 
-// putCodes creates codes with the terms given by the flags, and returns how many it stored. It skips revoked codes, so
-// that importing an updated list does not make a stolen code valid again.
+// putCodes creates access codes with the settings given by the flags, and returns how many it stored. It skips revoked
+// codes, so that importing an updated list does not make a stolen code valid again.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
 	c, e, err := a.ConnectEvent(cmd.Context(), event)
 	if err != nil {
@@ -211,7 +211,8 @@ const (
 	codeFileBytesMax = holdfast.CodesPerEventMax * codeBytesMax
 )
 
-// codeHeading matches column headings such as "Code", "Voucher code" and "Zugangscode", but no code with a digit.
+// codeHeading matches the column heading in a file of access codes, such as "Code", "Voucher code" or "Zugangscode".
+// Text with a digit never matches, so that a real code is not taken for a heading.
 var codeHeading = regexp.MustCompile(`^[\pL _]*[Cc]odes?$|^CODES?$`)
 
 // readCodes reads access codes from the first column of a file. Errors include the line number.
@@ -364,7 +365,7 @@ func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) err
 	return nil
 }
 
-// codeGroup summarizes codes that have the same terms.
+// codeGroup summarizes access codes that have the same settings, such as phase and allocation.
 type codeGroup struct {
 	Phase      string `json:"phase,omitempty"`
 	Allocation string `json:"allocation,omitempty"`

@@ -64,7 +64,8 @@ func (s *shell) must(args ...string) string {
 	return out
 }
 
-// prints runs a command, and checks its exit code and that it prints text: a result to stdout, an error to stderr.
+// The prints method runs a command, and checks its exit code and that its output contains text. The text is expected on
+// stdout for a result, and on stderr for an error.
 func (s *shell) prints(want int, text string, args ...string) {
 	s.t.Helper()
 	code, out, errs := s.run(args...)

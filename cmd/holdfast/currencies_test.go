@@ -77,7 +77,7 @@ func (s *browserShell) ask(method, path string, body any) string {
 	return strings.ReplaceAll(string(text), "\u00a0", " ")
 }
 
-// settled waits until no payment work is pending.
+// settled waits until no status check, capture, void or refund is pending.
 func (s *browserShell) settled() {
 	s.t.Helper()
 	for end, owed := time.Now().Add(30*time.Second), true; owed; time.Sleep(2 * time.Millisecond) {

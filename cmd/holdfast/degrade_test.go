@@ -77,7 +77,7 @@ type entryStatus struct {
 	Leaderless bool   `json:"leaderless"`
 }
 
-// ask reads a queue entry from a frontend.
+// ask asks a frontend for the status of the queue entry with the given token.
 func (s *sale) ask(frontend, event, token string) entryStatus {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, frontend+"/api/v1/events/"+event+"/queue/entry", nil)
@@ -201,7 +201,8 @@ func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 	s.soldOut("evening", people)
 }
 
-// loseLeader kills the leader and one more of the three nodes, and restarts them.
+// loseLeader kills two of the three nodes, including the leader. It checks how the frontends behave without a quorum,
+// and then restarts the nodes.
 func (s *sale) loseLeader(event, token string, number uint32) {
 	s.t.Helper()
 	leader, err := s.cluster.Leader(s.t.Context(), s.client, 1)

@@ -60,7 +60,7 @@ var (
 	word         = regexp.MustCompile(`(?:[^\s"']|"[^"]*"|'[^']*')+`)
 )
 
-// documentedCommands returns the arguments of each holdfast command line of a page.
+// documentedCommands returns the arguments of each holdfast command line that appears in a documentation page.
 func documentedCommands(page string) (lines [][]string) {
 	verbs := map[string]bool{} // the set of all subcommands, such as "order show"
 	for _, noun := range (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil).Commands() {
@@ -104,7 +104,7 @@ func documentedCommands(page string) (lines [][]string) {
 	return lines
 }
 
-// commandStart distinguishes command lines from printed output that also mentions holdfast.
+// commandStart matches the start of a shell command, to tell it apart from printed output that also mentions holdfast.
 var commandStart = regexp.MustCompile(`^(\S+=\S+ )*(go run |(\./)?holdfast |.*[|&] *(\./)?holdfast )`)
 
 // checkCommandLine finds the command and parses its flags and arguments.

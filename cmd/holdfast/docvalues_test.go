@@ -24,7 +24,8 @@ import (
 // These tests check that the states, fields and error codes mentioned in the documentation exist in the program. They
 // catch documents that still use an old name after a rename.
 
-// TestDocumentedEnumsAreComplete compares the values that openapi.yaml allows for a field with the program's.
+// TestDocumentedEnumsAreComplete checks that the values that openapi.yaml allows for a field are the values that the
+// program defines.
 func TestDocumentedEnumsAreComplete(t *testing.T) {
 	order := append(namesOf[holdfast.OrderState](), "disputed")
 	program := map[string][][]string{
@@ -50,7 +51,8 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 			// Skip the proof-of-work challenge ("work"): it requires a field that the minimal event file below lacks.
 			e.values = slices.DeleteFunc(e.values, func(v string) bool { return v == "work" })
 		}
-		// The API's values for identity and challenge must also be valid in an event file.
+		// Every value that the API documents for the fields "identity" and "challenge" must also be valid in an event
+		// file.
 		for _, value := range e.values {
 			if e.field != "identity" && e.field != "challenge" {
 				break
@@ -125,8 +127,8 @@ var foreignWords = strings.Fields(`access_denied api_key_expired balance_insuffi
 
 var codeWord = regexp.MustCompile("`([a-z]+(?:_[a-z0-9]+)*)`")
 
-// TestDocumentedWordsExist checks that every single word formatted as code in the docs appears in the program or in an
-// example on the same page.
+// TestDocumentedWordsExist checks each word that the docs format as inline code on its own. The word must appear in the
+// program, or in an example on the same page.
 func TestDocumentedWordsExist(t *testing.T) {
 	known := programWords(t)
 	for _, word := range foreignWords {

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// applies applies an event file, and checks the exit code and that stderr contains text. If text is "", stderr must be
-// empty.
+// The applies method runs "event apply" on a file, and checks the exit code and that stderr contains text. If text is
+// "", stderr must be empty.
 func (s *shell) applies(file string, want int, text string) {
 	s.t.Helper()
 	code, _, errs := s.run("event", "apply", "-f", tempFile(s.t, file))
@@ -21,8 +21,8 @@ func (s *shell) applies(file string, want int, text string) {
 	}
 }
 
-// work asks the shard for pending payment tasks, as a frontend would. The shard then assumes that a frontend is
-// processing the payments of the account acct_sandbox.
+// The work method pretends to be a frontend by asking the shard for pending payment tasks. The shard then assumes that
+// a frontend is processing the payments of the account acct_sandbox.
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
@@ -129,7 +129,7 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	write("2.yaml", "name: hamlet-2\n"+strings.Replace(season, "currency", "curency", 1))
 	s.prints(exitUsage, "curency", "event", "plan", "-f", folder)
 
-	// If one file in the folder is refused, none of the files may be applied.
+	// If one file in the folder is refused, the other files must not be applied either.
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("1.yaml", "name: hamlet-1\n"+strings.Replace(season, "eur", "gbp", 1))
 	plan(exitUnhealthy, "hamlet-1  refuse", "hamlet-2  create", "currency  eur  gbp", "hamlet-1: currency cannot change")

@@ -125,8 +125,9 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := f.readFiles(cmd); err != nil {
 		return err
 	}
-	// Limit incoming connections to what this machine's file descriptors and memory allow. Files and MemoryBytes are
-	// what the frontend needs for itself, for example to connect to the cluster and the payment provider.
+	// Limit incoming connections to what this machine's file descriptors and memory allow. The Files and MemoryBytes
+	// fields are what the frontend needs apart from those connections, for example to connect to the cluster and the
+	// payment provider.
 	need := resources.Need{Files: 768, MemoryBytes: 128 << 20, Conns: f.Limits.ConnsMax, ConnsDefault: frontend.ConnsMaxDefault, ConnBytes: 32 << 10}
 	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
 		return err
@@ -277,8 +278,8 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	return f.startWorker(cmd, c, p, sender)
 }
 
-// startWorker starts the background work. p is nil if this frontend handles no payments; the worker then only sends
-// mail for free events.
+// startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
+// payments; the worker then only sends mail for free events.
 func (f *frontendFlags) startWorker(cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(c, sender)
 	if err != nil {
@@ -323,8 +324,8 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	return nil
 }
 
-// openMailSender returns the mail sender that the flags select. Sign-in codes and order links can be mailed only with
-// SMTP, so it sets f.Mail only in that case.
+// openMailSender returns the mail sender that the flags select. It sets f.Mail only if that sender uses SMTP, because
+// sign-in codes and order links can be mailed only that way.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
 	mode := mail.ModeNone
 	if f.mailConfig != "" {

@@ -69,7 +69,7 @@ func newLiveFolder(t *testing.T) *liveSale {
 	return s
 }
 
-// open starts the processes from the given binary with extra flags, and opens the sales.
+// open starts the nodes and frontends from the given binary, with the given extra flags, and puts the events on sale.
 func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	free := freeAddresses(s, 13)
 	s.endpoints = free[3:6]
@@ -242,8 +242,9 @@ func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 	for i := range failures {
 		buyers.Go(func() {
 			for timing.Sleep(running, 300*time.Millisecond) {
-				// Give each buyer a different timeout. Otherwise, during a fault, all would retry at the same moment,
-				// and the gaps between their requests would be too long for the sped-up alert rules to fire.
+				// Give each buyer a different timeout. Otherwise, during a fault, all buyers would retry at the same
+				// moment, with long gaps in between. The alert rules, whose time windows this test shortens, would not
+				// fire across such gaps.
 				ctx, cancel := context.WithTimeout(s.Context(), timeout+time.Duration(i)*370*time.Millisecond)
 				failures[i] = errors.Join(failures[i], s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
 				cancel()

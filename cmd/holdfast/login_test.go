@@ -97,7 +97,8 @@ func browserCertificate(t *testing.T, dir string) {
 		path := filepath.Join(dir, file.name)
 		must(t, errors.Join(os.WriteFile(path+".new", file.text, 0o600), os.Rename(path+".new", path)))
 		if file.name == "roots.pem" && len(trusted) > 0 {
-			// Before switching certificates, let buyers who loaded the old roots.pem finish their visits.
+			// Before the frontends switch to the new certificate, let buyers who loaded the old roots.pem finish their
+			// visits.
 			time.Sleep(2 * time.Second)
 		}
 	}
@@ -189,8 +190,8 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
 	s.prints("anna", "logout", exitOK, "")
 
-	// The frontend must not forward a gRPC call without a user token, because it would run with the frontend's own
-	// permissions.
+	// The frontend must refuse to forward a gRPC call that has no user token. Such a call would run with the frontend's
+	// own permissions.
 	transport := s.transport()
 	transport.ForceAttemptHTTP2 = true
 	browser := http.Client{Transport: transport}

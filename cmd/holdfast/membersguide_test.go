@@ -14,8 +14,8 @@ import (
 // This test runs every membership procedure in docs/operations.md during a sale.
 func TestMembersGuideOnSeparateMachines(t *testing.T) {
 	g := newGuidedSite(t)
-	// guide finds the command with the prefix `begin` in a section of docs/operations.md, and returns its arguments.
-	// `documented` is the node name in that example, and `node` is the name to use instead.
+	// guide finds an example command in a section of docs/operations.md, and returns its arguments. `begin` is how the
+	// command starts. The node name `documented`, which the example uses, is replaced by `node`.
 	guide := func(section, begin, documented, node string) []string {
 		t.Helper()
 		for _, args := range guideCommands(t, "operations.md", section) {

@@ -118,8 +118,8 @@ func TestMonitoredSale(t *testing.T) {
 			t.Errorf("the bundle lacks %s", want)
 		}
 	}
-	// Look for the buyer's name, and for the digits that all test secrets contain. "[redacted]" is a failure too,
-	// because it means that a secret had reached a log.
+	// Look for leaks: the test buyer's name, a private key, or the digits that all test secrets contain. Finding
+	// "[redacted]" also fails the test, because it means that a secret was written to a log and only masked later.
 	if found := regexp.MustCompile(`(?i).{0,80}(quillfeather|00112233445566778899|PRIVATE KEY|\[redacted\])`).Find(all); found != nil {
 		t.Errorf("traces or bundle contain %q", found)
 	}
@@ -138,8 +138,8 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 	}
 
 	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
-	// Make the node open a file after its limit on open files is lowered below. This command makes it write log entries
-	// for a while, which triggers a snapshot.
+	// The node must try to open a file after the next step has lowered its limit on open files. "cluster verify" causes
+	// that: the node keeps writing log entries for a while, and then has to create a snapshot file.
 	s.do("cluster verify")
 	must(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",

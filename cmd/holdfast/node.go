@@ -150,7 +150,7 @@ func addOfflineFlags(c *cobra.Command, f *node.Config) {
 	c.Flags().StringSliceVar(&f.Peers, "peers", nil, "Raft addresses of all nodes; the command changes nothing while one of them answers")
 }
 
-// offlineConfig completes the configuration of a command that changes the data of a stopped node.
+// offlineConfig sets the logger and the TLS identity in f, for subcommands that change the data of a stopped node.
 func (a *app) offlineConfig(cmd *cobra.Command, f *node.Config) (err error) {
 	if f.Logger, err = newLogger(cmd, a.Err, "text", slog.LevelError); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// An invoice must include fees and tax. Repeating the command must not create a second order, and the event's rules
-// must allow invoices.
+// An invoice must include fees and tax. Repeating the command must not create a second order. The command must fail if
+// the event's rules do not allow invoices.
 func TestOrderInvoice(t *testing.T) {
 	s := newShell(t)
 	s.must("event", "apply", "-f", filepath.Join("testdata", "paid.yaml"))

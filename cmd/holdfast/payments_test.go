@@ -208,7 +208,7 @@ func TestPaymentsUsageErrors(t *testing.T) {
 			compareGolden(t, "error-payments-"+c.name, errs)
 		})
 	}
-	// A key for real money must never be sent to the sandbox.
+	// A live Stripe API key, which can move real money, must never be sent to the sandbox.
 	t.Setenv(payments.StripeKeyEnv, "sk_live_abcdefghijkl")
 	if code, _, errs := s.run("payments", "reconcile", "paid", "--payments", "sandbox"); code != exitUsage || strings.Contains(errs, "abcdefghijkl") {
 		t.Errorf("a live key for the sandbox: exit code %d: %s", code, errs)

@@ -160,7 +160,8 @@ func deleteCiphertexts(ctx context.Context, c *client.Client, event client.Event
 type erasedOutput struct {
 	Event string `json:"event"`
 	Holds int    `json:"holds"`
-	// Orders has one id per erased hold. An order id is derived from the hold id, so unsold holds are listed too.
+	// Orders has one order id per erased hold. This includes holds that were never sold, because an order id can be
+	// derived from any hold id.
 	Orders   []string       `json:"orders"`
 	Complete bool           `json:"complete"`
 	Members  []erasedMember `json:"members"`

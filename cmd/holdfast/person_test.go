@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// createPerson holds a seat and stores the buyer's email address with it. Then it either buys or releases the seat.
+// createPerson holds a seat and stores the buyer's email address with the hold. Then it either buys or releases the
+// seat.
 func createPerson(t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatIndex, mail string, buys bool) holdfast.HoldID {
 	t.Helper()
 	c, ctx := s.cluster.Client(), t.Context()
@@ -57,7 +58,7 @@ func TestPersonErase(t *testing.T) {
 		return out
 	}
 
-	// While one node does not answer, the erasure is incomplete.
+	// As long as one node does not answer, "person erase" must report that the erasure is incomplete.
 	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
 	if out := decode(text); code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed || !out.Members[2].Confirmed {
@@ -95,7 +96,7 @@ func TestPersonErase(t *testing.T) {
 	s.exits(exitUsage, "person", "erase", "club", "--mail", "--master-keys-file", "missing")
 	s.exits(exitNotFound, "person", "erase", "club", holdfast.OrderID{9}.String())
 
-	// Erase the people who did not buy first, and then everyone.
+	// First erase the personal data of visitors who bought nothing. Then erase everyone's.
 	erna := createPerson(t, s, v, 4, "erna@example.org", true)
 	if code, text, errs := s.run("person", "erase", "club", "--abandoned", "-o", "json"); code != exitOK || decode(text).Holds != 1 || known(gone) || !known(erna) {
 		t.Errorf("holds without an order: exit %d, %s %s", code, text, errs)

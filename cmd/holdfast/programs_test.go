@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/demo"
 )
 
-// runProgram runs a command line that starts processes and must end with one of the exit codes. It decodes the JSON
-// output into report, and also returns it.
+// runProgram runs a holdfast command that starts processes, and checks that it exits with one of the given codes. It
+// decodes the JSON output into report, and also returns the output as text.
 func runProgram(t *testing.T, line string, report any, codes ...int) string {
 	t.Helper()
 	skipIfShort(t)
@@ -31,8 +31,8 @@ func TestDemo(t *testing.T) {
 		t.Errorf("only %d checks", len(checks))
 	}
 	for _, c := range checks {
-		// Ignore the check of the write gap: it limits the duration of an election, which is unpredictable on a busy
-		// test machine.
+		// Ignore the check that sales resumed soon after the leader was killed. It depends on how long the election
+		// takes, which is unpredictable on a busy test machine.
 		if c, _ := c.(map[string]any); c["ok"] != true && c["name"] != demo.WriteGapCheckName {
 			t.Errorf("%v: %v", c["name"], c["detail"])
 		}

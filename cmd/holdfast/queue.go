@@ -47,7 +47,7 @@ func (a *app) queueShow() *cobra.Command {
 	}
 }
 
-// showQueue prints the state of the queue of the event args[0].
+// showQueue prints the queue state of the event named by args[0].
 func (a *app) showQueue(cmd *cobra.Command, c *client.Client, args []string) error {
 	queue, err := c.Queue(cmd.Context(), cli.ParseEventRef(args[0]))
 	if err != nil {
@@ -56,7 +56,8 @@ func (a *app) showQueue(cmd *cobra.Command, c *client.Client, args []string) err
 	return a.Print(newQueueOutput(&queue))
 }
 
-// changeQueue returns a RunE that changes the queue of the event args[0] and prints its new state.
+// changeQueue returns a cobra RunE function that applies change to the queue of the event named by args[0], and prints
+// the queue's new state.
 func (a *app) changeQueue(change func(*cobra.Command, *client.Client, client.EventRef, []string) error) cli.RunFunc {
 	return a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 		if err := change(cmd, c, cli.ParseEventRef(args[0]), args); err != nil {

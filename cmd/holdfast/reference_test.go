@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/convert"
 )
 
-// The reference pages are generated from the program; -rewrite updates them.
+// docs/reference/cli.md must match the page generated from the CLI's commands. Run the test with -rewrite to update it.
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
 	var page bytes.Buffer
@@ -65,7 +65,8 @@ Errors without a decision by the shard. gRPC responses carry the kind as the rea
 	current(t, "../../docs/reference/answers.md", page.Bytes())
 }
 
-// current fails the test if the named file differs from the generated page. With -rewrite, it updates the file first.
+// The current function checks that a generated file is up to date: it fails the test if the named file differs from
+// want. With -rewrite, it updates the file first.
 func current(t *testing.T, name string, want []byte) {
 	t.Helper()
 	if *golden.Rewrite {

@@ -126,8 +126,8 @@ func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterK
 	must(b, err)
 }
 
-// holdTimes has each buyer hold and release a seat every 5 ms until work returns. It returns the hold latencies in
-// milliseconds.
+// holdTimes measures the latency of holds, in milliseconds, while the function work runs. Each simulated buyer holds
+// and releases a seat every 5 ms.
 func (f *festival) holdTimes(b *testing.B, work func() error) []float64 {
 	var buyers sync.WaitGroup
 	var done atomic.Bool

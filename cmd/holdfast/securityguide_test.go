@@ -97,7 +97,7 @@ func (m *machines) start(machine string, args ...string) {
 	m.kills[machine] = kill
 }
 
-// must runs a command until it succeeds.
+// must retries a command on the given machine until it succeeds.
 func (m *machines) must(machine string, args ...string) {
 	m.t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
@@ -136,8 +136,8 @@ type guidedSite struct {
 	node     []string // the guide's command for the first node
 }
 
-// on adapts a command from docs/security.md to the given machine, by replacing the names and addresses of the example
-// machines n1 and f1.
+// The on method adapts a command from docs/security.md to the given machine, by replacing the names and addresses of
+// the example machines n1 and f1.
 func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")
 	number := machine[1:]
@@ -146,7 +146,7 @@ func (g *guidedSite) on(machine, role string, args []string) []string {
 		"/etc/holdfast/identity", "ca/"+role+"-"+machine, "/var/lib/holdfast", "data-"+machine, "/etc/holdfast/", "").Replace(line))
 }
 
-// as runs a command as an operator, retrying until it succeeds.
+// The as method runs a holdfast command with an operator's credentials, retrying until it succeeds.
 func (g *guidedSite) as(args ...string) {
 	g.t.Helper()
 	g.must("office", append(args, g.operator...)...)

@@ -37,8 +37,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			expect("cluster verify", exitOK, "") // old and new builds must have identical state
 		}
 	}
-	// This event uses "questions", which the previous build does not support. Pick a newer feature when .ci/previous is
-	// updated.
+	// This event uses "questions", a feature that the previous build does not support. When .ci/previous is changed to
+	// name a newer build, pick a feature that is missing from that build.
 	s.write("new.yaml", dated+"name: new\ntitle: New\ncurrency: eur\ntiers: [{name: seat, price: 0}]\n"+
 		"sections: [{name: floor, tier: seat, capacity: 10}]\nquestions: [{name: guest, label: Guest}]\n")
 	const newCommand = "event apply -f new.yaml"

@@ -43,7 +43,7 @@ func TestSeatMapIsAccessible(t *testing.T) {
 	}
 }
 
-// check takes a screenshot. If -axe is set, it also checks the page's accessibility with axe-core.
+// check takes a screenshot of the page. If -axe is set, it also tests the page's accessibility with axe-core.
 func (v *tab) check(name string) {
 	v.t.Helper()
 	v.shoot(name)

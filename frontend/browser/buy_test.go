@@ -152,7 +152,7 @@ func (v *tab) focused() (label string) {
 	return eval[string](v, `document.activeElement.getAttribute('aria-label') || ''`)
 }
 
-// tabTo presses Tab until the expression is true.
+// tabTo presses Tab until the JavaScript expression `there` is true.
 func (v *tab) tabTo(what, there string) {
 	v.t.Helper()
 	for range 60 {

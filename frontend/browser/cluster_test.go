@@ -26,7 +26,7 @@ const (
 	shortHoldFile = "queue: {session: 1m, idle: 30s}\nrules: {hold_ttl: 4s, pay_window: 30s, cool_down: 1s}\ntiers: [{name: seat, price: \"20.00\"}]\nsections: [{name: Stalls, tier: seat, rows: \"A-B x 4\"}]\n"
 )
 
-// about selects the event that the tab's later steps use.
+// about sets the event on which this browser tab's later steps act.
 func (v *tab) about(name string) {
 	before := *event
 	*event = name
@@ -206,7 +206,7 @@ func TestOrderShowsRefundAndDispute(t *testing.T) {
 	other.check("cluster-disputed")
 }
 
-// dispute makes the sandbox dispute the one payment that is captured and not refunded.
+// dispute makes the sandbox provider open a dispute on the only payment that is captured and not refunded.
 func (s *demoCluster) dispute(dir string) {
 	s.t.Helper()
 	key, err := os.ReadFile(filepath.Join(dir, "shop", "key"))

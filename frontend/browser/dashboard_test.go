@@ -67,7 +67,7 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v.wellBehaved()
 
 	seen, compared, sold := eval[map[string][]int64](v, "seen"), map[uint64]bool{}, map[int64]bool{}
-	// Replay the log of every node, because only the one that stopped last is sure to have all entries.
+	// Replay the log of every node, because only the node that stopped last is certain to have all entries.
 	for _, node := range []string{"n1", "n2", "n3"} {
 		archives, err := archive.Find(filepath.Join(dir, node))
 		if err != nil || len(archives) != 2 {

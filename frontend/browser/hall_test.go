@@ -100,7 +100,7 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 	}
 }
 
-// A small hall shows all its seats without a click and without a layout shift.
+// For a small hall, the seat map must show all seats as soon as it loads, without shifting the page's layout.
 func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	s := testShop(t, func(s *command.EventSpec) {
 		theatre(s)

@@ -46,7 +46,7 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	buyer.open(tickets)
 	inspect(buyer, "postponed", "Return my tickets")
 	submit("#cancel", "confirm", s.Event, "The event is cancelled\nDone")
-	// Wait again, until the frontends have seen the cancellation.
+	// Wait until the frontends have seen the cancellation. They refresh the event every 5 s.
 	time.Sleep(7 * time.Second)
 	buyer.open(tickets)
 	inspect(buyer, "cancelled", "Your order was refunded")

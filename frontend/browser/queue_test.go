@@ -40,7 +40,7 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v.wellBehaved()
 }
 
-// rush simulates a traffic spike. It requests the event page as one new visitor after another, until the frontend
+// rush simulates a traffic spike. It requests the event page repeatedly, each time as a new visitor, until the frontend
 // switches to the version of the page that a CDN can cache.
 func rush(t *testing.T, site string) {
 	for range 10_000 {

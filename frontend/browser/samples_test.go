@@ -47,7 +47,8 @@ func serveSamples(t testing.TB) string {
 			t.Error(err)
 		}
 	})
-	// Tell the pages' scripts to retry API calls in a minute. A 404 would make the checkout page reload.
+	// Answer every API call with "retry in a minute", which keeps the pages' scripts idle. A 404 would make the
+	// checkout page reload.
 	mux.HandleFunc("/api/", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -87,7 +88,8 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 // Parameters of the sample draw that drawRecord builds.
 const (
 	drawEvent = 7
-	// drawNumber is the visitor's queue number. It tests an edge case: the last leaf of an incomplete Merkle tree.
+	// drawNumber is the visitor's queue number. The value is chosen to test an edge case: the last leaf of an
+	// incomplete Merkle tree.
 	drawNumber = 10
 )
 

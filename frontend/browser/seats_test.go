@@ -39,7 +39,8 @@ func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 	v.wellBehaved()
 }
 
-// TestTakenSeatOffersAlternative presses a seat that another buyer has just reserved, before the page has been updated.
+// TestTakenSeatOffersAlternative clicks a seat that another buyer has just reserved, before the map shows it as taken.
+// The page must offer a nearby seat.
 func TestTakenSeatOffersAlternative(t *testing.T) {
 	v, s := openSeatMap(t)
 	v.beforeEveryPage("load the page without its event stream", `window.EventSource = class { addEventListener() {} }`)
@@ -102,7 +103,8 @@ func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
 	v.wellBehaved()
 }
 
-// An overloaded frontend sheds seat map requests before hold requests, so the page must retry loading the map.
+// An overloaded frontend rejects requests for the seat map before it rejects holds, so the page must retry loading the
+// map.
 func TestSeatMapAsksAgainAfterARefusal(t *testing.T) {
 	const refuseOnce = `const send = fetch;
 		window.fetch = async (path, options) => {

@@ -22,8 +22,8 @@ const stripeStub = `window.Stripe = key => ({
   }),
 });`
 
-// The payment form and the server-side payment must agree on methods, amount, currency and capture mode. Otherwise
-// Stripe refuses the payment.
+// The payment form in the browser and the payment that the server creates must have the same payment methods, amount,
+// currency and capture mode. Otherwise Stripe refuses the payment.
 func TestStripeFormMatchesPayment(t *testing.T) {
 	for _, c := range []struct {
 		methods payment.Methods

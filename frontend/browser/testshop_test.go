@@ -23,7 +23,7 @@ func testShop(t testing.TB, change func(*command.EventSpec), provider ...func(*c
 	return frontendtest.New(t, spec, provider...)
 }
 
-// moonlight returns an event with sections of several shapes, one of them without numbered seats.
+// moonlight returns the spec of a test event. Its sections have several shapes, and one section has no numbered seats.
 func moonlight() command.EventSpec {
 	spec := command.EventSpec{Name: eventName, Title: "Moonlight Serenade", Currency: "eur", Queue: command.QueueRules{Enabled: true},
 		Rules:        command.Rules{SeatsPerHold: 6, SkipCoolDown: true},

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file changes holds that may have a payment in progress.
+// This file releases or changes holds, including those with a payment in progress.
 
 // Release gives back the seats of a hold. A payment in progress is cancelled first.
 //
@@ -61,8 +61,8 @@ func (s *Service) changeHold(ctx context.Context, kind command.Kind, ref client.
 	if ref.IdempotencyKey != "" {
 		ref.IdempotencyKey += secondTrySuffix
 	}
-	// CommandReused means that the buyer has repeated a request that is already done. Nothing is cancelled then,
-	// because the payment in progress is a newer one, and send only fetches the stored result.
+	// CommandReused means that the buyer has repeated a request that was already completed. The payment in progress is
+	// then a newer one, so it is not cancelled, and send merely fetches the stored result.
 	if _, err := s.Client.CancelPaymentOnce(ctx, kind, ref); err != nil && !errors.Is(err, holdfast.CommandReused) {
 		return err
 	}

@@ -27,8 +27,9 @@ type BuyerDetails struct {
 	Mail, Name, PromoCode, Language string
 	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
 
-	// AfterPromoCheck is optional. Begin calls it once PromoCode has passed its check, before the slow call to the
-	// payment provider. Until then, the frontend's rate limit counts the code as a wrong guess.
+	// AfterPromoCheck is an optional callback. Begin calls it as soon as it has accepted PromoCode, before the slow
+	// call to the payment provider. The frontend limits wrong guesses of promotion codes, and counts this code as a
+	// wrong guess until the callback runs.
 	AfterPromoCheck func()
 }
 
@@ -118,7 +119,8 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	return p.startPayment(ctx)
 }
 
-// needsNewAttempt reports whether the hold has no attempt yet, or one that a promotion code has made obsolete.
+// needsNewAttempt reports whether a new payment attempt must be started: either none is in progress, or a promotion
+// code has changed the total of the current attempt.
 func (p *purchase) needsNewAttempt() bool {
 	hold := p.result.Hold
 	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.newQuote.Total != hold.Amount
@@ -127,11 +129,13 @@ func (p *purchase) needsNewAttempt() bool {
 
 // prepareNewAttempt cancels the attempt in progress, if there is one, and stores the buyer's details.
 func (p *purchase) prepareNewAttempt(ctx context.Context) error {
-	// If this call repeats one whose attempt has failed, stop before doing any work.
+	// If this request is a retry, and the payment attempt of the original request has failed, stop before doing any
+	// work.
 	if err := p.checkNotAlreadyFailed(ctx); err != nil {
 		return err
 	}
-	// This also validates the details. It comes first, so that invalid input does not cancel an attempt.
+	// Encrypting the buyer's details also validates them. Do this first, so that invalid input does not cancel the
+	// payment attempt in progress.
 	encrypted, err := p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
 	if err != nil {
 		return err
@@ -171,7 +175,8 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 	attempt.prefill(before, p.request.Capture) // with what we have read already, so that Create need not read it again
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
 	if err == nil && before.State == holdfast.HoldPaying {
-		// This call has reused an existing attempt, so no command has recorded the idempotency key yet.
+		// The checkout reused an existing payment attempt and sent no command for it. Store the request's idempotency
+		// key in the shard now.
 		return p.recordIdempotencyKey(ctx, p.request, before.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {
@@ -213,7 +218,7 @@ func (s *Service) Status(ctx context.Context, event *eventcache.Event, buyer hol
 			return status, time.Time{}, err
 		}
 	}
-	// Any other answer needs an up-to-date read.
+	// The first read did not show a completed sale, and may be out of date. Read the hold's current state.
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
 	expires := requestedAt.Add(h.TimeLeft())
 	switch {

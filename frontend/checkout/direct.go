@@ -46,7 +46,7 @@ func (s *DirectPayments) ProviderInfo() ProviderInfo { return s.info }
 // Create creates the provider's payment for an attempt, or finds the existing one.
 //
 // If this process has just started the attempt, Create does not store the payment's id in the shard yet, which saves a
-// write. The id cannot get lost: repeating the idempotent create call returns the same payment.
+// write. The id cannot get lost, because the provider returns the same payment if it is asked to create it again.
 func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *DirectPayments) Create(ctx context.Context, a Attempt) (clientSecret st
 		}
 		return "", ErrAttemptFailed
 	}
-	// Without a quote, the attempt may have come from another frontend and must be verified. AttachPayment stores the
+	// If a.quote is nil, another frontend may have forwarded the attempt, so verify it: AttachPayment stores the
 	// payment's id in the shard, and fails if the shard knows no such attempt.
 	if a.quote == nil {
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
@@ -154,7 +154,7 @@ func (s *DirectPayments) HandleWebhook(ctx context.Context, body []byte, signatu
 }
 
 // refCache caches the provider's payment id for each attempt, which saves a call to the provider on every status poll.
-// When it is full, it evicts the older half of its entries.
+// A full cache evicts the older half of its entries.
 type refCache struct {
 	mu           sync.Mutex
 	current, old map[refCacheKey]payment.Ref
@@ -202,7 +202,8 @@ func buyerError(err error) error {
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
 		e.RetryAfter = max(failure.RetryAfter, time.Second)
 	case payment.WrongAccount:
-		// Report a temporary failure, because another settlement frontend may have valid keys.
+		// Report a temporary failure: this frontend's API keys for the provider are wrong, but a retry may reach a
+		// frontend with valid keys.
 		e = ErrUnavailable
 	case payment.Invalid, payment.IdempotencyConflict, payment.NotFound, payment.WrongState:
 		e = apierror.New(http.StatusBadGateway, e.Code, "the payment provider does not accept this order, and another try will not change that; "+

@@ -37,14 +37,14 @@ const (
 	connsPerFrontendMax = 256
 	// SignatureAgeMax is how old a signed request may be, and how far the clocks of frontends may differ.
 	SignatureAgeMax = time.Minute
-	// MessageBytesMax bounds a request between frontends.
+	// MessageBytesMax is the maximum size of a request that one frontend forwards to another.
 	MessageBytesMax = WebhookBytesMax * 2
-	// WebhookBytesMax bounds a webhook of the provider.
+	// WebhookBytesMax is the maximum size of a webhook from the payment provider.
 	WebhookBytesMax = 256 << 10
-	// SettlementPath is the path at which settlement frontends serve other frontends. The action name is appended to
-	// it.
+	// SettlementPath is the URL path to which payment requests are forwarded, followed by the action name. It is served
+	// by settlement frontends, which have the payment provider's secret key.
 	//
-	// The strings below keep their historical values, because frontends of different versions talk to each other.
+	// Do not change the strings below, because frontends of different versions talk to each other.
 	SettlementPath  = "/internal/payments/"
 	signatureHeader = "Holdfast-Fleet"
 	actionBegin     = "begin"
@@ -108,14 +108,14 @@ func (c *ForwardedPayments) Create(ctx context.Context, a Attempt) (clientSecret
 	return r.ClientSecret, err
 }
 
-// CheckStatus asks for the status of an attempt.
+// CheckStatus returns the status of a buyer's payment attempt. It asks a frontend that has the provider's secret key.
 func (c *ForwardedPayments) CheckStatus(ctx context.Context, a Attempt) (PaymentStatus, error) {
 	var r ForwardedResponse
 	err := c.call(ctx, actionCheck, messageOf(a), &r)
 	return PaymentStatus{State: r.State, DeclineCode: r.DeclineCode}, err
 }
 
-// HandleWebhook forwards a webhook of the provider.
+// HandleWebhook forwards a webhook from the payment provider to a frontend that has the provider's secret key.
 func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
 }

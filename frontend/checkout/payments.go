@@ -84,8 +84,8 @@ type Attempt struct {
 	quote *client.Quote
 }
 
-// prefill gives the attempt the provider account and the other settings that GetHold returned with the
-// hold, if any. Create then need not read them from the shard again.
+// prefill copies the hold's quote, which names the provider account, into the attempt. This saves Create
+// from reading the quote from the shard again. It does nothing if the hold has no quote.
 func (a *Attempt) prefill(hold client.Hold, capture holdfast.CaptureMethod) {
 	if hold.Quote != nil {
 		a.quote = new(*hold.Quote)
@@ -95,16 +95,16 @@ func (a *Attempt) prefill(hold client.Hold, capture holdfast.CaptureMethod) {
 
 // CurrentAttempt returns the current attempt to pay for a hold.
 func (s *Service) CurrentAttempt(event *eventcache.Event, h client.Hold) Attempt {
-	// Payment methods that charge at once have a time limit of their own. The method is unknown here, so assume the
-	// longer.
+	// Payment methods that charge immediately have a separate time limit for paying. The method is unknown here, so use
+	// the longer of the two limits.
 	spec := event.Spec()
 	return s.attemptOf(event, h, max(spec.Rules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
 }
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.
 func (s *Service) attemptOf(event *eventcache.Event, h client.Hold, windowMs uint32) Attempt {
-	// The hold does not say when the attempt began, so compute an upper bound on its age from the time left. After the
-	// payment deadline, the time left starts again at PaymentGracePeriod.
+	// The hold does not say when the attempt began, so compute an upper bound on the attempt's age from h.Remaining.
+	// Add PaymentGracePeriod, because h.Remaining restarts at that value once the payment deadline has passed.
 	elapsedMax := max(time.Duration(windowMs)*time.Millisecond-h.Remaining, 0) + holdfast.PaymentGracePeriod
 	a := Attempt{Event: event.Ref, Hold: h.ID, Number: h.Attempt, Amount: h.Amount, EarliestStart: s.Now().Add(-elapsedMax)}
 	if s.Payments != nil {

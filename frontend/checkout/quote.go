@@ -115,8 +115,8 @@ func (s *Service) encryptDetails(ctx context.Context, e *client.Event, h *client
 	if err != nil {
 		return nil, err
 	}
-	// Compare with the stored details, unless the hold is known to have none. (HasPerson is only set together with
-	// Quote.)
+	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
+	// have no details; h.HasPerson tells that only when h.Quote is set.
 	if h.Quote == nil || h.HasPerson {
 		if stored, found, err := s.Vault.Lookup(ctx, s.Client, e.EventRef, h.ID); err == nil && found && stored == p {
 			return nil, nil

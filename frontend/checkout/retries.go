@@ -13,12 +13,13 @@ import (
 // This file makes a checkout request safe to repeat. A copy of a request can arrive minutes after the original, when
 // the buyer has cancelled the payment or chosen other seats. That copy must not start a payment.
 //
-// The shard prevents this if it has seen the request's idempotency key, which it records with the BeginPayment command.
-// So a request that reuses an attempt, or whose price the shard refuses, must leave its key there too.
+// The shard rejects such a copy by its idempotency key, but it learns a checkout's key only from the BeginPayment
+// command. Two kinds of request do not need that command: one that continues an existing payment attempt, and one whose
+// price the shard refuses. They send it anyway, only to record their key.
 
-// recordIdempotencyKey makes the shard record the request's idempotency key, if it has one. It sends a BeginPayment
-// command that has no other effect: attempt must be the number of the attempt in progress, or invalidAttempt. The shard
-// records the key even if it refuses the command.
+// recordIdempotencyKey makes the shard remember the request's idempotency key, if there is one. To do so, it sends a
+// BeginPayment command, whose key the shard stores even if it refuses the command. The command must not start a
+// payment, so attempt must be either the number of the attempt in progress or invalidAttempt.
 func (s *Service) recordIdempotencyKey(ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt) error {
 	if request.IdempotencyKey == "" {
 		return nil
@@ -34,8 +35,8 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 // number, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
-// recordKeyAndFail returns err, the reason why the hold could not be priced. If the shard refused the price, it first
-// records the idempotency key.
+// recordKeyAndFail returns err, the reason why the hold could not be priced. If err is a refusal by the shard, the
+// request's idempotency key is recorded first, so that a late copy of the request cannot start a payment.
 func (p *purchase) recordKeyAndFail(ctx context.Context, err error) error {
 	if !errors.As(err, new(*client.Refusal)) {
 		return err
@@ -44,9 +45,9 @@ func (p *purchase) recordKeyAndFail(ctx context.Context, err error) error {
 	return cmp.Or(p.recordIdempotencyKey(ctx, p.request, invalidAttempt), err)
 }
 
-// checkNotAlreadyFailed returns ErrAttemptFailed if this request repeats one whose attempt has ended. The shard would
-// refuse it later anyway. But by then the buyer's details would have been encrypted again, and that is allowed only a
-// few times for each hold.
+// checkNotAlreadyFailed returns ErrAttemptFailed if this request repeats an earlier request whose payment attempt has
+// ended. The shard would refuse the repeat anyway, but only after the buyer's details had been encrypted again.
+// Checking early matters because each hold allows only a few encryptions.
 func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	if p.result.Hold.Attempt == 0 {
 		return nil
@@ -67,8 +68,8 @@ func explainReusedKey(err error) error {
 	return err
 }
 
-// cancelAttempt cancels the attempt in progress, unless this request is a repetition: the attempt is then the request's
-// own, or a newer one.
+// cancelAttempt cancels the payment attempt in progress. If this request is a retry, it is refused and cancels nothing,
+// because the attempt in progress was then started by this very request or by a later one.
 func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
 	p.result.Hold, err = p.Client.CancelPaymentOnce(ctx, nextCommand, p.holdRef())
 	return err
@@ -86,8 +87,9 @@ func (p *purchase) storeDetails(ctx context.Context, encrypted []byte) error {
 	return nil
 }
 
-// nextCommand is the command that follows the preparing steps above, and records the request's idempotency key. The
-// steps recognise a repetition by asking whether the shard has seen this command with that key.
+// nextCommand is the command that a checkout sends after preparatory steps such as storeDetails. It records the
+// request's idempotency key. So the preparatory steps can detect a repeated request by asking whether the shard has
+// already seen this command with that key.
 const nextCommand = command.KindBeginPayment
 
 func (p *purchase) holdRef() client.HoldRef {

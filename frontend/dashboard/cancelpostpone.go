@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// datePage shows the forms that postpone and cancel an event, and the progress of the mails and refunds.
+// datePage shows the forms for postponing or cancelling an event, and the progress of the resulting emails and refunds.
 func (d *Dashboard) datePage(req *request) error {
 	p, err := req.Client.Progress(req.Context(), req.Event.EventRef)
 	if err != nil {

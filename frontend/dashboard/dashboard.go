@@ -46,7 +46,8 @@ type Dashboard struct {
 	pages map[string]*template.Template
 	cache figureCache
 
-	// Limits on concurrent requests. Shared streams are those opened through read-only links (links.go).
+	// These semaphores limit concurrent requests. sharedStreams counts the live updates that are opened through
+	// read-only links (links.go), and staffStreams those of signed-in users.
 	reports, searches, staffStreams, sharedStreams semaphore
 }
 
@@ -148,8 +149,8 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // semaphore limits how many long-running requests of one kind are handled at once.
 type semaphore chan struct{}
 
-// acquire occupies a slot and returns the function that frees it. If none is free, it fails with status 503. what names
-// the kind of request in the error message.
+// acquire occupies a slot and returns the function that frees it. If no slot is free, it fails with status 503. The
+// argument names the kind of request, for the error message.
 func (s semaphore) acquire(what string) (free func(), err error) {
 	select {
 	case s <- struct{}{}:

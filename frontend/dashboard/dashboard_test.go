@@ -228,7 +228,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s.must(err)
 	all := b.get(gala + "/stream").streamUntil("\n\n")
 	all.text += s.log.String() + fmt.Sprint(metrics)
-	// Make changes while the watch runs, because its first message may be only the current state.
+	// Sell a seat after the watch has started, so that the output includes a real change. The first message may hold
+	// only the current state.
 	var last holdfast.Revision
 	for changes, err := range s.client.Watch(t.Context(), s.event, 1) {
 		s.must(err)

@@ -85,7 +85,7 @@ func renderHall(s *client.Sales) (h hall) {
 		switch {
 		case tile.Capacity+n.Blocked == 0, len(units[i]) == 0,
 			e.Spec.IsExtra(holdfast.SectionIndex(i)):
-			// Draw nothing for removed sections, or for extras such as parking.
+			// Removed sections and extras, such as parking, are not drawn.
 		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
 			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
 			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))

@@ -47,7 +47,7 @@ func (d *Dashboard) linkOf(address string) link {
 		URL: d.PublicURL + Path + "/shared/" + d.sign(linkPurpose, []byte(address))}
 }
 
-// linksOf returns the links of the request's event.
+// linksOf returns the read-only dashboard links of the request's event.
 func (d *Dashboard) linksOf(req *request) (links []link, err error) {
 	users, err := req.Client.Users(req.Context(), req.User.Organization)
 	for _, u := range users {

@@ -195,8 +195,8 @@ func refundSeats(req *request, id holdfast.OrderID) (message string, err error) 
 	if req.PostFormValue("fees") != "" {
 		refund.Reason = holdfast.RefundOrganizer
 	}
-	// The field "owed" marks the form with which the organizer records money that they returned themselves after a
-	// cancellation. That form has no seats.
+	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
+	// cancellation. That form lists no seats.
 	if req.PostFormValue("owed") == "" {
 		refund.Seats, err = req.formSeats()
 	} else if refund.ManualReference == "" {

@@ -82,7 +82,8 @@ func (d *Dashboard) sendTable(req *request, kind, format string, t sheet.Table) 
 	return err
 }
 
-// attachment delays the download headers until the first write, so that an early error can still be shown as a page.
+// An attachment writes a file download to the HTTP response. It sends the download headers only on the first write, so
+// that an error before then can still be shown as a page.
 type attachment struct {
 	w                 http.ResponseWriter
 	name, contentType string

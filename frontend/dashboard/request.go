@@ -137,7 +137,7 @@ func (req *request) bearer() (session string, ok bool) {
 	return strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 }
 
-// userFor returns the signed-in person's user record in the organization that owns the event.
+// userFor returns the signed-in person's user record for the organization that owns event e.
 func (req *request) userFor(e *client.Event) (holdfast.User, bool) {
 	for _, u := range req.users {
 		if u.Organization == e.Spec.Organization {
@@ -159,15 +159,15 @@ func (req *request) CSRF() string {
 // Base returns the path prefix of the event's dashboard pages.
 func (req *request) Base() string { return Path + "/events/" + url.PathEscape(req.Event.Name) }
 
-// Tabs returns the pages of the event that the person may open.
+// Tabs returns the event's dashboard pages that the signed-in user may open.
 func (req *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.hasRole(t.roles) })
 }
 
-// Home returns the path of the first event page that the user's role may open.
+// Home returns the path of the event's first dashboard tab that the user's role may open.
 func (req *request) Home() string { return req.Base() + req.Tabs()[0].Path }
 
-// In reports whether the requested page belongs to tab t.
+// In reports whether the requested page belongs to the dashboard tab t.
 func (req *request) In(t tab) bool {
 	rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.Event.Name)
 	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")

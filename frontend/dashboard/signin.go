@@ -10,8 +10,8 @@ import (
 )
 
 // signInForm is the template data for the sign-in page. Users sign in with a mailed code, through an external sign-in
-// provider, or with a link printed by "holdfast user link". The sign-in forms have no CSRF token, because that is
-// derived from the session. They are protected by the frontend's check of the request's origin instead.
+// provider, or with a link printed by "holdfast user link". The sign-in forms have no CSRF token, because the token is
+// derived from a session, which does not exist yet. The frontend checks the request's origin instead.
 type signInForm struct {
 	ByMail, ByProvider bool
 	State              string // token that is sent back with the mailed code; empty means no code was mailed yet

@@ -42,7 +42,7 @@ type site struct {
 
 const gala = "/dashboard/events/gala"
 
-// record captures log output or sent mails.
+// A record is a buffer that captures log output or sent mails.
 type record struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -160,7 +160,7 @@ type page struct {
 
 func (b *browser) get(path string) page { return b.read(b.http.Get(b.url + path)) }
 
-// post submits a form with the browser's CSRF token. fields alternates between field names and values.
+// post submits a form with the browser's CSRF token. The variadic arguments are pairs of a field name and its value.
 func (b *browser) post(path string, fields ...string) page {
 	form := url.Values{"csrf": {b.csrf}}
 	for i := 0; i < len(fields); i += 2 {

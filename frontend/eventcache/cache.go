@@ -30,7 +30,7 @@ type Config struct {
 	// LeaderTimeout is how long the leader of an event's shard may be silent before the event counts as leaderless. The
 	// default is 1.2 seconds.
 	LeaderTimeout time.Duration
-	// Prepare sets Joins and Challenger in a new Event. It is required.
+	// Prepare is called for each new Event and must set its Joins and Challenger fields. Prepare is required.
 	Prepare func(*Event)
 	// EventsMax is the maximum number of cached events (default 512). When the cache is full, it evicts the least
 	// recently used event that no browser is streaming.
@@ -63,7 +63,8 @@ type Cache struct {
 	waitingVisitors atomic.Int64 // total of all cached queues, updated once a second; see PollShare
 }
 
-// pendingLoad is a read of an event from the cluster that has not finished yet. All requests for the event wait for it.
+// A pendingLoad represents an event that is still being read from the cluster. All requests for that event wait for the
+// same read.
 type pendingLoad struct {
 	done  chan struct{}
 	event *Event
@@ -186,7 +187,7 @@ func (c *Cache) watch(event client.Event) *Event {
 	return e
 }
 
-// evictOldest evicts the least recently used event without open streams. The caller must hold c.mu.
+// evictOldest removes from the cache the least recently used event that has no open streams. The caller must hold c.mu.
 func (c *Cache) evictOldest() error {
 	var oldest *Event
 	for _, e := range c.byName {

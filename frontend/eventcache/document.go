@@ -46,8 +46,8 @@ func (v *View) waitingVisitors() int64 {
 	return max(int64(v.Queue.Joined)-int64(v.Queue.CalledUpTo), 0)
 }
 
-// PollShare returns one event's share of the budget of polls per second. The budget is divided among all queues in
-// proportion to their waiting visitors. The result is at least 1.
+// PollShare returns how many status polls per second one event's waiting room may receive. The total budget is divided
+// among all waiting rooms, in proportion to their numbers of waiting visitors. The result is at least 1.
 func (c *Cache) PollShare(v *View, budget int) int {
 	own := max(v.waitingVisitors(), 1)
 	return max(int(int64(budget)*own/max(c.waitingVisitors.Load(), own)), 1)

@@ -20,20 +20,21 @@ import (
 type Event struct {
 	Ref client.EventRef
 
-	// Joins and Challenger serve visitors who join the event's queue. Config.Prepare sets them.
+	// Joins and Challenger handle requests to join the event's queue. Config.Prepare sets both fields.
 	Joins      *queue.JoinBatcher
 	Challenger queue.Challenger
 
 	WaitEstimator queue.WaitEstimator
 	picture       pictureCache
 
-	// The latencies of buyers' requests. They exclude the time for uploading a request, because a visitor could inflate
-	// it on purpose to slow down the queue.
+	// These fields record the latencies of buyers' requests. The time for uploading a request is excluded: otherwise a
+	// visitor could upload slowly on purpose, so that the shop would look overloaded and admit fewer visitors.
 	HoldLatencies, CheckoutLatencies Latencies
 
 	// Pages and Documents cache the HTML and JSON responses that are the same for all visitors.
 	Pages, Documents httpcache.Cache
-	// ArrivalSpike detects that many new visitors are opening the event's page. They then all get one cached page.
+	// ArrivalSpike detects when many new visitors open the event's page at once. During such a spike, they all get the
+	// same cached page.
 	ArrivalSpike httpcache.SpikeDetector
 
 	settings     atomic.Pointer[settings]
@@ -45,7 +46,8 @@ type Event struct {
 	sale            holdfast.SaleState
 	countsBySection []client.Counts
 	countsByTier    []client.Counts
-	// Unsold wheelchair and companion seats are counted here. countsBySection and countsByTier count them as blocked.
+	// These two fields count the unsold wheelchair and companion seats by their real state. In countsBySection and
+	// countsByTier, such seats appear as blocked.
 	accessibleBySection, accessibleByTier []client.Counts
 
 	clock         holdfast.Clock   // the shard's hold clock in its last message
@@ -87,12 +89,13 @@ func newSettings(event client.Event, now time.Time) *settings {
 }
 
 const (
-	// leaderCheckInterval is how often watchLeader polls for a lost leader. The loss shows only as silence, so there is
-	// no message to wait for.
+	// leaderCheckInterval is how often watchLeader checks whether the shard has lost its leader. It has to poll because
+	// no message announces the loss: updates simply stop.
 	leaderCheckInterval = 100 * time.Millisecond
 	// watchRetryPause is how long to wait before reopening the stream of changes after it has failed on every node.
 	watchRetryPause = time.Second
-	// staleMax is how long a node may go without hearing from its leader before its messages count as out of date.
+	// staleMax is how long a node may go without hearing from its leader. After that, the frontend treats the node's
+	// updates as out of date.
 	staleMax = 1200 * time.Millisecond
 )
 
@@ -178,9 +181,9 @@ func (e *Event) watchLeader(ctx context.Context, now func() time.Time) {
 	}
 }
 
-// refresh periodically reloads the event's settings and its queue's batch count, until ctx ends. It also applies
-// scheduled changes, such as the start of the next phase, when they are due. It returns early if the event is a draft
-// that has been deleted.
+// refresh periodically reloads the event's settings and the number of join batches in its queue, until ctx ends. It
+// also applies scheduled changes, such as the start of the next phase, when they are due. It returns early if the event
+// is a draft that has been deleted.
 func (e *Event) refresh(ctx context.Context, c *client.Client, now func() time.Time) {
 	tick := time.Tick(refreshInterval)
 	for {
@@ -332,7 +335,8 @@ func (e *Event) addToCounts(g *Geometry, seat holdfast.SeatIndex, state holdfast
 	}
 	state = g.publicState(seat, state)
 	if g.isAccessible(seat) && state != holdfast.Sold {
-		// Accessible seats are counted separately. addAccessible adds them in once they go on general sale.
+		// Wheelchair and companion seats are counted separately. Once they go on general sale, addAccessible merges
+		// these counts into the main ones.
 		addTo(&e.accessibleBySection[section], state, delta)
 		addTo(&e.accessibleByTier[tier], state, delta)
 		state = holdfast.Blocked
@@ -362,8 +366,8 @@ func (e *Event) accessibleOnGeneralSale() bool {
 	return e.ticketStock(e.countsByTier).SoldOut() && e.settings.Load().Spec.Accessible.Release != command.ReleaseNever
 }
 
-// addAccessible corrects counts, in which all unsold wheelchair and companion seats appear as blocked, to show the real
-// states of these seats. It modifies and returns counts.
+// addAccessible corrects the counts for wheelchair and companion seats. On input, counts lists all of them as blocked
+// unless they are sold; accessible has their real states. It modifies and returns counts.
 func addAccessible(counts, accessible []client.Counts) []client.Counts {
 	for i, n := range accessible {
 		counts[i].Free += n.Free

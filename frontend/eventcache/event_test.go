@@ -12,7 +12,8 @@ import (
 
 var noon = time.Date(2026, time.May, 1, 12, 0, 0, 0, time.UTC)
 
-// testEvent is an event with 46 seats: two sections with rows, a general-admission one, and two restricted seats.
+// testEvent returns an event with 46 seats, two of which are restricted. It has two sections with rows and one
+// general-admission section.
 func testEvent(t *testing.T) *Event {
 	t.Helper()
 	cluster := clienttest.New(t, clienttest.Config{})
@@ -30,8 +31,8 @@ func testEvent(t *testing.T) *Event {
 	return newEvent(event, time.Hour, noon)
 }
 
-// The change history is bounded. For a revision older than the history, ChangesSince must fail instead of returning an
-// incomplete list.
+// The cache keeps only a limited number of seat changes. For a revision older than those, ChangesSince must fail
+// instead of returning an incomplete list.
 func TestChangesSinceIsBounded(t *testing.T) {
 	b := testEvent(t)
 	b.apply(client.Changes{Revision: 10, Full: true, States: make([]holdfast.SeatState, 46)}, noon)

@@ -194,8 +194,9 @@ func (l *EventList) Find(ctx context.Context, name string) (event client.EventSu
 }
 
 // findSince looks up an event in the cached list. readsBefore is the value of l.readsStarted when the visitor's request
-// began. A missing event is reported as holdfast.NotFound only if the leader has answered a later read, because an
-// earlier read could predate the event. If found is false and err is nil, the caller must reload the list.
+// began. A missing event is reported as holdfast.NotFound only if the list came from the leader after the request
+// began, because an older list may predate the event. If found is false and err is nil, the caller must reload the
+// list.
 func (l *EventList) findSince(readsBefore uint64, name string) (event client.EventSummary, found bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -57,7 +57,7 @@ func (c *fakeDirectory) leaderReadCount() int {
 	return c.leaderReads
 }
 
-// withEventList runs f in virtual time, with a EventList that has just loaded its event list from a fake cluster.
+// withEventList runs f in virtual time, with an EventList that has just loaded its events from a fake cluster.
 func withEventList(t *testing.T, f func(t *testing.T, c *fakeDirectory, k *EventList)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &fakeDirectory{names: []string{"old"}, delay: 2 * time.Millisecond}

@@ -94,8 +94,8 @@ type Section struct {
 	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
 }
 
-// Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. A
-// position is a seat's offset in the row, starting at 0.
+// Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. The
+// "positions" in the fields below are offsets within the row, starting at 0.
 type Row struct {
 	Label       string             `json:"label"`
 	First       holdfast.SeatIndex `json:"first"`
@@ -217,8 +217,8 @@ func newGeometry(event client.Event, nowMs int64) *Geometry {
 	return g
 }
 
-// outline returns a polygon around a section. It runs along the first and last rows, and through both ends of every
-// other row. The result is nil if a row has no coordinates.
+// outline returns a polygon around a section. The polygon runs along the first and last rows, and through both ends of
+// each row in between. The result is nil if a row has no coordinates.
 func outline(rows []command.Row) (all []command.Point) {
 	var back []command.Point // the outline's return path, from the last row to the first
 	for i := range rows {
@@ -251,12 +251,12 @@ func priceHash(prices []int64) uint32 {
 	return h.Sum32()
 }
 
-// setRestricted marks the seats that the public cannot buy at the time nowMs, because they belong to an allocation
-// (seats set aside for a group, such as sponsors) that is not on public sale. It marks wheelchair and companion seats
-// in g.accessible instead.
+// setRestricted marks the seats that the public cannot buy at the time nowMs. These belong to an allocation (seats set
+// aside for a group, such as sponsors) that is not on public sale. Wheelchair and companion seats are an exception:
+// they are marked in g.accessible, not in g.restricted.
 func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
 	// Allocation 0 is the public one, and Spec.Allocations[i] is allocation i+1. soldAs[i] is Public if allocation i is
-	// on public sale now. If soldAs is nil, only allocation 0 is.
+	// on public sale now. If soldAs is nil, only allocation 0 is on public sale.
 	soldAs := event.Spec.AllocationsAt(nowMs)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
 	if len(event.Spec.Allocations) > 0 {
@@ -286,8 +286,8 @@ func (g *Geometry) setRestricted(event client.Event, nowMs int64) {
 	}
 }
 
-// publicState returns the seat state that visitors see. An unsold restricted seat appears as blocked, so that buyers do
-// not try to select it. All other seats show their real state.
+// publicState returns the seat state that visitors see. An unsold seat that is not on public sale appears as blocked,
+// so that buyers do not try to select it. All other seats show their real state.
 func (g *Geometry) publicState(unit holdfast.SeatIndex, state holdfast.SeatState) holdfast.SeatState {
 	if int(unit) < len(g.restricted) && g.restricted[unit] && state != holdfast.Sold {
 		return holdfast.Blocked

@@ -57,8 +57,9 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
-// ordersPerSecond is the payment provider's rate limit, or 0 if it is unknown. Each event with a moving queue is told
-// an equal share of it. observe is called each second with the highest 90th-percentile hold latency of any event.
+// ordersPerSecond is the payment provider's rate limit, or 0 if it is unknown. The reports divide this limit equally
+// among the events whose queues are admitting visitors. observe is called each second with the highest 90th-percentile
+// hold latency of any event.
 func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, observe func(time.Duration)) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()

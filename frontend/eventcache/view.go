@@ -148,8 +148,8 @@ func (e *Event) ChangesSince(revision holdfast.Revision) (changes []Changes, cur
 	at, _ := slices.BinarySearchFunc(e.recent.list, revision+1, func(c Changes, r holdfast.Revision) int {
 		return cmp.Compare(c.Revision, r)
 	})
-	// A browser that reconnects from another frontend may ask for a revision that this one has not reached. It gets an
-	// empty list, and waits for the next change.
+	// A browser that was connected to another frontend may ask for a revision that this frontend has not reached yet.
+	// The browser gets an empty list, and waits for the next change.
 	return slices.Clone(e.recent.list[at:]), e.revision, e.changed, true
 }
 

@@ -63,8 +63,8 @@ func checkDescription(s *command.EventSpec) string {
 }
 
 // Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
-// account. accounts lists the accounts that running frontends serve. An empty list may only mean that no frontend has
-// started yet, so it is accepted unless requireFrontend is set.
+// account. accounts lists the accounts that running frontends serve. An empty list is accepted unless requireFrontend
+// is set, because the frontends may simply not have started yet.
 func Payable(s *command.EventSpec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
 	priced := slices.Max(s.NormalPrices()) > 0
 	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
@@ -143,8 +143,8 @@ func checkMailServer(ctx context.Context, sender mail.Sender) Result {
 	return r
 }
 
-// checkFailedMails reports a problem if receipts could not be sent. All events of the shard count, because they share
-// the mail server.
+// checkFailedMails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
+// shard, because they use the same mail server.
 func checkFailedMails(ctx context.Context, c *client.Client, e *client.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
 	for effect, err := range c.Effects(ctx, e.Shard) {

@@ -62,7 +62,7 @@ func TestEachProblemIsFound(t *testing.T) {
 		}
 		return strings.Join(names, ", ")
 	}
-	// No frontend has announced the payment account yet, so only that check fails.
+	// No frontend has told the cluster its payment account yet, so only the "payment account" check fails.
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
@@ -128,8 +128,8 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
 	w := eventcheck.Watcher{Client: c, Endpoints: cluster.Endpoints(), Sender: &sent, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now }}
-	// want is the total number of mails sent as the clock advances. One is due a day before the opening, and another an
-	// hour before it.
+	// want is the total number of warning emails that the organizer should have received as the clock advances. One is
+	// due a day before the sale opens, and another an hour before.
 	for _, want := range []int{0, 1, 1, 1, 2, 2, 2} {
 		if want == 2 && len(sent) == 1 {
 			now = time.UnixMilli(spec.Queue.SaleMs).Add(-time.Hour)

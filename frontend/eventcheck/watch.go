@@ -30,7 +30,7 @@ type Watcher struct {
 
 const watchInterval = time.Minute
 
-// leadTimes says how long before each opening the checks run.
+// leadTimes says how long before a waiting room or sale opens the event is checked.
 var leadTimes = []time.Duration{24 * time.Hour, time.Hour}
 
 // Run checks events until ctx ends.
@@ -98,8 +98,8 @@ func openings(e *client.Event) (all []opening) {
 	return all
 }
 
-// dueCheck returns a key that identifies the check now due for o: the one a day before, or the one an hour before. It
-// returns "" if neither is due.
+// dueCheck returns a key that identifies the readiness check that is now due. Checks are due one day and one hour
+// before the opening time o. It returns "" if neither is due.
 func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
 	for _, d := range leadTimes {
 		if left := o.at.Sub(now); left > 0 && left <= d {
@@ -109,7 +109,7 @@ func dueCheck(e *client.Event, o opening, now time.Time) (key string) {
 	return key
 }
 
-// alert logs and mails the problems. It returns false if the mail should be tried again.
+// alert logs the problems and mails them to the organizer. It returns false if sending failed and should be retried.
 func (w *Watcher) alert(ctx context.Context, e *client.Event, o opening, key string, problems []Result) (done bool) {
 	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")

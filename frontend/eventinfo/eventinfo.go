@@ -82,7 +82,8 @@ func GroupByShow[E any](events []E, specOf func(E) *command.EventSpec) (shows []
 	return shows
 }
 
-// Date formats an instant like When, in the venue's local time. It returns "" for 0.
+// Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It
+// returns "" for 0.
 func Date(unixMs int64, spec *command.EventSpec, l *locale.Locale) string {
 	if unixMs == 0 {
 		return ""

@@ -11,7 +11,8 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// markdown converts descriptions. It drops raw HTML, script URLs, and images, which would load from other servers.
+// markdown converts event descriptions from Markdown to HTML. It drops raw HTML and script URLs. It also drops images,
+// because browsers would load them from other servers.
 var markdown = goldmark.New(goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(safeRenderer{}, 100))))
 
 // HTML converts a Markdown description to HTML.

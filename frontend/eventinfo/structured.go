@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Offer is one price category in structured data.
+// An Offer is one price category in the structured data that describes an event to search engines.
 type Offer struct {
 	Name      string
 	Price     holdfast.Money

@@ -73,7 +73,7 @@ func New(tb testing.TB, spec command.EventSpec, options ...func(*checkout.Provid
 	return s
 }
 
-// payments starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
+// The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
 func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payments {
 	sandboxServer, err := sandbox.New(sandbox.Config{})
 	s.must(err)

@@ -76,7 +76,8 @@ type entry struct {
 	builtAt time.Time
 }
 
-// Get returns the response with this key. If it is missing or old, one caller builds it while the others wait.
+// Get returns the cached response for key. If there is none or it has expired, one caller builds a new response while
+// the others wait.
 func (c *Cache) Get(key string, build func() (Response, error)) (Response, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +97,7 @@ func (c *Cache) Get(key string, build func() (Response, error)) (Response, error
 const (
 	// SpikeRequestsPerSecond is the request rate above which traffic counts as a spike.
 	SpikeRequestsPerSecond = 20
-	// spikeDuration is how long a spike still counts as active after the rate has fallen.
+	// spikeDuration is how long a traffic spike still counts as active after the request rate has fallen.
 	spikeDuration = time.Minute
 )
 
@@ -121,8 +122,9 @@ func (d *SpikeDetector) Record(now time.Time) bool {
 	return now.Before(d.spikeEndsAt)
 }
 
-// Prolong counts a request only if a spike is already active. During a spike, a CDN serves the page, so the frontend no
-// longer sees the requests for it. Call Prolong for requests that still arrive, such as joins.
+// Prolong counts a request only if a traffic spike is already active. During a spike, a CDN serves the page, so the
+// frontend sees no page requests and the spike would seem to be over. To prevent that, call Prolong for requests that
+// bypass the CDN, such as joining the queue.
 func (d *SpikeDetector) Prolong(now time.Time) {
 	d.mu.Lock()
 	active := now.Before(d.spikeEndsAt)

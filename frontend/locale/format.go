@@ -70,10 +70,12 @@ func (l *Locale) Date(t time.Time) string {
 		"year", strconv.Itoa(t.Year()), "time", t.Format("15:04"))
 }
 
-// Date translates weekday names at run time. Listing them here gets them extracted into the catalogues.
+// Locale.Date translates weekday names at run time. They are listed here so that they are extracted into the
+// translation catalogues.
 var _ = []string{Message("Monday"), Message("Tuesday"), Message("Wednesday"), Message("Thursday"), Message("Friday"), Message("Saturday"), Message("Sunday")}
 
-// Time translates month and time zone names at run time. Listing them here gets them extracted into the catalogues.
+// Locale.Time translates the names of months and time zones at run time. They are listed here so that they are
+// extracted into the translation catalogues.
 var _ = []string{Message("January"), Message("February"), Message("March"), Message("April"), Message("May"), Message("June"), Message("July"),
 	Message("August"), Message("September"), Message("October"), Message("November"), Message("December"), Message("CET"), Message("CEST")}
 

@@ -90,7 +90,8 @@ func (t translator) template(source string) string {
 	return out.String()
 }
 
-// tag translates an HTML tag's user-visible attributes, and the string literals in its template actions.
+// The tag method translates the user-visible attributes of an HTML tag, and the string literals in any {{...}} actions
+// that the tag contains.
 func (t translator) tag(tag string) string {
 	tag = attribute.ReplaceAllStringFunc(tag, func(found string) string {
 		m := attribute.FindStringSubmatch(found)
@@ -114,7 +115,8 @@ func (t translator) action(action string) string {
 	})
 }
 
-// message translates one message made of literal text and template actions. It preserves the surrounding whitespace.
+// The message method translates one message, which consists of literal text and {{...}} actions. It preserves the
+// surrounding whitespace.
 func (t translator) message(parts []string) string {
 	var english strings.Builder
 	values := map[string]string{}

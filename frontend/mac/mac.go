@@ -42,8 +42,8 @@ func (k Keys) Valid(code []byte, parts ...[]byte) (valid bool) {
 	return valid
 }
 
-// Cut removes the MAC from the end of b and returns the rest. ok is true if the MAC is valid for the parts purpose
-// and body. The purpose keeps a MAC that was made for one use, such as a cookie, from being valid for another.
+// Cut removes the MAC from the end of b and returns the rest as body. ok is true if the MAC is valid for purpose and
+// body together. The purpose keeps a MAC that was made for one use, such as a cookie, from being valid for another.
 func (k Keys) Cut(b []byte, purpose string) (body []byte, ok bool) {
 	if len(b) < Size {
 		return nil, false

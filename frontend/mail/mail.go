@@ -38,9 +38,9 @@ func (Message) Format(s fmt.State, _ rune) { _, _ = io.WriteString(s, "(email)")
 // LogValue redacts the message in logs.
 func (Message) LogValue() slog.Value { return slog.StringValue("(email)") }
 
-// Sender sends messages. Mails are retried by the same worker as payments (package settlement), so errors are of type
-// *payment.Error. For a permanent failure, such as an unknown mailbox, Deliver must return the kind payment.Invalid,
-// which tells the worker not to retry.
+// Sender sends email messages. Its errors are of type *payment.Error, because the worker that retries payments (package
+// settlement) also retries emails. For a permanent failure, such as an unknown mailbox, Deliver must return the kind
+// payment.Invalid, which tells the worker not to retry.
 type Sender interface {
 	Deliver(ctx context.Context, message Message) error
 }
@@ -109,8 +109,8 @@ const (
 	ModeNone = "none" // send nothing
 )
 
-// Open returns the Sender for a value of the --mail flag. With "log" and "none", receipts count as sent, so that they
-// do not accumulate in the shard's outbox.
+// Open returns the Sender for a value of the --mail flag. The values "log" and "none" send no email, but receipts still
+// count as sent, so that they do not accumulate in the shard's outbox.
 func Open(mode, configFile string, log *slog.Logger) (Sender, error) {
 	switch mode {
 	case ModeSMTP:
@@ -127,7 +127,7 @@ func Open(mode, configFile string, log *slog.Logger) (Sender, error) {
 	return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "must be smtp, log or none"}
 }
 
-// TextSender sends plain texts, such as sign-in links.
+// TextSender sends plain-text emails, such as those with sign-in links.
 type TextSender struct{ Sender }
 
 // Send sends a plain-text mail to one recipient.

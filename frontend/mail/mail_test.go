@@ -166,7 +166,8 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 	}{
 		{"RCPT", "550 5.1.1 <anna@example.org> is unknown", false, "550 5.1.1"},
 		{"RCPT", "450 4.2.1 <anna@example.org> is busy", true, "450 4.2.1"},
-		// A rejected sender is retried, because the operator can fix the configuration.
+		// If the server rejects the sender's address, the mail is retried, because the operator can fix the
+		// configuration.
 		{"MAIL", "550 5.7.1 tickets@shop.example may not send", true, "550 5.7.1"},
 		{"RCPT", "550 5.7.1 anna@example.org: listed by a block list", true, "550 5.7.1"},
 		{"RCPT", "552 5.2.2 the mailbox of anna@example.org is full", true, "552 5.2.2"},

@@ -132,7 +132,8 @@ func (t templates) compose(data *messageData, reason holdfast.NotificationReason
 		return message, true, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed {
-		// People share calendar entries, so link to the event page: the order link would give access to the tickets.
+		// People share calendar entries, so the entry links to the event page. A link to the order would give others
+		// access to the tickets.
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
 	message.Subject = oneLine(tr.Text(texts.subject, "title", data.Title))

@@ -59,7 +59,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 
 func TestReceiptIsIdempotent(t *testing.T) {
 	s := newShop(t, anna)
-	// Send the same receipt twice, as a worker does if its first acknowledgement is lost.
+	// Send the same receipt twice, as a worker does if its report that the first mail was sent gets lost.
 	for range 2 {
 		must(t, s.receipts.Send(t.Context(), s.cause))
 	}

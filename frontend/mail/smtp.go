@@ -29,8 +29,8 @@ type Config struct {
 	Host string `yaml:"host"`
 	Port int    `yaml:"port"` // default 587, or 465 with implicit TLS
 
-	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", nothing is sent if the server does not
-	// support it. "none" is allowed only for a server on this machine.
+	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", no mail is sent to a server that lacks
+	// STARTTLS. "none" is allowed only for a server on this machine.
 	TLS    string `yaml:"tls"`
 	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
 

@@ -52,7 +52,7 @@ func ReadConfig(path string) (c Config, err error) {
 	return c, nil
 }
 
-// endpoint is a valid Endpoint with its secrets.
+// An endpoint is an Endpoint that has been validated, together with its loaded signing secrets.
 type endpoint struct {
 	Endpoint
 	topics  []holdfast.NotificationReason
@@ -120,8 +120,8 @@ func readSecret(file string) ([]byte, error) {
 	return secret, nil
 }
 
-// findEndpoint returns the endpoint for an event. ok is false if there is none, or if it does not subscribe to the
-// topic.
+// findEndpoint returns the webhook endpoint for an event. The second result is false if the event has no endpoint, or
+// if its endpoint does not subscribe to the topic.
 func findEndpoint(all []endpoint, event string, topic holdfast.NotificationReason) (e endpoint, ok bool) {
 	at := slices.IndexFunc(all, func(e endpoint) bool { return slices.Contains(e.Events, event) })
 	if at < 0 {

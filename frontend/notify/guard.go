@@ -11,7 +11,8 @@ import (
 // dialGuard checks an address before a connection to it is opened.
 type dialGuard = func(ctx context.Context, network, address string, c syscall.RawConn) error
 
-// errPrivate rejects non-public addresses, so that a webhook URL cannot reach the frontend's internal network (SSRF).
+// errPrivate is the error for a non-public address. Such addresses are refused so that a webhook URL cannot reach the
+// frontend's internal network (SSRF).
 var errPrivate = errors.New("not a public address")
 
 // publicOnly refuses addresses that are not in the public internet.

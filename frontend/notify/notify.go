@@ -75,8 +75,8 @@ func New(o Options) (*Webhooks, error) {
 	return &Webhooks{cfg: o, endpoints: endpoints, publicOnlyClient: newClient(timeout, publicOnly), unrestrictedClient: newClient(timeout, nil)}, nil
 }
 
-// newClient returns an HTTP client that follows no redirects and uses no proxy or cookies. It calls guard with the
-// resolved IP address of each connection, so that DNS rebinding cannot bypass the check.
+// newClient returns an HTTP client that follows no redirects and uses no proxy or cookies. guard decides whether a
+// connection is allowed. It gets the resolved IP address, not the host name, so that DNS rebinding cannot bypass it.
 func newClient(timeout time.Duration, guard dialGuard) *http.Client {
 	dialer := &net.Dialer{Timeout: timeout, ControlContext: guard}
 	return &http.Client{

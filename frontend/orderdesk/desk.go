@@ -35,8 +35,8 @@ func invalid(field, format string, args ...any) error {
 
 var errNoVault = invalid("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
 
-// Order reads an order with its buyer's personal data. An order of another event yields an error of kind
-// holdfast.NotFound.
+// Order reads an order together with its buyer's personal data. If the order belongs to an event other than d.Event, it
+// returns an error of kind holdfast.NotFound.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.DataClient.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
 		o.Person, _, err = d.Vault.Lookup(ctx, d.DataClient, d.Event.EventRef, id.Hold())
@@ -56,11 +56,12 @@ func (d Desk) ChangeBuyer(ctx context.Context, id holdfast.OrderID, name, mail s
 	}
 	buyer, name := o.Person, strings.TrimSpace(name)
 	buyer.Name, buyer.Mail = cmp.Or(name, buyer.Name), cmp.Or(mail, buyer.Mail)
-	// If MailOrder gets a mail hash that differs from the order's, it reissues the
-	// tickets and increments the order's ticket version. That must happen only if the address has really changed.
-	// Comparing with the order's mail hash cannot tell: it may be missing, or hashed with a master key that was removed
-	// since. So a change of address is noted in TicketVersionMin, and the mail hash is passed until the order has
-	// reached that ticket version. This also works for a retry after the new address was stored.
+	// When MailOrder is given a mail hash that differs from the order's, it reissues the tickets and increments the
+	// order's ticket version. That must happen only if the email address has really changed. The order's own hash
+	// cannot tell us: it may be missing, or computed with a master key that has since been removed.
+	//
+	// So when the address changes, store the next ticket version in TicketVersionMin, and keep passing the hash until
+	// the order has reached that version. A retry then works even if the new address is already stored.
 	mailHash := d.Vault.MailHash(d.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
 	if hadAddress && mailHash != d.Vault.MailHash(d.Event.ID, o.Person.Mail) {
@@ -142,8 +143,8 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 }
 
 // Seats converts seat names to the indexes of unrefunded seats in order o. A numbered seat is named SECTION/ROW/NUMBER.
-// Standing places and add-ons such as parking have no numbers: the name of the section or add-on selects any one that
-// the order contains.
+// Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on selects any
+// such unit in the order.
 func (d Desk) Seats(o *client.Order, names []string) ([]holdfast.SeatIndex, error) {
 	return d.findSeats(names, func(unit holdfast.SeatIndex) bool {
 		return slices.Contains(o.Seats, unit) && !slices.Contains(o.Refunded, unit)

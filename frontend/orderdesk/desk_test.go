@@ -85,7 +85,8 @@ func TestFind(t *testing.T) {
 
 	must(d.StaffClient.ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
-	// A desk for a different event must not find these orders, since it may belong to another organization.
+	// The order desk of a different event must not find these orders, because that event may belong to another
+	// organization.
 	d.Event = &other
 	finds(t, d, nil, orders[1], "zoe", "eff_1")
 }
@@ -104,7 +105,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	// First change the address the way a buyer does on the order page.
 	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
 
-	// Repeating the same correction must not use up the order's limited encryption keys.
+	// An order can have only a limited number of encryption keys. Repeating the same correction must not use them up.
 	for range 10 {
 		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
@@ -133,7 +134,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
 		must(0, c.PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
-		// Simulate an order whose address hash (contact) was made with a master key that has since been removed.
+		// Simulate an order whose email hash was computed with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: command.SoldByInvoice,
 			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
 		send := func(name, mail string, ticketVersion uint16) {

@@ -59,9 +59,9 @@ func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, err
 	}
 }
 
-// findByAddress is the fast path of Find for a complete mail address: the shard looks up the orders by the address's
-// hash. It reports whether it called yield. It does nothing for events without online payment, because their orders may
-// lack that hash.
+// findByAddress is the fast path of Find for a complete email address: the shard looks up the orders by the address's
+// hash. It passes them to yield, and reports whether it called yield at all. It does nothing for events without online
+// payment, because their orders may lack that hash.
 func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
 	if d.Vault == nil || !d.Event.Spec.PaymentRules.Enabled() {
 		return false
@@ -102,7 +102,7 @@ func namedOrder(text string) (id holdfast.OrderID, ok bool) {
 	return id, err == nil
 }
 
-// query holds each possible interpretation of a search text. Fields that do not apply are zero.
+// A query holds each possible interpretation of a search text. Fields that do not apply are zero.
 type query struct {
 	text           string
 	words          []string // without case and accents; see foldForSearch
@@ -141,7 +141,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 		}
 		q.orders[o.ID] = true
 	}
-	// A permission error is not fatal: for roles that may not read payments, the search goes on without this lookup.
+	// Ignore a permission error: if the user's role may not read payments, the search continues without this lookup.
 	if err := d.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
 		return q, err
 	}
@@ -216,8 +216,9 @@ func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[repo
 	}
 }
 
-// Table returns the orders that match a search text and a state, as a spreadsheet. If both are empty it has one row for
-// each ticket. Otherwise it has one row for each order, because a refunded order may have no tickets left.
+// Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
+// the table has one row for each ticket. Otherwise it has one row for each order, so that it can show refunded orders
+// that have no tickets left.
 func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
 	if text == "" && state == "" {
 		return report.TicketTable(d.Event, d.Find(ctx, ""))

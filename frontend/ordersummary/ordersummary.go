@@ -49,7 +49,8 @@ type Seat struct {
 	Live  bool   // false once the seat has been refunded
 	Extra bool   // an add-on, such as parking, rather than a ticket
 
-	// The parts of a numbered seat's Label, kept so that LabelIn can translate it. Suffix contains the price type.
+	// Section, Row, Number and Suffix are the parts of a numbered seat's Label. They are kept separately so that
+	// LabelIn can translate the label. Suffix contains the price type, such as "child".
 	Section, Row, Number, Suffix string
 }
 
@@ -212,8 +213,8 @@ func NotificationFor(e client.Effect) Notification {
 }
 
 // Hash returns an id for the notification: a hash truncated to size bytes, in hex. It is the same for every delivery
-// attempt, and differs between clusters because it covers the order id. Do not change the computation: receivers use
-// the id to detect duplicates, even after an upgrade.
+// attempt, and differs between clusters because the order id is part of the hash. Do not change the computation:
+// receivers use the id to detect duplicates, even after an upgrade.
 func (n Notification) Hash(purpose string, size int) string {
 	b := binary.LittleEndian.AppendUint64([]byte(purpose), uint64(n.Effect))
 	b = append(append(b, n.Order[:]...), byte(n.Reason))

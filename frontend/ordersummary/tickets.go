@@ -12,8 +12,8 @@ type TicketItem struct {
 	AmountMinor int64
 }
 
-// TicketItems breaks the seat total down by tier and price type. If the prices do not add up to the total,
-// because some seats were returned, it returns a single combined item.
+// TicketItems splits the total price of the seats into one item per tier and price type. If some seats were returned,
+// the prices may not add up to the total; it then returns a single combined item.
 func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfast.SeatIndex, prices []command.SeatPrice, totalMinor int64) (items []TicketItem) {
 	type group struct {
 		tier holdfast.TierIndex
@@ -37,7 +37,8 @@ func TicketItems(spec *command.EventSpec, layout *command.Layout, seats []holdfa
 	return items
 }
 
-// ticketText labels tickets with their tier and price type, where needed to tell them from the event's other tickets.
+// ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish
+// the tickets from the event's other tickets.
 func ticketText(spec *command.EventSpec, tier holdfast.TierIndex, priceType string) string {
 	switch {
 	case spec.Tiers[tier].Extra:

@@ -16,8 +16,8 @@ type Buckets[K comparable] struct {
 	now           func() time.Time
 
 	mu sync.Mutex // guards the fields below
-	// current and old say when each bucket will be full, as a time since origin. A key moves to current when it is
-	// used. When current is full, it replaces old.
+	// The maps current and old hold the time at which each bucket will be full, measured from origin. Using a key moves
+	// it to current. When current reaches its size limit, it replaces old.
 	current, old map[K]time.Duration
 	origin       time.Time
 	sweptAt      time.Duration // when full buckets were last deleted, as a time since origin
@@ -44,13 +44,14 @@ func (b *Buckets[K]) Check(key K) (wait time.Duration, ok bool) {
 	return b.waitForToken(b.take(key, 0))
 }
 
-// Used returns the fraction of the burst that is used up, from 0 to 1.
+// Used returns how empty the key's bucket is, from 0 (full) to 1 (no tokens left).
 func (b *Buckets[K]) Used(key K) float64 { return float64(b.take(key, 0)) / float64(b.refillTime) }
 
-// Credit puts tokens into the key's bucket, up to its burst.
+// Credit adds tokens to the key's bucket, but not beyond the bucket's capacity (the burst size).
 func (b *Buckets[K]) Credit(key K, tokens int) { b.take(key, -tokens) }
 
-// waitForToken reports whether a bucket that will be full in untilFull has a token, and if not, how long that takes.
+// waitForToken reports whether a bucket has a token and, if not, how long it takes to get one. untilFull is the time
+// until the bucket is full.
 func (b *Buckets[K]) waitForToken(untilFull time.Duration) (time.Duration, bool) {
 	if wait := untilFull + b.tokenInterval - b.refillTime; wait > 0 {
 		return max(wait, time.Millisecond), false
@@ -58,8 +59,8 @@ func (b *Buckets[K]) waitForToken(untilFull time.Duration) (time.Duration, bool)
 	return 0, true
 }
 
-// take removes tokens from the key's bucket if it has enough; a negative count adds tokens. It returns how long the
-// bucket, as it was before the call, would have needed to refill completely.
+// take removes tokens from the key's bucket if it has enough; a negative count adds tokens. The result describes the
+// bucket before the call: it is the time that was left until the bucket would be full.
 func (b *Buckets[K]) take(key K, tokens int) (untilFull time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

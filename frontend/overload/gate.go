@@ -21,7 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Class is the priority of a request, named after the kind of sender. Lower classes are shed first.
+// Class is the priority of a request, named after the kind of sender. Under overload, lower classes are rejected (shed)
+// first.
 type Class uint8
 
 // The request classes, from least to most important.
@@ -42,14 +43,14 @@ func (c Class) String() string {
 // SheddableClasses returns the request classes that can be refused under load.
 func SheddableClasses() []Class { return []Class{Arrival, Waiter, Viewer, Buyer} }
 
-// loadPercentMax is the highest load, in percent of Gate.Capacity, at which a class is still admitted. This array and
-// the next cover only the classes below Staff.
+// loadPercentMax is, for each request class, the highest load at which its requests are still admitted, in percent of
+// Gate.Capacity. This array and retryAfter cover only the classes below Staff.
 var loadPercentMax = [Staff]int{Arrival: 60, Waiter: 75, Viewer: 85, Buyer: 100}
 
 var retryAfter = [Staff]time.Duration{Arrival: 5 * time.Second, Waiter: 4 * time.Second, Viewer: 2 * time.Second, Buyer: time.Second}
 
-// Gate decides whether the frontend handles a request or sheds it. It limits the number of requests in flight. When the
-// CPU is saturated, it also limits the rate of the classes below Buyer (see Observe).
+// Gate decides whether the frontend handles a request or sheds (rejects) it. It limits the number of requests in
+// flight. When the CPU is saturated, it also limits the rate of requests whose Class is lower than Buyer (see Observe).
 type Gate struct {
 	Capacity int64 // maximum number of requests in flight
 	inFlight atomic.Int64

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// HoldLimiter keeps one IP network from holding most of an event's seats, and from testing stolen cards. For this it
-// tracks the open holds that were made through this frontend, and their payments. It limits each network's held seats
-// per event, and its rate of failed payments. It is safe for concurrent use.
+// HoldLimiter keeps one IP network from holding most of an event's seats, and from testing stolen cards. It limits the
+// number of seats that each network holds per event, and each network's rate of failed payments. To do so, it tracks
+// the open holds that were made through this frontend, and their payments. It is safe for concurrent use.
 type HoldLimiter struct {
 	failures *NetworkBuckets // rate-limits failed payments per network
 
@@ -32,8 +32,9 @@ type openHold struct {
 }
 
 const (
-	// failuresPerSuccess is how many more failed payments an IP network is allowed after each successful one. Ordinary
-	// buyers mostly succeed and so stay below the limit, while someone testing stolen cards soon reaches it.
+	// failuresPerSuccess is how many more failed payments an IP network is allowed after each successful payment. Most
+	// payments of ordinary buyers succeed, so their networks stay below the limit on failures. Someone who tests stolen
+	// cards soon reaches it.
 	failuresPerSuccess = 3
 	holdSweepInterval  = 5 * time.Second
 )
@@ -45,10 +46,11 @@ func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
 }
 
 // Take counts the requested seats against the limit of addr's IP network, or returns false if they would exceed it.
-// Call it before asking the cluster for the hold. Then pass taken to Confirm on success, or to Release on failure.
+// Call it before asking the cluster for the hold. Then pass the returned count to Confirm on success, or to Release on
+// failure.
 //
-// If an existing hold is changed, only the additional seats count. The network may hold a share of the event's free
-// seats, but at least shareMin (see NetworkUsage.Take).
+// If an existing hold is changed, only the additional seats count. A network's limit is a fraction of the event's free
+// seats, but never less than shareMin seats (see NetworkUsage.Take).
 func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, shareMin int, now time.Time) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -59,7 +61,7 @@ func (h *HoldLimiter) Take(event holdfast.EventID, addr netip.Addr, hold holdfas
 	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(shareMin))
 }
 
-// Release undoes Take if the seats could not be held.
+// Release undoes Take. Call it if the cluster did not grant the hold.
 func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -68,9 +70,9 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 	}
 }
 
-// Confirm completes a Take after the cluster has granted the hold. taken is the result of Take. seats is the hold's
-// current size. It can differ from the requested size if the request was a late retry, and the buyer has changed the
-// hold in the meantime.
+// Confirm must follow Take once the cluster has granted the hold. The argument taken is the count that Take returned,
+// and seats is the hold's current number of seats. That number can differ from the requested one if the request was a
+// late retry, and the buyer has changed the hold in the meantime.
 func (h *HoldLimiter) Confirm(event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, deadline time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,15 +97,16 @@ func (h *HoldLimiter) usage(event holdfast.EventID) *NetworkUsage {
 	return h.seatsByEvent[event]
 }
 
-// End stops tracking a hold that ended without a sale. If a payment had begun, it counts as failed even if the frontend
-// saw no decline, because browsers send card details directly to the provider.
+// End stops tracking a hold that ended without a sale. If a payment had begun, that payment counts as failed. The
+// frontend cannot rely on seeing declined cards, because browsers send card details directly to the provider.
 func (h *HoldLimiter) End(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.abandon(hold)
 }
 
-// MayPay reports whether an address may begin another payment. If not, it returns how long until it may.
+// MayPay reports whether the client at addr may begin another payment. If not, it also returns how long the client must
+// wait.
 func (h *HoldLimiter) MayPay(addr netip.Addr) (wait time.Duration, ok bool) {
 	return h.failures.Check(addr)
 }
@@ -117,12 +120,13 @@ type Attempt struct {
 	Deadline       time.Time        // after this time, the attempt can no longer succeed
 }
 
-// PaymentBegun records that an attempt has begun. If it replaces an earlier attempt, that one counts as failed.
+// PaymentBegun records that a payment attempt has begun. If the hold had an earlier attempt, the earlier attempt counts
+// as a failed payment.
 func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	// The hold is not tracked yet if another frontend created it, or if the event has a waiting room.
+	// This limiter does not know the hold yet if another frontend created it, or if the event has a waiting room.
 	if h.open[a.Hold] == nil {
 		h.open[a.Hold] = &openHold{event: a.Event, addr: addr}
 	}
@@ -151,7 +155,8 @@ func (h *HoldLimiter) Overdue(now time.Time) map[holdfast.HoldID]holdfast.EventI
 	return overdue
 }
 
-// Declined counts a failed payment after a card was declined, at most one for each attempt.
+// Declined records that a card was declined, which counts as a failed payment for the buyer's IP network. Each payment
+// attempt counts at most once.
 func (h *HoldLimiter) Declined(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -160,8 +165,8 @@ func (h *HoldLimiter) Declined(hold holdfast.HoldID) {
 	}
 }
 
-// Sold stops tracking a hold that was sold. If the buyer paid for it, their IP network is allowed failuresPerSuccess
-// more failures, and Sold returns their address and true. That happens at most once for each hold.
+// Sold stops tracking a hold that was sold. If the buyer paid for it, Sold returns the buyer's IP address and true, and
+// raises that network's allowance of failed payments by failuresPerSuccess. That happens at most once for each hold.
 //
 // If the buyer is paying again for an unpaid order, Sold does nothing. That hold was sold earlier, so its state says
 // nothing about the new payment. Use Paid for this case.
@@ -178,8 +183,8 @@ func (h *HoldLimiter) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 	return buyer, paid
 }
 
-// Paid stops tracking a hold whose order is known to be paid. The buyer's IP network is allowed failuresPerSuccess more
-// failures.
+// Paid stops tracking a hold whose order is known to be paid. It raises the number of failed payments allowed to the
+// buyer's IP network by failuresPerSuccess.
 func (h *HoldLimiter) Paid(hold holdfast.HoldID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -202,7 +207,7 @@ func (h *HoldLimiter) countFailure(tracked *openHold) {
 }
 
 func (h *HoldLimiter) succeed(hold holdfast.HoldID) {
-	// Only real payments earn credit. A free order begins no payment.
+	// Only a real payment raises the network's allowance of failed payments. A free order has no payment attempt.
 	if tracked := h.open[hold]; tracked != nil && tracked.attempt != 0 {
 		h.failures.Credit(tracked.addr, failuresPerSuccess)
 	}
@@ -218,8 +223,9 @@ func (h *HoldLimiter) untrack(hold holdfast.HoldID) {
 	}
 }
 
-// sweepAt removes expired holds, and events without holds, at most once every holdSweepInterval. If an expired hold has
-// a payment, its seats stop counting, but the hold stays tracked so that Overdue can return it.
+// sweepAt removes expired holds, and events without holds, at most once every holdSweepInterval. An expired hold whose
+// payment has begun stays tracked, so that Overdue can return it, but its seats no longer count against the network's
+// limit.
 func (h *HoldLimiter) sweepAt(now time.Time) {
 	if now.Sub(h.sweptAt) < holdSweepInterval {
 		return

@@ -16,8 +16,8 @@ type Listener struct {
 	net.Listener
 	ConnsMax  int64
 	Plaintext bool // true without TLS; only then can the listener itself write the 503 response
-	// IsTrustedProxy reports whether an address is a trusted proxy. These have no limit per network, since they forward
-	// the requests of many visitors. nil means there are no trusted proxies.
+	// IsTrustedProxy reports whether an address is a trusted proxy. Such proxies are exempt from the per-network limit,
+	// since they forward the requests of many visitors. nil means there are no trusted proxies.
 	IsTrustedProxy func(netip.Addr) bool
 
 	open           atomic.Int64
@@ -28,7 +28,8 @@ type Listener struct {
 }
 
 const (
-	// refusingMax bounds the goroutines that write refusals; further connections are closed without a response.
+	// refusingMax is the maximum number of goroutines that send 503 responses to refused connections. While all are
+	// busy, further refused connections are closed without a response.
 	refusingMax = 64
 	// refusalTimeout is how long a refused client may take to read the response.
 	refusalTimeout = 2 * time.Second
@@ -43,13 +44,13 @@ var refusalResponse = func() []byte {
 		strconv.Itoa(len(body)) + "\r\n\r\n" + body)
 }()
 
-// Open is the number of open connections.
+// Open returns the number of open connections.
 func (l *Listener) Open() int64 { return l.open.Load() }
 
 // Refused returns how many connections were rejected for exceeding a limit.
 func (l *Listener) Refused() uint64 { return l.refused.Load() }
 
-// Accept returns the next connection within the limit.
+// Accept returns the next connection that does not exceed the connection limits. It refuses the others.
 func (l *Listener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.Listener.Accept()
@@ -91,7 +92,7 @@ func (l *Listener) peer(conn net.Conn) netip.Addr {
 	return netip.Addr{}
 }
 
-// Close stops accepting and waits for refusals that are being written.
+// Close stops accepting connections, and waits until the 503 responses to refused connections have been written.
 func (l *Listener) Close() error {
 	err := l.Listener.Close()
 	l.refusalWriters.Wait()

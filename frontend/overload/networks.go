@@ -39,9 +39,9 @@ type NetworkUsage struct {
 // about a tenth of the total is left for others.
 const shareDivisor = 4
 
-// Take adds n to the usage of each network that contains addr. free is how much of the resource is unused. Take returns
-// false instead if a network would exceed its share of free: a quarter for an IPv4 address or a /48, an eighth for a
-// /56, and a sixteenth for a /64. A share is never smaller than shareMin.
+// Take adds n to the usage of each network that contains addr. The argument free is the unused amount of the resource.
+// If a network would exceed its share of that amount, Take adds nothing and returns false. The share is a quarter for
+// an IPv4 address or a /48, an eighth for a /56, and a sixteenth for a /64, but never less than shareMin.
 func (u *NetworkUsage) Take(addr netip.Addr, n, free, shareMin int64) bool {
 	list, count := networks(addr)
 	u.mu.Lock()
@@ -90,7 +90,8 @@ func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool)) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	for i, network := range list[:count] {
-		// For IPv4, count is 1, so the index selects the last limiter: the one used for an IPv6 /64.
+		// An IPv4 address has only one network (count is 1). It uses the last limiter, which also handles IPv6 /64
+		// networks.
 		if wait, ok = f(n[prefixLevels-count+i], network); !ok {
 			return wait, false
 		}
@@ -103,8 +104,8 @@ func (n *NetworkBuckets) each(addr netip.Addr, f func(*Buckets[netip.Prefix], ne
 func (n *NetworkBuckets) Take(addr netip.Addr) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	buckets := n[prefixLevels-count:]
-	// Begin with the smallest network. A /64 that is over its limit then takes no tokens from the /56 and /48, which it
-	// shares with other visitors.
+	// Begin with the smallest network. That way, a /64 that is over its limit uses up no tokens of the surrounding /56
+	// and /48, which it shares with other visitors.
 	for i := count - 1; i >= 0; i-- {
 		if wait, ok = buckets[i].Take(list[i]); !ok {
 			for i++; i < count; i++ {

@@ -41,7 +41,7 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 	}
 }
 
-// As the load grows, lower classes are refused first and get a longer retry delay.
+// As the load grows, requests of low priority are refused first, and are told to wait longer before they retry.
 func TestGateShedsClassesInOrder(t *testing.T) {
 	g := &Gate{Capacity: 100}
 	admitted := map[Class]int{}
@@ -70,8 +70,9 @@ func TestGateShedsClassesInOrder(t *testing.T) {
 	}
 }
 
-// The throttle must shed the least important requests until buyers' hold requests are fast again. In this simulation,
-// each class sends 1,000 requests a second, and holds are slow whenever more are admitted than the CPU can handle.
+// The throttle must refuse the least important requests until buyers' hold requests are fast again. In this simulation,
+// each priority class sends 1,000 requests a second, and holds are slow whenever the throttle admits more requests than
+// the CPU can handle.
 func TestThrottleShedsLowerClassesUntilBuyersAreFast(t *testing.T) {
 	var th throttle
 	now := time.Now()

@@ -18,7 +18,7 @@ type ServiceLimiter struct {
 	refused atomic.Uint64
 }
 
-// Do runs a call to the service with s.Timeout. If s.CallsMax calls are already in progress, it returns s.ErrBusy.
+// Do runs call with a timeout of s.Timeout. If s.CallsMax calls are already in progress, it returns s.ErrBusy instead.
 func (s *ServiceLimiter) Do(ctx context.Context, call func(context.Context) error) error {
 	defer s.waiting.Add(-1)
 	if s.waiting.Add(1) > s.CallsMax {

@@ -13,15 +13,15 @@ const (
 	slowHoldLatency = 50 * time.Millisecond // holds count as slow if their p90 latency exceeds this
 	// The CPU counts as saturated if more than 10% of runnable goroutines wait for it longer than schedulerDelayMax.
 	schedulerDelayMax = 2 * time.Millisecond
-	// rateFloor is the lowest rate to which a class is throttled, in requests per second. Going lower would save little
-	// CPU.
+	// rateFloor is the lowest rate to which a priority class of requests is throttled, in requests per second. A lower
+	// rate would save little CPU.
 	rateFloor        = 200
 	rateDown, rateUp = 0.7, 1.2 // each second, a limit is multiplied by one of these
 )
 
-// throttle rate-limits the classes below Buyer while the CPU is saturated. The Gate's count of requests in flight
-// cannot detect this situation, because requests that are still waiting for the CPU have not reached the Gate. The
-// arrays are indexed by Class.
+// throttle rate-limits requests of a lower priority class than Buyer while the CPU is saturated. The Gate's count of
+// requests in flight cannot detect a saturated CPU, because requests that are still waiting for the CPU have not
+// reached the Gate. The arrays are indexed by Class.
 type throttle struct {
 	limits   [Buyer]atomic.Pointer[rate.Limiter] // nil means no limit
 	requests [Buyer]atomic.Int64                 // since the last adjustment, including refused ones
@@ -39,8 +39,8 @@ func (t *throttle) allow(c Class, now time.Time) bool {
 }
 
 // Observe adjusts the throttle, given the p90 latency of hold requests in the last second. Call it once a second, from
-// one goroutine. While holds are slow and the CPU is saturated, it lowers the admitted rate of the Arrival class first,
-// then Waiter, then Viewer. The limits are lifted in the opposite order.
+// one goroutine. While holds are slow and the CPU is saturated, the throttle admits fewer requests: first of the class
+// Arrival, then of Waiter, then of Viewer. These limits are lifted in the opposite order.
 func (g *Gate) Observe(holdLatency time.Duration) {
 	g.throttle.adjust(g.throttle.cpuSaturated() && holdLatency > slowHoldLatency)
 }

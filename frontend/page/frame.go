@@ -36,7 +36,7 @@ type LanguageLink struct {
 // Link is a hyperlink. html/template filters out URLs with a scheme other than http, https or mailto.
 type Link struct{ Text, URL string }
 
-// NoticeKind selects the look of a notice: a word, a symbol and a colour.
+// NoticeKind selects how a notice looks: its label, symbol and colour.
 type NoticeKind uint8
 
 // The kinds of notice, each with its own styling.
@@ -95,7 +95,7 @@ type Sale struct {
 	OpensMs   int64 // opening time in Unix milliseconds; 0 if not set
 	// Leaderless is true while the event's shard has no leader. No seats can be held or sold until one is elected.
 	Leaderless bool
-	// Free, Held, Paying and Total count seats. Total includes seats that are sold or blocked.
+	// Free, Held, Paying and Total are numbers of seats. Total includes seats that are sold or blocked.
 	Free, Held, Paying, Total int
 }
 

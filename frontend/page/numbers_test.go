@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/locale"
 )
 
-// The server formats numbers when it renders a page, and scripts format them again when they change. The tables below
-// hold the output that both must produce.
+// The server formats numbers when it renders a page, and the page's scripts format them in the browser when the values
+// change. The tables below hold the output that both must produce.
 
 const second, minute, hour = 1000, 60_000, 3_600_000 // in milliseconds
 
@@ -23,14 +23,15 @@ var german = locale.Find("de")
 var waits = map[[2]int64]map[*locale.Locale]string{
 	{0, 0}: {locale.English: "unknown", german: "unbekannt"},
 	{1, 1}: {locale.English: "about a minute or less", german: "höchstens etwa eine Minute"}, {0, minute}: {locale.English: "about a minute or less"},
-	// Waits are rounded up to whole minutes.
+	// Waiting times are rounded up to whole minutes.
 	{minute, minute + 1}: {locale.English: "1 to 2 minutes", german: "1 bis 2 Minuten"}, {minute + 1, 2 * minute}: {locale.English: "about 2 minutes"},
 	{0, 59 * minute}: {locale.English: "1 to 59 minutes"}, {59*minute + 1, hour}: {locale.English: "about 1 hour", german: "etwa 1 Stunde"},
 	{minute, hour}: {locale.English: "1 minute to 1 hour"}, {50 * minute, 70 * minute}: {locale.English: "50 minutes to 1 hour 10 minutes", german: "50 Minuten bis 1 Stunde 10 Minuten"},
 	{61 * minute, 2 * hour}: {locale.English: "1 hour 1 minute to 2 hours"}, {24 * hour, 24 * hour}: {locale.English: "about 24 hours", german: "etwa 24 Stunden"},
 }
 
-// clocks maps a remaining time in milliseconds to its countdown text, which is rounded down.
+// clocks maps a remaining time in milliseconds to the text that a countdown shows for it. Fractions of a second are
+// dropped.
 var clocks = map[int64]string{
 	-second: "0:00", 0: "0:00", 999: "0:00", second: "0:01", 59_999: "0:59", minute: "1:00", 5*minute - 1: "4:59",
 	hour - 1: "59:59", hour: "1:00:00", hour + 61*second: "1:01:01", 25 * hour: "25:00:00",
@@ -67,7 +68,8 @@ func TestFormatNumbers(t *testing.T) {
 	}
 }
 
-// TestScriptsFormatNumbersLikeServer runs the formatting functions of the scripts in Node.js.
+// TestScriptsFormatNumbersLikeServer runs the pages' JavaScript functions for formatting numbers in Node.js, and checks
+// that their output matches the server's.
 func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 	node, err := exec.LookPath("node")
 	if err != nil {

@@ -192,7 +192,7 @@ func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseReco
 	return w
 }
 
-// allAssets yields the name and the address of each file in each language.
+// allAssets yields the name and URL of each static file, in each language.
 func allAssets(p *Pages) iter.Seq2[string, string] {
 	return func(yield func(name, url string) bool) {
 		for _, a := range p.assets {

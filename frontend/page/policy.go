@@ -8,7 +8,8 @@ import (
 
 // PolicyOptions lists what a page's Content-Security-Policy must allow.
 type PolicyOptions struct {
-	// Nonce must equal Frame.Nonce. It is empty on pages cached for all visitors, where it would not be secret.
+	// Nonce is the page's Content-Security-Policy nonce, and must equal Frame.Nonce. It is empty on pages cached for
+	// all visitors, where it would not be secret.
 	Nonce   string
 	Pay     Pay      // the payment provider to allow; set only on checkout pages
 	Captcha []string // origins of the captcha provider, for scripts, frames and requests

@@ -25,8 +25,8 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
 		"clock": func(ms int64) string {
 			if days := ms / 86_400_000; days >= 2 {
-				// This text does not use Plural, because it follows "opens in". In some languages, that phrase changes
-				// the form of "days", so the text needs its own translation.
+				// Use a separate translation instead of the general Plural helper. This text appears after "opens in",
+				// and in some languages that phrase changes the grammatical form of "days".
 				return l.Text("{count} days", "count", fmt.Sprint(days))
 			}
 			return formatClock(ms)
@@ -40,11 +40,11 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 			i, err := integer(n)
 			return l.Plural(i, one, many), err
 		},
-		// form and hue select the symbol and the colour of a tier on the seat map.
+		// "form" and "hue" select the symbol and the colour of a price tier on the seat map.
 		"form":  func(i holdfast.TierIndex) int { return int(i+i/tierColours) % 4 },
 		"hue":   func(i holdfast.TierIndex) int { return int(i) % tierColours },
 		"image": dataURL,
-		// intent returns the id of the Stripe PaymentIntent that a client secret belongs to.
+		// The "intent" function returns the id of the Stripe PaymentIntent that a client secret belongs to.
 		"intent": func(secret string) string { id, _, _ := strings.Cut(secret, "_secret_"); return id },
 		"fields": templateFields,
 		"venue":  venueMap,

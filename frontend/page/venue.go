@@ -23,13 +23,13 @@ const (
 	blockNameRunes = 44   // character budget shared by the section names on one arc
 )
 
-// Venue is the overview of a venue's sections.
+// Venue is the overview map that shows a venue's sections.
 type Venue struct {
 	Width, Height  int
 	Stage          string // SVG path
 	StageX, StageY int
 	Shapes         []VenueShape
-	// Areas has the stage and other shapes of a hall whose seats have positions.
+	// Areas are the shapes other than sections, such as the stage. They are set only if the seats have coordinates.
 	Areas []VenueArea
 	// Edge and Inside are the stroke widths for drawing section outlines. An outline runs through the centres of the
 	// outer seats, so it needs a wide stroke to cover them. Both are 0 if the seats have no coordinates.

@@ -16,7 +16,7 @@ type Challenge struct {
 	// with Bits zero bits. The form sends Value in its "challenge" field, and the number in its "work" field.
 	Value string
 	Bits  int
-	// Other is an alternative for people without JavaScript; may be nil.
+	// Other links to an alternative to the challenge, for visitors without JavaScript. It may be nil.
 	Other *Link
 	// Script is the URL of the captcha provider's script, and SiteKey identifies this site to the provider. The script
 	// shows the captcha in the element whose CSS class is Class.
@@ -53,7 +53,7 @@ type ListedShow struct {
 	Dates []ListedEvent
 }
 
-// ListedEvent is one event of the list.
+// ListedEvent is one event in the list on the home page.
 type ListedEvent struct {
 	EventHead
 	Sale Sale
@@ -65,7 +65,7 @@ type EventView struct {
 	Frame
 	Extras []Extra
 	Event  EventHead
-	// Ends is the time of day at which the event ends. Ends, Performers and the contact may be empty.
+	// Ends is the time of day at which the event ends. Ends, Performers and the contact fields may be empty.
 	Ends        string
 	Performers  []string
 	ContactName string
@@ -75,7 +75,8 @@ type EventView struct {
 	Structured  map[string]any // schema.org data for search engines
 	Sale        Sale
 	Tiers       []Tier
-	// Whether the event has a waiting room, whether this visitor is in it, and whether they may choose seats.
+	// HasQueue is true if the event has a waiting room, InQueue if this visitor has joined it, and Admitted if the
+	// visitor may choose seats.
 	HasQueue, InQueue, Admitted bool
 	// Phases are the current and the next phases of the sale. NeedsCode is true if the current phase requires an access
 	// code.
@@ -94,11 +95,12 @@ type Phase struct {
 	OpensMs, ClosesMs int64 // Unix time in milliseconds; ClosesMs is 0 if there is no end
 	Open              bool
 	Zone              *time.Location // the venue's time zone; nil means UTC
-	// ForCodes restricts the phase to holders of an access code, and ForInvited to invited mail addresses.
+	// ForCodes is true if only buyers with an access code may buy in the phase. ForInvited is true if only buyers with
+	// an invited email address may.
 	ForCodes, ForInvited bool
 }
 
-// Screen is what the waiting room shows to a visitor. The API returns the same value as "page".
+// Screen says which screen the waiting room shows to a visitor. The HTTP API returns this value in its "page" field.
 type Screen uint8
 
 // The screens of the waiting room.
@@ -138,7 +140,8 @@ type WaitingRoomView struct {
 	// Paused is true if the organizer has paused the queue.
 	Paused bool
 	Join   JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
-	// SignIn is true if the visitor opened their queue entry from a mailed link, and must still sign in before buying.
+	// SignIn is true if the visitor reached their queue entry through a link in an email, and must still sign in before
+	// buying.
 	SignIn bool
 	Entry  QueueEntry
 	Draw   *Draw
@@ -176,7 +179,7 @@ type QueueEntry struct {
 	// Drawn is true once the lottery has ordered the queue. Position is valid only then.
 	Drawn    bool
 	Position uint32
-	// Ahead is the number of people ahead; -1 means unknown.
+	// Ahead is the number of people ahead of the visitor in the queue; -1 means unknown.
 	Ahead int64
 	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn. Joined is the total number
 	// of visitors who have joined.
@@ -202,14 +205,14 @@ type Draw struct {
 	// Commit is the hash of the lottery's secret random input, in hex. It is published in advance, so that the input
 	// cannot be changed later.
 	Commit string
-	// AtInMs is the time until the draw, and AtMs its Unix time in milliseconds. Both are 0 if the organizer starts it
-	// manually.
+	// AtInMs is the time until the draw, and AtMs is the Unix time of the draw, in milliseconds. Both are 0 if the
+	// organizer starts the draw manually.
 	AtInMs, AtMs int64
 	Zone         *time.Location
-	// Frozen is true once the participants are fixed, and Drawn once their order is known.
+	// Frozen is true once the participants of the draw are fixed. Drawn is true once their order is known.
 	Frozen, Drawn bool
-	// Entries is the number of participants, known once Frozen is true. Root is a hash over all participants, and Seed
-	// is the lottery's random seed. Both are in hex.
+	// Entries is the number of participants in the draw, known once Frozen is true. Root is a hash over all
+	// participants, and Seed is the draw's random seed. Root and Seed are in hex.
 	Entries    uint32
 	Root, Seed string
 	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty means none.
@@ -249,7 +252,8 @@ type SeatRequest struct {
 	Code    string
 }
 
-// Point is a position in the drawing of the hall: X to the right and Y down, with 250 between neighbouring seats.
+// Point is a position in the drawing of the hall. X grows to the right and Y downwards; neighbouring seats are 250
+// units apart.
 type Point struct{ X, Y int32 }
 
 // Shape is a non-seating area of the hall, such as the stage.
@@ -296,7 +300,8 @@ type CheckoutView struct {
 	PromoOK           bool // the promo code is valid and included in LineItems
 	Errors            map[string]string
 	Pay               Pay
-	// Confirm is the URL that the page polls for the result of the payment, or empty to use the hold's URL.
+	// Confirm is the URL that the page polls for the result of the payment. If it is empty, the page polls the hold's
+	// URL.
 	Confirm string
 }
 
@@ -313,14 +318,15 @@ type Pay struct {
 	// SandboxURL is the base URL of the test payment provider, without a trailing slash. Methods lists its test cards.
 	SandboxURL string
 	Methods    []SandboxMethod
-	// ClientSecret identifies the payment in progress in the CheckoutPaying state. If it is set, the page shows the
-	// card form for that payment. If it is empty, the page only polls for the result.
+	// ClientSecret identifies the payment in progress, and is used only in the CheckoutPaying state. If it is set, the
+	// page shows the card form for that payment. If it is empty, the page only polls for the result.
 	ClientSecret string
 	// FormMethods are the payment methods that Stripe's form offers. They must equal the methods with which the
 	// payment was created, or Stripe refuses it.
 	FormMethods []string
 	AtOnce      bool // the money is captured as soon as the buyer confirms
-	// ReturnURL is where the bank's page sends the buyer afterwards; empty means the checkout.
+	// ReturnURL is where the bank's page redirects the buyer after the payment. If it is empty, the buyer returns to
+	// the checkout page.
 	ReturnURL string
 }
 
@@ -357,8 +363,8 @@ type OrderView struct {
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
 	Tickets             []Ticket
-	// PayAgain is the form action that starts a new payment for an unpaid order. It expires after
-	// PayAgainRemainingMs.
+	// PayAgain is the target of the form that starts a new payment for an unpaid order. PayAgainRemainingMs is how long
+	// the buyer can still use it.
 	PayAgain            *Link
 	PayAgainRemainingMs int64
 	BoughtMs            int64 // time of the sale, Unix milliseconds
@@ -417,7 +423,7 @@ type DrawView struct {
 	Draw  Draw
 	// RecordURL is the URL of the lottery's public record, a JSON document.
 	RecordURL string
-	// Own lets the visitor verify that their own queue entry took part in the lottery. It may be nil.
+	// Own is the data with which the visitor can verify that their queue entry took part in the draw. It may be nil.
 	Own *OwnEntry
 	// Limits lists caveats: what verifying the lottery cannot prove. Each is one sentence.
 	Limits []string

@@ -80,8 +80,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 		if max--; max < 0 {
 			break
 		}
-		// Look for the hold first and then for its order. Both reads are linearizable, so a concurrent sale cannot be
-		// missed.
+		// Look for the hold first and then for its order. Both reads are linearizable, so if the hold is sold at this
+		// moment, one of the two reads finds it.
 		_, err := c.GetHold(ctx, event, hold)
 		if errors.Is(err, holdfast.NotFound) {
 			_, err = c.GetOrder(ctx, event, hold.Order())
@@ -96,8 +96,8 @@ func AbandonedHolds(ctx context.Context, c *client.Client, event client.EventRef
 }
 
 // onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
-// waitlist. For a recently created waitlist id it always returns true, because the data key is stored before the
-// waitlist entry is created.
+// waitlist. If the id was recently created for a waitlist entry, the result is always true. This is because the data's
+// encryption key is stored first, so the entry may not exist yet.
 func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, hold holdfast.HoldID) (bool, error) {
 	if !hold.IsMailedOffer() {
 		return false, nil
@@ -106,7 +106,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event client.EventRef, ho
 	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
 }
 
-// withoutPayments filters out the holds whose pending payment may still create an order.
+// withoutPayments returns the given holds, except those with a pending payment that may still create an order.
 func withoutPayments(ctx context.Context, c *client.Client, event client.EventRef, holds []holdfast.HoldID) ([]holdfast.HoldID, error) {
 	if len(holds) == 0 {
 		return nil, nil
@@ -136,7 +136,7 @@ type Sweeper struct {
 	Logger *slog.Logger // required by Run
 }
 
-// Run sweeps until ctx ends.
+// Run periodically erases the personal data of abandoned holds (see Sweep), until ctx ends.
 func (s *Sweeper) Run(ctx context.Context) {
 	for range timing.Ticks(ctx, sweepEvery) {
 		if n, err := s.Sweep(ctx); err != nil && ctx.Err() == nil {

@@ -93,7 +93,7 @@ func (w *world) close() {
 	}
 }
 
-// disks returns the content of all files of all members.
+// disks returns the concatenated contents of every file on the disks of all cluster members.
 func (w *world) disks(t *testing.T) string {
 	t.Helper()
 	var all bytes.Buffer
@@ -122,7 +122,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	vault := person.NewVault(masters, w.client)
 	event, blob, order := buy(t, w, vault, buyer)
 
-	// Send the receipt and the notification twice: once successfully, once refused.
+	// Send the buyer's receipt and the organizer's webhook twice each. The receiving server accepts the first and
+	// refuses the second, so both the success path and the error path get a chance to leak personal data.
 	log := slog.New(slog.NewTextHandler(&w.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	captured := w.lease(t, event, holdfast.EffectCapture)
 	w.ack(t, captured[0], captured[0].Amount)
@@ -148,8 +149,8 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 		}
 	}
 
-	// Erasure leaves the ciphertext in the Raft log, so it must remove the buyer's encryption key from every file.
-	// First check that the key is on disk now; otherwise its later absence would prove nothing.
+	// Erasing a buyer's personal data leaves the ciphertext in the Raft log, so the erasure must remove the encryption
+	// key from every file. First check that the key is on disk now; otherwise its later absence would prove nothing.
 	key, err := w.client.PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
 	if err != nil || !strings.Contains(written, string(key.Wrapped[:])) {
 		t.Fatalf("the key is in no file: %v", err)
@@ -187,8 +188,8 @@ func (w *world) ack(t *testing.T, e client.Effect, moved holdfast.Money) {
 	must(t, w.client.ReportEffect(t.Context(), client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved}))
 }
 
-// buy goes through a whole purchase, including storing the buyer's name and address, while it watches the event's
-// stream of changes.
+// buy goes through a whole purchase, including storing the buyer's name and address. It also watches the event's stream
+// of changes during the purchase.
 func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (event client.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
@@ -228,8 +229,8 @@ func buy(t *testing.T, w *world, vault *person.Vault, buyer person.Person) (even
 	return event, blob, h.ID.Order()
 }
 
-// tellAll sends the receipt mail and the webhook. It also sends them to servers that refuse them with an error quoting
-// the buyer's address, which must not reach the logs.
+// tellAll sends the receipt mail and the webhook twice each. The receiving server accepts the first and refuses the
+// second. The mail server's refusal quotes the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note client.Effect) {
 	t.Helper()
 	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)

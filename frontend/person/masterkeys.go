@@ -16,13 +16,14 @@ import (
 )
 
 // MasterKeys encrypt the data keys, which in turn encrypt buyers' personal data. All frontends read the same master
-// keys from a file; the cluster's nodes do not have it. The keys are redacted when printed.
+// keys from a file; the cluster's nodes do not have that file. The keys are redacted when printed.
 type MasterKeys struct {
 	secrets func() *secretfile.Set
 	derived atomic.Pointer[derivedKeys] // cached keys for the latest secrets
 }
 
-// derivedKeys holds one master key for each secret in the key file. The newest encrypts new data, and all can decrypt.
+// derivedKeys holds one master key for each secret in the key file. The newest key encrypts new data, and all keys can
+// decrypt.
 type derivedKeys struct {
 	from       *secretfile.Set
 	keys       []masterKey

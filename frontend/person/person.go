@@ -32,8 +32,8 @@ type Person struct {
 	Language string
 	Answers  Answers
 	// TicketVersionMin records that Mail was corrected. A correction increments the order's ticket version, which
-	// revokes the ticket links sent to the old address. This field is the ticket version that the order must reach;
-	// while the order's is lower, the links are not revoked yet.
+	// revokes the ticket links sent to the old address. This field is the ticket version that the order must reach.
+	// Until the order has reached it, the old links still work.
 	TicketVersionMin uint16
 }
 
@@ -135,8 +135,8 @@ func invalidField(field, format string, args ...any) error {
 const (
 	plaintextVersion = 1
 	padBytes         = 128
-	// TicketVersionMin is appended to the language as a private-use subtag, as in "de-x-s2", so that older builds can
-	// still read the record after a rollback.
+	// Person.TicketVersionMin is encoded as a suffix of the language tag (a private-use subtag), as in "de-x-s2".
+	// Because the record gets no new field, older builds can still read it after a rollback.
 	ticketVersionSubtag = "-x-s"
 	serialSubtagBytes   = len(ticketVersionSubtag + "65535")
 )

@@ -15,7 +15,8 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the fixture with this build instead of an earlier one")
 
-// storedPerson is personal data as stored in logs and key files, with its master key.
+// storedPerson is a test fixture: encrypted personal data as it is stored in logs and key files, and the master key
+// needed to decrypt it.
 type storedPerson struct {
 	Master  string `json:"master"`
 	Salt    []byte `json:"salt"`

@@ -18,8 +18,8 @@ type KeyStore interface {
 	PersonKey(ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte) (holdfast.PersonKey, error)
 }
 
-// Vault encrypts and decrypts personal data. It keeps no data key after a call, so that erased data is unreadable at
-// once. It is safe for concurrent use.
+// A Vault encrypts and decrypts personal data. It never caches the keys of that data, so erasing a key makes the data
+// unreadable at once. It is safe for concurrent use.
 type Vault struct {
 	masterKeys *MasterKeys
 	keys       KeyStore
@@ -47,9 +47,9 @@ const (
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
-// Encrypt encrypts a person with a new data key and stores the key on a majority of the nodes. It returns the
-// ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be unreadable without
-// it.
+// Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a majority of the nodes. It
+// returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
+// unreadable without it.
 func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person) (blob []byte, err error) {
 	clean := Clean
 	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
@@ -78,7 +78,7 @@ func (v *Vault) Encrypt(ctx context.Context, event holdfast.EventID, hold holdfa
 	return aead.Seal(blob, nonce, p.pack(), associatedData("holdfast person v1", &stored)), nil
 }
 
-// Decrypt decrypts a person. The error wraps holdfast.ErrErased if the personal data was erased.
+// Decrypt decrypts a buyer's personal data. The error wraps holdfast.ErrErased if that data was erased.
 func (v *Vault) Decrypt(ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte) (Person, error) {
 	wanted, err := keyRefOf(hold, blob)
 	if err != nil {
@@ -115,7 +115,8 @@ func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page client.O
 	return persons, err
 }
 
-// keyRefOf returns the hold id and the salt (read from blob) with which blob's data key can be looked up.
+// keyRefOf returns the lookup key for the data key that encrypts blob: the hold id, and the salt that is stored in
+// blob.
 func keyRefOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
 	if len(blob) < blobHeadBytes+authTagBytes || blob[0] != blobVersion {
 		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")

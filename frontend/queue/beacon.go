@@ -115,7 +115,8 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 
 func (b *BeaconFetcher) newUpcomingDraw(event *client.Event, now time.Time) *upcomingDraw {
 	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
-	// The relays serve only quicknet. BeaconChain, an older kind of beacon, needs a FetchFunc.
+	// drand's HTTP servers (the relays) serve only its "quicknet" beacon. BeaconChain, an older kind of beacon, can be
+	// fetched only by a custom FetchFunc.
 	fetchable := d.beacon.Kind == holdfast.BeaconQuicknet || d.beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
 	drawIsOver := event.Queue != nil && event.Queue.State > holdfast.QueueFrozen
 	d.done = !fetchable || event.Sale == holdfast.SaleClosed || drawIsOver

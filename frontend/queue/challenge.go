@@ -40,7 +40,7 @@ type Challenge struct {
 	Value     string `json:"value,omitempty"`
 	ZeroBits  int    `json:"bits,omitempty"`
 	ExpiresMs int64  `json:"expires_ms,omitempty"` // when Value expires, in Unix milliseconds
-	// WaitToken is accepted instead of the proof of work once DelayMs has passed.
+	// A browser that cannot solve the proof of work may wait DelayMs instead, and then join with WaitToken.
 	WaitToken string `json:"delay,omitempty"`
 	DelayMs   int64  `json:"delay_ms,omitempty"`
 	// SiteKey and ScriptURL let the browser show the captcha.
@@ -73,12 +73,14 @@ const (
 	// Time is divided into epochs of this length. A proof of work is valid in the epoch in which its challenge was
 	// issued and in the next one, so for two to four minutes.
 	challengeEpoch = 2 * time.Minute
-	// The delay of a wait token is delayPerBit for each zero bit above delayBaseBits, but at least delayMin. For
-	// example, 20 bits give 24 seconds. A phone solves the puzzle several times faster, so waiting is never a shortcut.
+	// A browser without JavaScript waits instead of solving a proof of work. Its delay is delayPerBit for each bit of
+	// difficulty above delayBaseBits, but at least delayMin. For example, 20 bits give 24 seconds. A phone solves the
+	// puzzle several times faster, so waiting is never a shortcut.
 	delayPerBit   = 3 * time.Second
 	delayBaseBits = 12
 	delayMin      = 10 * time.Second
-	// waitTokenLifetime is how long a wait token stays valid after its delay has passed.
+	// waitTokenLifetime is how long a browser may still use its wait token to join the queue, once the token's delay
+	// has passed.
 	waitTokenLifetime = 10 * time.Minute
 )
 
@@ -98,14 +100,15 @@ func (c *Challenger) Issue(rules *command.QueueRules, key holdfast.QueueKey, now
 		delay := delayFor(int(rules.WorkBits))
 		challenge.WaitToken, challenge.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
 	case c.Captcha != nil:
-		// Unlike a proof of work, a captcha comes without a wait token: bots would use it to bypass the captcha.
+		// Do not offer a wait token, which lets a visitor join after a delay instead of solving a proof of work. Bots
+		// would use it to bypass the captcha.
 		challenge.SiteKey, challenge.ScriptURL = c.Captcha.SiteKey, c.Captcha.ScriptURL
 	}
 	return challenge
 }
 
-// Check returns nil if the answer passes the challenge of the visitor with this key. address is the visitor's IP
-// address, which is sent to the captcha provider.
+// Check returns nil if the visitor with this key has solved their challenge (a proof of work or a captcha). address is
+// the visitor's IP address, which is sent to the captcha provider.
 func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string, now time.Time) error {
 	switch {
 	case rules.Challenge == command.ChallengeNone:
@@ -141,8 +144,8 @@ func (c *Challenger) Check(ctx context.Context, rules *command.QueueRules, key h
 
 func epochAt(now time.Time) int64 { return now.Unix() / int64(challengeEpoch/time.Second) }
 
-// workValue returns Challenge.Value for a proof of work. It is a MAC of the event, the epoch and the queue key, so
-// visitors cannot predict it, and the frontend does not have to store it.
+// workValue returns the puzzle (Challenge.Value) for a proof of work. It is a MAC of the event, the time period (epoch)
+// and the visitor's queue key. Visitors therefore cannot predict it, and the frontend does not have to store it.
 func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
 	return hex.EncodeToString(c.MACKeys().Append(nil, c.workMACInput(key, epoch)))
 }
@@ -161,7 +164,8 @@ func ValidProofOfWork(value, nonce string, zeroBits int) bool {
 	return bits.LeadingZeros64(binary.BigEndian.Uint64(sum[:])) >= zeroBits
 }
 
-// checkWork reports whether value was issued to this key in the current or previous epoch, and nonce solves it.
+// checkWork reports whether nonce solves the proof-of-work puzzle `value`. The puzzle must have been issued for this
+// visitor's key, in the current or the previous challengeEpoch.
 func (c *Challenger) checkWork(key holdfast.QueueKey, value, nonce string, zeroBits int, now time.Time) bool {
 	tag, err := hex.DecodeString(value)
 	if err != nil || hex.EncodeToString(tag) != value {

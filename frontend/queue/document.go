@@ -59,13 +59,14 @@ const (
 	// PollIntervalMax caps the poll interval regardless of the budget, so that visitors notice the end of a sale in
 	// time.
 	PollIntervalMax = 5 * time.Minute
-	// pollIntervalMin is the poll interval at the front of the queue. Visitors there see an outage within two seconds.
+	// pollIntervalMin is how often visitors at the front of the queue poll for its status. It is short enough for them
+	// to notice an outage within two seconds.
 	pollIntervalMin = 500 * time.Millisecond
-	// pollStepMin is the lowest PollStep. It makes visitors near the front poll often, even if the budget is small and
-	// the speed of the queue is not known yet.
+	// pollStepMin is the lower limit for StatusDocument.PollStep. It makes visitors near the front of the queue poll
+	// often, even if few polls per second are allowed and the queue's speed is not known yet.
 	pollStepMin = 200
-	// ExtraPollsPerSecondMax is the most by which pollStepMin can make a queue exceed its budget. Capacity planning
-	// uses it.
+	// ExtraPollsPerSecondMax is for capacity planning. Because of pollStepMin, a queue's visitors may send up to this
+	// many polls per second more than the poll budget allows.
 	ExtraPollsPerSecondMax = 1500
 )
 
@@ -76,24 +77,27 @@ const (
 // turnLength is how long a visitor has to enter the shop once their turn has come. untilDraw is the time left until the
 // draw, or 0 if that is unknown or the draw is over.
 func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time.Duration) {
-	// Half of the budget goes to the visitors far from the front. They all poll at the longest interval, in seconds.
+	// Half of the budget goes to the visitors far from the front, who all poll at the same, longest interval. The
+	// variable longest is that interval in seconds.
 	halfBudget := float64(budget) / 2
 	waiting := d.Joined - min(d.Joined, d.CalledUpTo)
 	longest := min(float64(waiting)/halfBudget, PollIntervalMax.Seconds())
-	// Before the draw, any visitor could end up first, so everyone must poll again soon after it.
+	// The draw could put any visitor first, so before the draw everyone's next poll must come soon after the draw time.
 	if d.Seed == "" {
 		longest = min(longest, (untilDraw + turnLength/4).Seconds())
 	}
 	longest = max(longest, pollIntervalMin.Seconds())
-	// The other half goes to the visitors near the front, who poll every (people ahead / step) seconds. Summed over
-	// these visitors, that is step * (1 + ln(longest/pollIntervalMin)) polls per second. Solve this for step.
+	// The other half of the budget goes to the visitors near the front, who poll every (people ahead / step) seconds.
+	// Together they send step * (1 + ln(longest/pollIntervalMin)) polls per second. Set this equal to halfBudget, and
+	// solve for step.
 	step := halfBudget / (1 + math.Log(longest/pollIntervalMin.Seconds()))
-	// Whatever the budget, a visitor must poll again before half of the people ahead have had their turn.
+	// Even if it exceeds the budget for polls, a visitor must poll again before half of the people ahead of them have
+	// had their turn.
 	step = max(step, 2*d.TurnsPerSecondMax, pollStepMin)
 	d.PollMinMs, d.PollMaxMs, d.PollStep = pollIntervalMin.Milliseconds(), int64(longest*1000), int64(step)
 }
 
-// Position returns the position that the draw gave to an entry. It returns false before the draw.
+// Position returns the position that the draw gave to a queue entry. Its second result is false before the draw.
 func (d *StatusDocument) Position(number holdfast.QueueNumber, key holdfast.QueueKey) (holdfast.QueuePosition, bool) {
 	seed, err := hex.DecodeString(d.Seed)
 	if err != nil || len(seed) != len(draw.Hash{}) {
@@ -111,7 +115,8 @@ type Outlook struct {
 	NextPoll         time.Duration // time until the next poll; callers vary it with Jitter
 }
 
-// Outlook computes the Outlook of the visitor at the given position. Before the draw, the position is ignored.
+// Outlook returns what the visitor at the given queue position can expect, such as the waiting time. Before the draw,
+// the position is ignored.
 func (d *StatusDocument) Outlook(position holdfast.QueuePosition) Outlook {
 	// Positions are unknown before the draw, so assume that half of the visitors will be ahead.
 	if d.Seed == "" {

@@ -17,18 +17,19 @@ import (
 )
 
 // JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
-// Visitors who arrive while one batch is being committed form the next batch. In two cases the batcher also pauses
-// between batches, to make them larger: during a traffic spike (see spikeInterval), and when the queue approaches its
-// limit on the number of batches (see batchIntervals).
+// Visitors who arrive while one batch is being committed form the next batch. To get larger batches, the batcher also
+// pauses between them in two cases: during a traffic spike (see spikeInterval), and when the queue approaches its limit
+// on the number of batches (see batchIntervals).
 //
 // After the commit, each visitor gets a queue number and a Merkle proof that they were in the batch. If the commit
 // fails, each visitor gets the error.
 type JoinBatcher struct {
 	event holdfast.EventID
-	// sendRoot sends the Merkle root of a batch of count joins to the shard, and returns the queue number of the first
-	// join. id is zero for a new command. A retry passes the id of the earlier try.
+	// sendRoot sends the shard a batch of joins, given by their count and the Merkle root of their keys. It returns the
+	// queue number of the first join. id is zero for a new command; a retry passes the id of the earlier try.
 	sendRoot func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error)
-	// sendKeys sends a batch of idempotent joins (see Join) to the shard, and returns the entry of each key.
+	// sendKeys sends the shard a batch of joins whose requests had an idempotency key (see Join). It returns each
+	// visitor's queue entry.
 	sendKeys func(ctx context.Context, keys ...holdfast.QueueKey) ([]Entry, error)
 
 	ctx context.Context // cancelled when the server closes
@@ -69,7 +70,7 @@ const (
 	// is very large, as when a queue opens, a batch has batchSizeMax joins, so that fewer batches are needed.
 	batchSizeNormal = 1000
 	batchSizeMax    = holdfast.JoinBatchEntriesMax
-	// backlogMax limits the backlog. Further joins are refused.
+	// backlogMax is how many joins may wait to be committed. Further joins are refused.
 	backlogMax = 8 * batchSizeMax
 	// JoinRetryAfter is how long a visitor is told to wait after their join was refused.
 	JoinRetryAfter = time.Second
@@ -97,11 +98,11 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 
 // Join adds a visitor to the queue, and returns their entry once it is committed.
 //
-// Normally, the shard does not store the key. Only this frontend remembers it for a while, so that a repeated join gets
-// the same entry. At another frontend, the visitor would get a second entry.
+// Normally, the shard does not store the visitor's key. Only this frontend remembers the key for a while, so that a
+// repeated join gets the same entry. At another frontend, the visitor would get a second entry.
 //
-// Set idempotent if the request has an idempotency key. The shard then remembers the visitor, which costs it about 100
-// bytes. All idempotent joins with the same key get the same entry, at any frontend.
+// Set idempotent if the HTTP request has an idempotency key. The shard then remembers the visitor, at a cost of about
+// 100 bytes. All of that visitor's idempotent joins get the same entry, at any frontend.
 func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempotent bool) (Entry, error) {
 	j.mu.Lock()
 	if entry, ok := j.recent.find(key); ok && !idempotent {
@@ -129,12 +130,13 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 	case <-pending.done:
 		return pending.entry, pending.err
 	case <-ctx.Done():
-		// Only this request was cancelled. The join stays in its batch, so a retry will find the queue entry.
+		// The caller gave up waiting, but the join is still committed with its batch. A retry will find the queue
+		// entry.
 		return Entry{}, &holdfast.Error{Kind: holdfast.Unavailable, RetryAfter: JoinRetryAfter, Message: "you are not in the queue yet", Err: ctx.Err()}
 	}
 }
 
-// TooManyJoinsMessage is the message of a join that is refused because of load.
+// TooManyJoinsMessage is shown to a visitor who cannot join the queue because of overload.
 var TooManyJoinsMessage = locale.Message("too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 
 // SetBatchCount tells the batcher how many batches the queue has received from all frontends. See batchIntervals.
@@ -148,9 +150,9 @@ func (j *JoinBatcher) Stats() JoinStats {
 	return stats
 }
 
-// batchIntervals gives the minimum time between two batches of one frontend. A queue accepts at most
-// holdfast.JoinBatchesMax batches in total. Visitors who arrive one at a time would use them up with batches of one, so
-// the interval grows as the queue approaches the limit.
+// batchIntervals gives the minimum time between two join batches of one frontend. A queue accepts at most
+// holdfast.JoinBatchesMax batches in total. Visitors who arrive one at a time would each use up a whole batch, so the
+// interval grows as the queue approaches that limit.
 var batchIntervals = []struct {
 	below    uint32 // the row applies while the queue has fewer batches than this
 	interval time.Duration
@@ -178,7 +180,7 @@ func PredictBatchInterval(d time.Duration, frontends int, joinsPerSecond float64
 	secondsLeft, batchesUsed := d.Seconds(), uint32(0)
 	for _, row := range batchIntervals {
 		interval = max(row.interval, spikeInterval)
-		// Subtract the time that the frontends take to use up the batches of this row.
+		// Subtract the time until the queue has row.below batches, when the next row of the table takes over.
 		secondsLeft -= float64(row.below-batchesUsed) / float64(frontends) * max(interval.Seconds(), 1/joinsPerSecond)
 		if batchesUsed = row.below; secondsLeft <= 0 {
 			return interval, true
@@ -237,7 +239,8 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 	commands.Wait()
 }
 
-// commitKeys commits a batch of idempotent joins, whose keys the shard remembers.
+// commitKeys commits a batch of joins whose requests had an idempotency key. The shard stores each visitor's key, so
+// that it can recognize a repeated join.
 func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	keys := make([]holdfast.QueueKey, len(batch))
 	for i, pending := range batch {
@@ -266,7 +269,8 @@ func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
 	}
 }
 
-// commitRoot commits a batch of normal joins. The shard stores only the root of the Merkle tree of their keys.
+// commitRoot commits a batch of joins that have no idempotency key. The shard stores only the root of a Merkle tree of
+// the visitors' keys.
 func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	leaves := make([][32]byte, len(batch))
 	for i, pending := range batch {

@@ -64,8 +64,8 @@ func newTestJoins(t *testing.T, b *fakeShard) *JoinBatcher {
 
 func key(n int) holdfast.QueueKey { return holdfast.QueueKey{byte(n), byte(n >> 8), byte(n >> 16), 1} }
 
-// The first join is committed alone. All joins that arrive during that commit share the next command. Each visitor gets
-// a unique number and a valid Merkle proof.
+// The first visitor to join the queue gets a command of their own. All visitors who arrive while it is being committed
+// share the next command. Each visitor gets a unique queue number and a valid Merkle proof.
 func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
@@ -109,7 +109,8 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 	})
 }
 
-// After a lost answer the command is repeated with the same ID, so the batch is committed only once.
+// When the cluster's answer is lost, the batch of queue joins is sent again with the same command id, so it is
+// committed only once.
 func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lost := func() error { return &holdfast.Error{Kind: holdfast.Unknown} }
@@ -122,8 +123,8 @@ func TestBatchIsCommittedOnceAfterLostAnswers(t *testing.T) {
 	})
 }
 
-// Joining with the same key yields one entry: from two tabs at once, again later, or after the first request was
-// cancelled.
+// A visitor who joins the queue twice with the same key gets only one entry. This holds if they join from two tabs at
+// once, if they join again later, and if their first request was cancelled.
 func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{gate: make(chan struct{})}
@@ -154,7 +155,8 @@ func TestJoiningTwiceMakesOneEntry(t *testing.T) {
 	})
 }
 
-// If a batch is refused or fails, all of its joins get the error. Joins over the limit get a retry delay.
+// Visitors are added to the queue in batches. If a batch is refused or fails, each of its visitors gets the error.
+// Visitors over the limit are told when to retry.
 func TestEveryJoinIsAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
@@ -196,8 +198,8 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 	})
 }
 
-// A full queue refuses a whole batch of idempotent joins if one visitor in it is new. The visitors in that batch who
-// have joined before must still get their entries.
+// Visitors are added to the queue in batches. A full queue refuses a whole batch if even one visitor in it is new. The
+// visitors in that batch who had joined before must still get their existing entries.
 func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
@@ -233,8 +235,9 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	})
 }
 
-// The number of batches per queue is limited, so the batcher collects joins for longer as that limit approaches. A join
-// that arrives after a quiet period is still sent at once.
+// Visitors are added to a queue in batches, and a queue can have only a limited number of batches. As that limit
+// approaches, the frontend waits longer to fill each batch. A visitor who arrives after a quiet period is still added
+// at once.
 func TestSlowArrivalsDoNotUseUpTheBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &fakeShard{}

@@ -58,7 +58,7 @@ const (
 	KeyReloadIntervalMin = 2 * time.Second
 )
 
-// ErrSignerUnknown says that a token's signing key is not in the directory.
+// ErrSignerUnknown means that the key that signed a queue token is not registered in the cluster's directory.
 var ErrSignerUnknown = apierror.New(http.StatusUnauthorized, "token_invalid", "the key that signed this token is not in the directory")
 
 // NewSigner generates a new signing key.
@@ -71,8 +71,9 @@ func NewSigner(now time.Time) (*Signer, error) {
 	return &Signer{ID: key.ID(), Public: public, private: private, signsUntil: now.Add(signerLifetime)}, nil
 }
 
-// NewSigningKeys generates a frontend's first signing key, and tries to publish the public key. It succeeds even if the
-// directory is unreachable, because polls need only a token's MAC. Run then publishes the key later.
+// NewSigningKeys generates a frontend's first signing key, and tries to publish the public key in the cluster's
+// directory. If the directory is unreachable, it still succeeds, and Run publishes the key later. Visitors can poll
+// meanwhile, because a poll checks only their token's MAC, not its signature.
 func NewSigningKeys(ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {
@@ -129,8 +130,8 @@ func (k *SigningKeys) reload(ctx context.Context) error {
 	return nil
 }
 
-// reloadUnlessLoadedAfter reloads the public keys, unless another request has loaded them after the given time. So
-// requests that miss a key at the same moment share one reload.
+// reloadUnlessLoadedAfter reloads the public keys, unless another request has loaded them after the given time. As a
+// result, concurrent requests that need an unknown key share one reload.
 func (k *SigningKeys) reloadUnlessLoadedAfter(ctx context.Context, after time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, directoryTimeout)
 	defer cancel()

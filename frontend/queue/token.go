@@ -51,8 +51,8 @@ const (
 	TokenWaitlisted TokenState = 4 // waits in the queue, and also on the waitlist for returned seats
 )
 
-// NotRequeued is the value of Token.Position until the visitor misses a turn and is moved back (requeued). Such a token
-// stores no position: Token.Status computes it from the result of the draw.
+// NotRequeued is the value of Token.Position for a visitor who has never been moved back in the queue (requeued) for
+// missing a turn. For such a visitor, Token.Status computes the position from the result of the draw.
 const NotRequeued = ^holdfast.QueuePosition(0)
 
 const (
@@ -60,7 +60,8 @@ const (
 	// TokenLifetime is how long a token is valid. A poll in the second half of this time returns a new token, so tokens
 	// expire only for visitors who stop polling.
 	TokenLifetime = 10 * time.Minute
-	// proofHashesMax is the maximum length of a token's Merkle proof: a batch has at most 2¹² = 4,096 entries.
+	// proofHashesMax is the maximum number of hashes in a token's Merkle proof. Visitors join the queue in batches of
+	// at most 2¹² = 4,096, and each batch has its own Merkle tree.
 	proofHashesMax = 12
 
 	// payloadBytesMin is the size of a payload with an empty proof: the sum of the fields in appendPayload.

@@ -56,8 +56,8 @@ func TestForgedTokensAreRefused(t *testing.T) {
 			b[i] = 'x'
 		}
 		if _, err := ParseToken(string(b), key, 7); err == nil {
-			// The last base64 character of each part has unused bits. If only those differ, the token must decode
-			// unchanged.
+			// A changed token can still be valid, because the last base64 character of each part has unused bits. In
+			// that case it must decode to the original values.
 			if got, _ := ParseToken(string(b), key, 7); got.Number != 41 || got.Key != tk.Key {
 				t.Errorf("a token with a changed byte %d is accepted", i)
 			}

@@ -46,8 +46,8 @@ func (r WaitReason) Text() string {
 	}[r]
 }
 
-// The rate is measured over the last 20 seconds, the last minute and the last 5 minutes. The slowest and the fastest of
-// the three results form the range.
+// rateWindows are the periods over which the queue's speed is measured. The slowest and the fastest result give the
+// range of the wait estimate.
 var rateWindows = []time.Duration{20 * time.Second, time.Minute, 5 * time.Minute}
 
 const (
@@ -57,14 +57,15 @@ const (
 	observedTurnsMin = 5
 	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or resumed.
 	reasonLifetime = time.Minute
-	// WaitSlower is reported if the rate falls below slowdownFactor times baselineRate. Smaller drops are noise.
+	// slowdownFactor is the fraction of its baselineRate below which a queue is reported as slower (WaitSlower).
+	// Smaller drops are treated as noise.
 	slowdownFactor = 0.85
 	// waitMax caps the wait estimate.
 	waitMax = 24 * time.Hour
 )
 
-// Observe records the total number of turns that the queue has given so far. stopReason says why the queue has stopped,
-// or is WaitNormal if it is moving.
+// Observe records how many visitors have been given their turn so far. stopReason says why the queue has stopped, or is
+// WaitNormal if it is moving.
 func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -76,8 +77,8 @@ func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReas
 		}
 	}
 	if stopReason != WaitNormal {
-		// The queue has stopped. Discard the samples, so that the idle time does not lower the rate measured after it
-		// resumes.
+		// The queue has stopped. Discard the samples, so that the idle time does not lower the admission rate that is
+		// measured once the queue moves again.
 		e.samples = e.samples[:0]
 		e.reason, e.reasonAt = stopReason, now
 		return
@@ -138,8 +139,8 @@ func (e *WaitEstimator) Rates(now time.Time) (slow, fast float64, reason WaitRea
 	if !ok || fast <= 0 {
 		return 0, 0, reason
 	}
-	// Keep the slow rate at or above a twentieth of the fast one, so that a brief stall does not produce an absurdly
-	// long estimate.
+	// The lower end of the range is at least a twentieth of the upper end, so that a brief stall does not produce an
+	// absurdly long wait estimate.
 	return max(min(slow, e.baselineRate), fast/20), fast, reason
 }
 
@@ -164,10 +165,10 @@ const (
 // seatsPerBuyer is how many seats a buyer is expected to take. Most orders are for two.
 const seatsPerBuyer = 2
 
-// EstimateAvailability compares the supply of seats with the demand of a visitor and the people ahead of them. The
-// supply is all free seats plus a tenth of the held seats, because about one hold in ten is abandoned.
+// EstimateAvailability estimates whether seats will be left for a visitor, given the number of people ahead in the
+// queue. It counts all free seats plus a tenth of the held seats, because about one hold in ten is abandoned.
 func EstimateAvailability(free, held int, ahead uint64) Availability {
-	// Both are counted in tenths of a seat.
+	// Supply and demand are counted in tenths of a seat.
 	supply := uint64(free)*10 + uint64(held)
 	demand := (ahead + 1) * seatsPerBuyer * 10
 	switch {

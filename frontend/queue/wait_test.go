@@ -92,8 +92,8 @@ func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 	}
 }
 
-// estimate returns the estimated time until the given number of visitors have had their turn. It uses Document.Outlook,
-// as a visitor would.
+// estimate returns the estimated time until the given number of visitors have had their turn. It uses
+// StatusDocument.Outlook, as a visitor's client would.
 func (e *WaitEstimator) estimate(now time.Time, entries uint64) (low, high time.Duration, reason WaitReason) {
 	d := StatusDocument{Seed: "00"}
 	d.TurnsPerSecondMin, d.TurnsPerSecondMax, reason = e.Rates(now)
@@ -117,7 +117,8 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 	}
 }
 
-// Even with a tiny poll budget, every visitor polls in time for their turn.
+// The poll budget limits how often the waiting visitors poll in total. Even with a tiny budget, every visitor must poll
+// often enough not to miss their turn.
 func TestPollsComeBeforeTheTurn(t *testing.T) {
 	const turn = 2 * time.Minute
 	d := StatusDocument{Joined: 5_000_000}

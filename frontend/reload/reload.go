@@ -58,7 +58,8 @@ func (v *Value[T]) Check() {
 	if err == nil {
 		next, err = v.read(v.current.Load())
 	}
-	// The files may be only half written. Keep the old value and try again at the next check.
+	// Reading may have failed because the files are only half written. Keep the old value and try again at the next
+	// check.
 	if err != nil {
 		v.log.Error("changed files cannot be used; what was read before stays in use", "files", v.files, "err", err)
 		return

@@ -60,7 +60,8 @@ func (o *Order) salesOrder() *sales.Order {
 		RemainingMinor: o.RemainingMinor}
 }
 
-// DisplayState returns the state that pages and reports show. If several apply, problems take priority.
+// DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
+// indicates a problem, such as a failed refund.
 func (o *Order) DisplayState() string {
 	switch {
 	case len(o.FailedRefunds) > 0:
@@ -73,7 +74,8 @@ func (o *Order) DisplayState() string {
 	return o.State.String()
 }
 
-// ticketState returns "valid" if the seat's ticket is good for entry, and otherwise the reason why it does not.
+// ticketState returns "valid" if the seat's ticket admits its holder to the event, and otherwise the reason why it does
+// not.
 func (o *Order) ticketState(seat holdfast.SeatIndex) string {
 	switch {
 	case slices.Contains(o.Refunded, seat):

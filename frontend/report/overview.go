@@ -169,8 +169,8 @@ func alerts(s *client.Sales) []Alert {
 	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
 	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
-	// Right after a leader change, PaymentAccounts is still empty. To avoid a false alert, also treat the account as
-	// connected if anything was sold in the last minute.
+	// Right after a leader change, the list of connected payment accounts is still empty. To avoid a false alert, also
+	// treat the account as connected if anything was sold in the last minute.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(all, Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +

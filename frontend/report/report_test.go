@@ -17,7 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// theatre is a test event with fees of 10 %, tax of 20 % on top, child prices, parking, a question and two phases.
+// theatre is a test event with 10 % fees, 20 % tax on top of the prices, child prices, parking, one question for
+// buyers, and two sale phases.
 type theatre struct {
 	*testing.T
 	cluster *clienttest.Cluster
@@ -88,7 +89,8 @@ func (s *theatre) invoice(h client.HoldRef) {
 		Amount: s.total(h), Payment: "press"}))
 }
 
-// shows compares a report with want. Only the columns named in want's first line are compared.
+// shows checks that the report of the given kind matches the table in want. Only the columns named in want's first line
+// are compared.
 func (s *theatre) shows(kind, want string) {
 	s.Helper()
 	table := must(Open(s.Context(), s.client, s.vault, new(must(s.client.Event(s.Context(), s.event))), kind))
@@ -204,8 +206,8 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	refund := must(s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer}))
 	must(0, s.client.ReportEffect(ctx, client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
 		Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
-	// Abandon ten holds. Five begin a payment: four of them expire and one is released. Of the other five, three expire
-	// and two are released.
+	// Abandon ten holds. Five of them have a payment in progress; four of those expire and one is released. Of the
+	// other five, three expire and two are released.
 	for i := range 10 {
 		h := s.hold(pit)
 		if i < 5 {
@@ -234,8 +236,8 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	}
 }
 
-// 3,000 visitors join before the draw. Then, for 100 seconds, ten get their turn each second, and nine of those show
-// up.
+// In this scenario, 3,000 visitors join the queue before the draw. Then, for 100 seconds, ten visitors get their turn
+// each second, and nine of them enter the shop.
 func TestWaitingTimes(t *testing.T) {
 	const drawMs = 600_000
 	s := client.Sales{Queue: &client.Queue{QueueSummary: client.QueueSummary{DrawnMs: drawMs, Tail: 3000, CalledUpTo: 1000}}}

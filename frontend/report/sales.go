@@ -70,13 +70,15 @@ func salesTable(s *client.Sales) sheet.Table {
 		Rows: rowSeq(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
 }
 
-// Adjustment explains part of the difference between the revenue and the balance at the payment provider.
+// An Adjustment is an amount that explains part of the difference between the revenue and the balance at the payment
+// provider.
 type Adjustment struct {
 	Name  string
 	Minor int64
 }
 
-// Adjustments returns the non-zero amounts that reconcile the revenue with the provider's payout.
+// Adjustments returns the non-zero amounts that explain the difference between the revenue and the balance at the
+// payment provider.
 func Adjustments(b sales.Balance) (all []Adjustment) {
 	for _, a := range []Adjustment{
 		{"sold by invoice or outside the shop", -b.OutsideMinor}, {"not captured yet", -b.CapturingMinor},

@@ -30,7 +30,7 @@ const (
 	PropagationDelay = 5 * time.Minute
 )
 
-// Secret is one secret. Printing it reveals nothing.
+// Secret is one cluster secret, from which frontends derive their keys. Printing it does not reveal its value.
 type Secret [SecretBytes]byte
 
 // String returns a placeholder, so that logging a configuration does not reveal the secret.
@@ -39,11 +39,12 @@ func (Secret) String() string { return "(secret)" }
 // Format redacts the secret for every fmt verb.
 func (Secret) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(secret)")) }
 
-// Set holds the secrets of a file, oldest first. One of them signs and encrypts (see ActiveIndex), and all of them
-// verify and decrypt.
+// Set holds the secrets of a file, oldest first. One of them is used for signing and encrypting (see ActiveIndex). All
+// of them are accepted for verifying and decrypting.
 type Set struct {
 	Secrets []Secret
-	// ChangedAt is when the file last changed. If it is zero, the newest secret is used without PropagationDelay.
+	// ChangedAt is when the file last changed. If it is zero, the newest secret is used at once, without waiting for
+	// PropagationDelay.
 	ChangedAt time.Time
 }
 

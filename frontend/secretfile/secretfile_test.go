@@ -50,7 +50,7 @@ func TestNewestSecretWaits(t *testing.T) {
 	}
 }
 
-// A running frontend ignores a changed file that no longer contains the secret in use.
+// A running frontend reloads its secrets file, but ignores a new version that lacks the secret currently in use.
 func TestOpenFollowsTheFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secrets")
 	write := func(mode os.FileMode, lines ...string) {

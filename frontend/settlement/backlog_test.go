@@ -74,7 +74,7 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			cluster.Machine(event.Shard, func(m *fsm.Machine) { left = m.Stats().Effects })
 		}
 		took := time.Since(began)
-		// Exclude the log entries that Advance itself adds, one per second.
+		// Do not count the log entries that cluster.Advance added in the loop above, one per second.
 		entries = indexOf(cluster, event) - entries - uint64(took/time.Second)
 		cancel()
 		running.Wait()
@@ -97,8 +97,8 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			}
 		}
 		for second, n := range bank.seconds {
-			// Unused permits accumulate, so a single second can see up to twice the rate. Allow another rate/4 as
-			// tolerance.
+			// The rate limiter saves up unused capacity, so one second can have up to twice the rate of calls. Allow
+			// another rate/4 as tolerance.
 			if n > 2*rate+rate/4 {
 				t.Errorf("in second %d there were %d calls", second, n)
 			}

@@ -46,7 +46,8 @@ var repairAdvice = map[DifferenceKind]string{
 	OrderWithoutPayment:         "this is a bug: please report it; refunding the order ends the difference",
 }
 
-// repairable lists the differences that are repaired by reading the payment and reporting it to the shard.
+// repairable lists the differences that can be repaired by reading the payment from the provider and reporting its
+// state to the shard.
 var repairable = []DifferenceKind{ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded, DisputeDiffers, RefundMissingAtProvider}
 
 // Difference is one payment on which the provider and the shard differ.
@@ -80,8 +81,8 @@ func newDifference(kind DifferenceKind, recorded *client.Payment, p *payment.Pay
 	return d
 }
 
-// compareStates returns how the shard and the provider differ on a payment, or "" if they agree or work is in progress.
-// Either argument may be nil, if the shard or the provider does not know the payment.
+// compareStates compares the shard's and the provider's records of a payment. It returns the kind of difference, or ""
+// if they agree or the payment is still being processed. An argument is nil if that side does not know the payment.
 func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	switch {
 	case recorded == nil:
@@ -110,8 +111,8 @@ func compareStates(recorded *client.Payment, p *payment.Payment) DifferenceKind 
 	return "" // in all other states the payment is still being processed, so a mismatch is expected
 }
 
-// unexpectedMoney checks a payment that should hold no money. It returns ifAuthorised if p is authorised, ifCharged if
-// p has captured money that was not refunded, and "" otherwise.
+// unexpectedMoney checks a payment for which no money should have been reserved or taken. It returns ifAuthorised if p
+// is authorised, ifCharged if p has captured money that was not refunded, and "" otherwise.
 func unexpectedMoney(p *payment.Payment, ifCharged, ifAuthorised DifferenceKind) DifferenceKind {
 	switch {
 	case p.Status == payment.StatusAuthorised:
@@ -138,7 +139,8 @@ func isFullyRefunded(recorded *client.Payment, p *payment.Payment) bool {
 	return recorded.State == holdfast.PaymentCaptured && recorded.Dispute == 0 && recorded.OwedMinor == 0 && recorded.CapturedMinor == recorded.RefundedMinor && left <= recorded.ManuallyRefundedMinor
 }
 
-// compareCaptured is compareStates for a payment that the shard has recorded as captured.
+// compareCaptured returns how the provider's record of a payment differs from the shard's, or "" if there is nothing to
+// report. Call it only if the shard has recorded the payment as captured.
 func compareCaptured(recorded *client.Payment, p *payment.Payment) DifferenceKind {
 	refunded := refundedSinceRecorded(*p, recorded.CapturedMinor)
 	switch {

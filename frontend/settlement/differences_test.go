@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Some mismatches between shard and provider cannot be repaired. They must no longer be reported once the order has
-// been refunded, even if the organizer had to return the money manually.
+// Reconciliation finds some differences between the shard's and the provider's records that cannot be repaired. It must
+// stop reporting them once the order is refunded, even if the organizer had to return the money manually.
 func TestRefundsEndDifferences(t *testing.T) {
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	at := func(status payment.Status, amount, captured, refunded int64) *payment.Payment {
@@ -38,7 +38,8 @@ func TestRefundsEndDifferences(t *testing.T) {
 		}
 	}
 
-	// If a payment was partly refunded before the shard learned of it, only the remainder counts.
+	// The buyer paid 100, and 40 were refunded before the shard learned of the payment. The shard records only the
+	// remaining 60, which must not be reported as a difference.
 	unmatched := client.Payment{Ref: "pi_1", State: holdfast.PaymentReturned, Amount: eur(60), CapturedMinor: 60, RefundedMinor: 60, UnmatchedPayment: true}
 	if got := compareStates(&unmatched, at(payment.StatusCaptured, 100, 100, 100)); got != "" {
 		t.Errorf("an unmatched payment has the difference %q", got)

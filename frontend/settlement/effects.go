@@ -17,8 +17,8 @@ import (
 // Execute executes one effect, such as a capture or a refund. It returns nil once the shard has committed the result,
 // or if the shard no longer has the effect.
 func (x *Executor) Execute(ctx context.Context, effect client.Effect, cluster client.ClusterIdentity) error {
-	// The payment key must be the one with which the payment was created. It contains the restore epoch, and the
-	// cluster may have been restored from a backup since then. So prefer the epoch that is stored in the effect.
+	// Rebuild the key with which the payment was created. The key contains the restore epoch, which changes whenever
+	// the cluster is restored from a backup. So prefer the epoch stored in the effect to the cluster's current one.
 	key := payment.Key{Cluster: cluster.Cluster, RestoreEpoch: cmp.Or(effect.RestoreEpoch, cluster.RestoreEpoch), Event: effect.Event.ID,
 		Hold: effect.Hold, Attempt: effect.Attempt}
 	attempt := paymentAttempt{Event: effect.Event, Key: key, Ref: payment.Ref(effect.Payment), Total: effect.Total,
@@ -66,10 +66,11 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect client.Effect, at
 		return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Payment: string(result.Payment.Ref), Code: result.Payment.Status.String()})
 	case result.Order != nil, result.Failed, result.Unmatched:
 		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt
-		// has sent the command for that, which also completes the effect.
+		// has already reported this result to the shard, and that report also completes the effect.
 		return nil
 	}
-	// checkAttempt sent a command, but the shard refused it, so the effect is still pending.
+	// checkAttempt reported the payment's state, but the shard refused that command. The effect is still pending, so
+	// ask for a retry.
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: result.RefusalReason.String()})
 }
 
@@ -111,12 +112,12 @@ func isCancelled(err error) bool {
 	return errors.As(err, &failure) && failure.Payment != nil && failure.Payment.Status == payment.StatusCancelled
 }
 
-// void cancels the attempt's payment. If the provider has already captured the money, void reports a failure with the
-// captured amount, so that the shard can sell the seats or refund the money.
+// void executes EffectVoid: it cancels the attempt's payment at the provider. If the provider has already captured the
+// money, void reports a failure with the captured amount, so that the shard can sell the seats or refund the money.
 func (x *Executor) void(ctx context.Context, effect client.Effect, attempt paymentAttempt) error {
-	// While an effect with BlocksSeats is pending, the shard keeps the seats away from other buyers. With automatic
-	// capture, the money is taken as soon as the buyer confirms. The buyer may have done so at the last moment, so read
-	// the payment before cancelling it.
+	// If effect.BlocksSeats is set, the shard keeps the seats from other buyers until this effect is done. With
+	// automatic capture, the money is taken as soon as the buyer confirms, which they may have done at the last moment.
+	// In that case they should still get the seats, so read the payment's state before cancelling it.
 	seatsAwaitResult := effect.BlocksSeats && attempt.CaptureMethod == holdfast.CaptureAutomatic
 	if attempt.Ref == "" || seatsAwaitResult {
 		// Even without a Ref the payment may exist: the frontend that created it may have crashed before it told the
@@ -153,7 +154,8 @@ func (x *Executor) void(ctx context.Context, effect client.Effect, attempt payme
 		if left := p.CapturedMinor - p.RefundedMinor; left > 0 {
 			return x.ackFailed(ctx, effect, ackDetails{ref: attempt.Ref, amountMinor: left}, "captured")
 		}
-		// Everything that was captured has been refunded, which is as good as a void.
+		// All captured money has already been refunded. That has the same result as cancelling the payment, so the
+		// effect is done.
 		return x.ackDone(ctx, effect, ackDetails{ref: attempt.Ref})
 	case isInvalidRequest(kind):
 		return x.ackFailed(ctx, effect, ackDetails{ref: attempt.Ref}, errorCode(err))
@@ -199,9 +201,9 @@ func isInvalidRequest(kind payment.ErrorKind) bool {
 	return kind == payment.Invalid || kind == payment.IdempotencyConflict
 }
 
-// findRefund searches the provider's refunds for one that an earlier execution of this effect has made. ownRefund is
-// zero if there is none. refundedByOrganizer is true if the organizer has already refunded the amount directly at the
-// provider, so that no further refund is needed.
+// findRefund checks whether an earlier try of this effect already made its refund at the provider. If so, ownRefund is
+// that refund; otherwise it is zero. refundedByOrganizer is true if the organizer has already refunded the amount
+// directly at the provider, so that no further refund is needed.
 func (x *Executor) findRefund(ctx context.Context, effect client.Effect, attempt paymentAttempt) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
 	var all []payment.Refund
 	err = x.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {

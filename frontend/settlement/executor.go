@@ -39,7 +39,7 @@ type Executor struct {
 	Log   *slog.Logger
 }
 
-// Cluster has the methods of *client.Client that an Executor uses.
+// Cluster is the subset of *client.Client's methods that an Executor uses.
 type Cluster interface {
 	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
 	Locate(ctx context.Context, event client.EventRef) (client.EventRef, error)

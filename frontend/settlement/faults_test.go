@@ -25,8 +25,8 @@ var (
 
 var errDied = errors.New("the process died here")
 
-// dying makes the worker crash when it reaches the named step for the nth time; "" matches any step. The returned
-// function reports whether the crash has happened.
+// dying makes the worker crash when it reaches the named step for the nth time. An empty name matches any step. The
+// returned function reports whether the crash has happened.
 func (w *world) dying(step string, nth int) (died func() bool) {
 	var mu sync.Mutex
 	count, dead := 0, false
@@ -88,7 +88,8 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 }
 
-// TestCrashAfterEveryStep stops the worker after each step in turn. Another worker continues minutes later.
+// TestCrashAfterEveryStep has a subtest for each step of the settlement worker, which crashes the worker at that step.
+// Minutes later, another worker continues its work.
 func TestCrashAfterEveryStep(t *testing.T) {
 	var mu sync.Mutex
 	steps := map[string]int{}
@@ -119,8 +120,8 @@ func TestCrashAfterEveryStep(t *testing.T) {
 				inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 					died := w.dying(step, nth+1)
 					w.everyEnding()
-					// Wait up to ten minutes for the crash. It may not happen if nth > 0, since not every run repeats
-					// the step.
+					// Wait up to ten minutes for the worker to crash. With nth > 0 it may never crash, because not
+					// every run reaches the step a second time.
 					for range 600 {
 						if died() {
 							break
@@ -141,7 +142,7 @@ func TestCrashAfterEveryStep(t *testing.T) {
 	}
 }
 
-// everyEnding runs one buyer for each possible payment outcome.
+// everyEnding simulates one buyer for each way in which a payment can end.
 func (w *world) everyEnding() {
 	w.t.Helper()
 	paid := w.begin(1, 2, manual)
@@ -162,8 +163,8 @@ func (w *world) everyEnding() {
 	w.must(w.attempt(w.ctx, &twice, 2, atOnce))
 	// Ignore the error: a worker may have cancelled the first payment already.
 	_ = w.bank.Act(first.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"})
-	// Check the status before the webhook arrives, as a returning buyer would. It can fail if the test has crashed the
-	// worker.
+	// Check the payment's status before the webhook arrives, as a buyer who returns to the shop would. Ignore the
+	// error, because the test may have crashed the worker.
 	_, _ = w.worker.CheckStatus(w.ctx, first.Ref, twice.quote.ClusterIdentity)
 	w.pay(twice, "pm_card_visa")
 	time.Sleep(20 * time.Second)
@@ -200,7 +201,7 @@ func TestMoneyMatchesSeatsUnderRandomFaults(t *testing.T) {
 	}
 }
 
-// schedule runs twelve random buyers while it injects random faults.
+// The schedule method simulates twelve random buyers, and injects random faults while they shop.
 func (w *world) schedule(r *rand.Rand) {
 	ctx, stop := context.WithTimeout(w.ctx, 6*time.Minute)
 	defer stop()
@@ -222,7 +223,7 @@ func (w *world) schedule(r *rand.Rand) {
 	}
 }
 
-// plan scripts the behaviour of one simulated buyer.
+// A plan describes the behaviour of one simulated buyer.
 type plan struct {
 	buyer    byte
 	places   uint8
@@ -252,7 +253,7 @@ func drawBuyer(r *rand.Rand, buyer byte) plan {
 	return p
 }
 
-// buyer plays one buyer who follows the plan p, and gives up if an injected fault gets in the way.
+// buyer simulates one buyer who follows the plan p. The buyer gives up if an injected fault makes a step fail.
 func (w *world) buyer(p plan) {
 	time.Sleep(p.comes)
 	b, err := w.tryBegin(p.buyer, p.places, p.capture)
@@ -290,7 +291,7 @@ func (w *world) buyer(p plan) {
 	}
 }
 
-// trouble injects random faults, one at a time.
+// The trouble method injects random faults, one at a time.
 func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 	ops := []string{"", "create", "fetch", "list", "confirm", "capture", "cancel", "refund", "refunds"}
 	for ctx.Err() == nil {

@@ -60,7 +60,8 @@ func TestWebhookResponses(t *testing.T) {
 		w.awaitPaid(paid, 5*time.Second)
 		w.await("both webhooks are handled", time.Minute, func() bool { return stats.WebhooksHandled.Load() >= 2 })
 
-		// Without a leader, the webhook fails fast, and the provider redelivers it.
+		// While the shard has no leader, the webhook handler fails at once, and the provider delivers the webhook again
+		// later.
 		b := w.begin(2, 1, manual)
 		w.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 		began := time.Now()
@@ -72,7 +73,8 @@ func TestWebhookResponses(t *testing.T) {
 		w.cluster.FailNext(nil, 0)
 		w.awaitPaid(b, time.Minute)
 
-		// Payments of another cluster in the same account, and payments from before a restore, are ignored.
+		// A payment in the same provider account is ignored if it belongs to another cluster, another restore epoch or
+		// an unknown event.
 		for _, key := range []payment.Key{{Cluster: "other", Event: w.event.ID, Hold: holdfast.HoldID{7}, Attempt: 1},
 			{Cluster: paid.quote.Cluster, RestoreEpoch: 7, Event: w.event.ID, Hold: holdfast.HoldID{7}, Attempt: 1},
 			{Cluster: paid.quote.Cluster, Event: 77, Hold: holdfast.HoldID{7}, Attempt: 1}} {
@@ -101,8 +103,8 @@ func TestWebhookResponses(t *testing.T) {
 	})
 }
 
-// A worker must find a payment whose reference the shard never learned, because the frontend crashed right after
-// creating the payment.
+// The frontend crashes right after it creates a payment, so the shard never learns the provider's id for that payment.
+// A settlement worker must still find the payment.
 func TestFindPaymentWithoutReference(t *testing.T) {
 	for name, late := range map[string]time.Duration{"while its key is remembered": 0, "after a day": 25 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
@@ -149,7 +151,8 @@ func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 	})
 }
 
-// fail tells the shard that the first attempt has failed, although its payment is still open.
+// fail tells the shard that the buyer's first payment attempt has failed, although the payment is still open at the
+// provider.
 func (w *world) fail(b begun) {
 	w.t.Helper()
 	ref := client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: 1, Payment: string(b.paying.Ref)}
@@ -227,8 +230,9 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 	}
 }
 
-// TestRefundThatFailsLater: the provider reports the success of a refund, and half a minute later the bank rejects it.
-// The order shows the failure after the webhook. The organizer pays the buyer by bank transfer, and no alarm is left.
+// TestRefundThatFailsLater: the provider reports that a refund succeeded, but half a minute later the bank rejects it.
+// Once the provider's webhook arrives, the order shows the failed refund. The organizer then pays the buyer by bank
+// transfer, which clears the alarm.
 func TestRefundThatFailsLater(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.buy(2, "pm_card_refundFail")

@@ -35,16 +35,16 @@ type RateLimiter struct {
 }
 
 const (
-	// fallbackDivisor sizes the fallback budget. While the directory is unavailable, each process uses a tenth of the
-	// limits, so that ten processes stay within them.
+	// fallbackDivisor sets the size of the local fallback budget. While the directory cannot hand out permits, each
+	// process uses a tenth of the provider's rate limits, so that ten processes together stay within the limits.
 	fallbackDivisor = 10
 	// grantTimeout is how long to wait for permits from the directory before using the local fallback budget.
 	grantTimeout = time.Second
-	// waitingMax limits the waiting callers of each class.
+	// waitingMax is the maximum number of callers per priority class that may wait for a permit.
 	waitingMax = 4096
 )
 
-// newRateLimiter returns the limiter of this process for one account.
+// newRateLimiter returns the limiter for this process's calls to one account at the payment provider.
 func newRateLimiter(c *client.Client, account func() string, limits payment.RateLimits) *RateLimiter {
 	limiter := &RateLimiter{client: c, accountID: account, limits: limits, fallback: payment.NewRateBudget(payment.RateLimits{
 		ReadsPerSecond: max(limits.ReadsPerSecond/fallbackDivisor, 1), WritesPerSecond: max(limits.WritesPerSecond/fallbackDivisor, 1)})}
@@ -110,15 +110,15 @@ func (limiter *RateLimiter) removeWaiter(class payment.PriorityClass, granted ch
 	}
 }
 
-// ReportRateLimited reports that the provider refused a request because of its rate limit. The whole cluster then slows
-// down.
+// ReportRateLimited tells the limiter that the provider refused a request because of its rate limit. The whole cluster
+// then slows down its calls to the provider.
 func (limiter *RateLimiter) ReportRateLimited() {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
 	limiter.throttled, limiter.prefetched = true, payment.Permits{}
 }
 
-// run requests permits for all waiting callers, and returns when there are none.
+// run keeps requesting permits for the waiting callers, and returns when no caller is left waiting.
 func (limiter *RateLimiter) run() {
 	for {
 		waiting, throttled, ok := limiter.countWaiting()
@@ -144,8 +144,9 @@ func (limiter *RateLimiter) run() {
 	}
 }
 
-// prefetchMax returns how many permits to prefetch for each class of call, which saves requests to the directory. It
-// returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving some unused.
+// prefetchMax returns how many permits to request in advance for each priority class, so that fewer requests to the
+// directory are needed. It returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving
+// some unused.
 func (limiter *RateLimiter) prefetchMax() uint32 {
 	return min(limiter.limits.ReadsPerSecond/200, limiter.limits.WritesPerSecond/200, 16)
 }
@@ -153,7 +154,8 @@ func (limiter *RateLimiter) prefetchMax() uint32 {
 // fallbackInterval is how long to wait before asking the local fallback budget for permits again.
 const fallbackInterval = 100 * time.Millisecond
 
-// countWaiting returns the number of waiting callers in each class. If there are none, ok is false and run must exit.
+// countWaiting returns the number of callers that wait for a permit, per priority class. If there are none, ok is false
+// and the RateLimiter.run goroutine must exit.
 func (limiter *RateLimiter) countWaiting() (want payment.Permits, throttled, ok bool) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
@@ -179,8 +181,8 @@ func (limiter *RateLimiter) takeFromFallback(want payment.Permits, throttled boo
 	return limiter.fallback.Grant(want)
 }
 
-// distribute hands permits to waiting callers. Of the rest, it keeps some as prefetched permits, which expire after
-// validFor, and returns the others.
+// distribute hands permits to waiting callers. It keeps some of the leftover permits for future callers, until validFor
+// has passed, and returns the rest.
 func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Duration) (unused payment.Permits) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
@@ -199,8 +201,8 @@ func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Du
 	return unused
 }
 
-// returnPermits returns unused permits to the directory. If that fails, they are lost, and the cluster is slightly
-// slower.
+// returnPermits gives unused permits back to the directory. If that fails, the permits are lost, and the cluster can
+// make slightly fewer calls to the provider.
 func (limiter *RateLimiter) returnPermits(unused payment.Permits) {
 	_, _ = limiter.requestPermits(client.GrantRequest{Unused: unused[:]})
 }

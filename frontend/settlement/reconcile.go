@@ -43,7 +43,8 @@ type ReconcileOptions struct {
 	// LookBack is how far back to list the provider's payments (default one week). The range is extended to cover the
 	// oldest payment in the shard.
 	LookBack time.Duration
-	// Repair fixes the differences that can be fixed by reporting the provider's state to the shard.
+	// Repair enables automatic repairs. They are limited to differences that go away once the shard is told the
+	// payment's state at the provider.
 	Repair bool
 	// AcceptRefunds makes the shard record refunds that someone made directly at the provider. Each is deducted from
 	// the amount paid for its order, but the order's tickets stay valid.
@@ -72,8 +73,8 @@ type providerPayments struct {
 	byEvent map[holdfast.EventID][]payment.Payment
 }
 
-// reconcile implements Reconcile. listed is an optional list of the provider's payments, which lets the caller share
-// one list among several events.
+// reconcile does the work of Reconcile. The optional argument listed holds payments that were already fetched from the
+// provider, so that the caller can use one list for several events.
 func (w *Worker) reconcile(ctx context.Context, event client.EventRef, options ReconcileOptions, listed *providerPayments) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -134,8 +135,8 @@ func (w *Worker) readShardRecords(ctx context.Context, event client.EventRef) (*
 	return records, nil
 }
 
-// listingStart returns the time from which to list the provider's payments. That is the given time, or the start of the
-// shard's oldest payment if that is earlier.
+// listingStart returns the time from which to list the provider's payments. It is the earlier of two times: the
+// argument, and the start of the shard's oldest payment (minus clockSkewMax).
 func (records *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range records.Payments {
 		if begun := records.Payments[i].StartedAt.Add(-clockSkewMax); !records.Payments[i].StartedAt.IsZero() && begun.Before(since) {
@@ -190,7 +191,8 @@ func (records *shardRecords) find(p *payment.Payment) *client.Payment {
 	return nil
 }
 
-// compare returns all differences and fills in the counters of r.
+// compare returns all differences between the provider's listed payments and the shard's records. It also fills in the
+// counts and totals of r.
 func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found []Difference) {
 	r.PaymentsAtProvider = len(listed)
 	seen := make(map[*client.Payment]bool, len(listed))
@@ -202,8 +204,8 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 		if recorded != nil {
 			seen[recorded] = true
 		}
-		// The provider's list does not show whether a dispute is open or won. Flag the payment as a possible
-		// difference, so that recheck fetches it individually.
+		// The provider's list of payments does not show whether a dispute is open or won. Flag the payment as a
+		// possible difference, so that recheck fetches the payment's full state.
 		if recorded != nil && recorded.Dispute != 0 && recorded.Dispute != holdfast.DisputeLost && p.Dispute.State != 0 {
 			found = append(found, newDifference(DisputeDiffers, recorded, p))
 			continue
@@ -253,8 +255,8 @@ func appendDifference(found []Difference, recorded *client.Payment, p *payment.P
 	return append(found, newDifference(kind, recorded, p))
 }
 
-// recheck reads the payments of the given differences again, from the shard and from the provider, and returns the
-// differences that persist.
+// recheck takes suspected differences between the shard and the provider, reads the affected payments again from both,
+// and returns the differences that persist.
 func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected []Difference) (found []Difference, err error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -297,7 +299,8 @@ func (w *Worker) recheck(ctx context.Context, event client.EventRef, suspected [
 	return found, nil
 }
 
-// repair fixes differences, as far as options allows, by reporting the provider's state of each payment to the shard.
+// repair fixes the differences that options permits it to fix, by reporting each payment's state at the provider to the
+// shard.
 func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Difference, options ReconcileOptions) {
 	for i := range found {
 		d := &found[i]
@@ -318,8 +321,8 @@ func (w *Worker) repair(ctx context.Context, event client.EventRef, found []Diff
 	}
 }
 
-// reconcilePeriodically reconciles all events of the account until ctx ends. The interval is random, so that workers do
-// not read the provider's list at the same time.
+// reconcilePeriodically reconciles all events of the provider account until ctx ends. The interval is random, so that
+// several workers do not all fetch the provider's list of payments at the same time.
 func (w *Worker) reconcilePeriodically(ctx context.Context) {
 	every := w.cfg.ReconcileEvery
 	for timing.Sleep(ctx, every/2+mathrand.N(every)) {

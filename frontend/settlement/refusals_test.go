@@ -101,7 +101,8 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 		}}
 		w.event = w.cluster.LoadEvent(concert(func(s *command.EventSpec) { s.Name, s.PaymentRules.Notify = "notified", true }))
 		w.start()
-		// The worker handles 16 effects at a time, so 17 hanging notifications could occupy all of its slots.
+		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
+		// else.
 		for buyer := range byte(17) {
 			b := w.begin(buyer+1, 1, manual)
 			w.pay(b, "pm_card_visa")
@@ -118,7 +119,8 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		b := w.buy(1, "pm_card_visa")
 		p := w.refuse(payment.Invalid)
 		w.must(w.refundAll(b, holdfast.RefundBuyer))
-		// This buyer never pays. The provider also refuses the resulting void, which must be dead-lettered too.
+		// This buyer never pays, so the shard tries to void the payment. The provider refuses that too, and the void
+		// must also be dead-lettered.
 		unpaid := w.begin(2, 1, manual)
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}

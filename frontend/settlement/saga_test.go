@@ -63,8 +63,8 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 		b := w.begin(1, 3, manual)
 		began := time.Now()
 		w.await("the seats are free", 4*time.Minute, w.allFree)
-		// The seats must be released right after the 180 s payment window; 2 s are allowed for processing. There is no
-		// grace period, since the buyer did not try to pay.
+		// The seats must be released as soon as the 180 s payment window ends, with 2 s allowed for processing. The
+		// usual grace period for late payment results does not apply, since the buyer did not try to pay.
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
@@ -151,7 +151,7 @@ func TestLateAuthorisationIsCancelled(t *testing.T) {
 	})
 }
 
-// A payment that arrives after the hold has expired gets the seats if they are still free.
+// If a payment arrives after the hold has expired, the buyer still gets the seats, provided that they are free.
 func TestLatePaymentStillSellsSeats(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
 		b := w.begin(1, 2, atOnce)
@@ -201,7 +201,8 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
 		}
 
-		// An operator refunds the payment at the provider and retries the effect. Then the shard records the refund.
+		// An operator makes the refund directly at the provider, and then retries the dead-lettered effect. The shard
+		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
 		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
 		w.await("the shard has booked the refund", time.Minute, func() bool { return w.order(b).RefundedMinor == 5150 })
@@ -247,8 +248,8 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 	})
 }
 
-// A delayed report that a dispute is open reaches the shard after the report that it was won. The dispute must still
-// end up as won.
+// The shard is told that a dispute was won, and then gets a delayed report that the dispute is open. The dispute must
+// still end up as won.
 func TestWonDisputeIsNotReopened(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
 		b := w.begin(1, 1, manual)
@@ -271,11 +272,12 @@ func TestWonDisputeIsNotReopened(t *testing.T) {
 	})
 }
 
-// If an earlier attempt is charged after a later one has bought the seats, the extra charge is refunded.
+// A buyer makes two payment attempts, and the second buys the seats. If the first is then charged too, that charge must
+// be refunded.
 func TestSecondPaymentForSoldSeatsIsRefunded(t *testing.T) {
 	inWorld(t, sandbox.Config{LateAfter: time.Minute}, func(t *testing.T, w *world) {
 		first := w.begin(1, 2, atOnce)
-		// With this test method the bank answers after a minute, and the payment cannot be cancelled until then.
+		// With this test card, the bank answers only after a minute, and the payment cannot be cancelled until then.
 		w.pay(first, "pm_sandbox_late")
 		second := first
 		w.must(w.attempt(t.Context(), &second, 2, atOnce))

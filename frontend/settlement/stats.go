@@ -14,8 +14,8 @@ type Stats struct {
 	Effects       [holdfast.EffectNotify + 1]EffectStats // indexed by effect kind
 	ProviderCalls [payment.NumPriorityClasses]CallStats  // indexed by priority class
 
-	// Done, Failed and Retried count effect results that the shard accepted. Unacknowledged counts results that could
-	// not be committed to its log.
+	// Done, Failed and Retried count the results of effects (such as captures and refunds) that the worker reported to
+	// the shard. Unacknowledged counts results that could not be committed to the shard's log.
 	Done, Failed, Retried, Unacknowledged atomic.Uint64
 
 	UnmatchedPayments  atomic.Uint64 // the buyer paid, but the shard refused the sale: see CheckResult.Unmatched
@@ -30,21 +30,24 @@ type Stats struct {
 	LastReconciledUnixMs atomic.Int64 // time of the last complete reconciliation
 	// Differences counts the mismatches that the last complete reconciliation found and could not repair.
 	Differences atomic.Int64
-	// OldestWaitSeconds is the age of the oldest attempt that was waiting for the provider at the last reconciliation.
+	// OldestWaitSeconds is the age of the oldest payment attempt that was still waiting for the provider when payments
+	// were last reconciled.
 	OldestWaitSeconds atomic.Int64
 	ReconcileFailures atomic.Uint64
 }
 
 // EffectStats holds the counters for one kind of effect.
 type EffectStats struct {
-	// Acknowledged counts executions whose result reached the shard. Abandoned counts the others, which are retried.
+	// Acknowledged counts the executions of an effect whose result the worker reported to the shard. Abandoned counts
+	// those whose result did not reach the shard; these effects are executed again.
 	Acknowledged, Abandoned atomic.Uint64
 }
 
 // CallStats counts the provider calls of one priority class, by result.
 type CallStats struct {
 	OK, Refused, ResultUnknown, RateLimited atomic.Uint64
-	// Denied counts calls that failed because of the API keys or the account's settings. An operator must fix those.
+	// Denied counts calls that the provider refused because of the API keys or the account's settings. An operator must
+	// fix such problems.
 	Denied atomic.Uint64
 }
 

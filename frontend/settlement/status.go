@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// A status check reads a payment from the provider and sends the matching command to the shard, such as Sell if the
-// buyer has paid. It runs when a webhook arrives, when the buyer's browser asks for the result, and when the time to
-// pay runs out. Status checks may be repeated any number of times, in any order.
+// This file implements status checks. A status check reads a payment from the provider and sends the matching command
+// to the shard, such as Sell if the buyer has paid. It runs when a webhook arrives, when the buyer's browser asks for
+// the result, and when the time to pay runs out. Status checks may be repeated any number of times, in any order.
 
 // paymentAttempt is a buyer's attempt to pay for a hold, with what is needed to find its payment at the provider.
 type paymentAttempt struct {
@@ -34,8 +34,8 @@ func (attempt paymentAttempt) operation(effect client.Effect) payment.Operation 
 	if faultinject.Active(faultinject.EffectTwice) {
 		effect.ID += holdfast.EffectID(effect.Tries) << 32
 	}
-	// FirstSentAt tells the Provider whether the idempotency key may have expired. It only has to be a lower bound, so
-	// the start of the attempt will do.
+	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. A time that is too early is
+	// safe, so use the start of the payment attempt.
 	return payment.Operation{Payment: attempt.Ref, Key: attempt.Key, Amount: effect.Amount, Effect: effect.ID, FirstSentAt: attempt.StartedAt}
 }
 
@@ -69,10 +69,12 @@ func (x *Executor) CheckStatus(ctx context.Context, ref payment.Ref, cluster cli
 	return x.reportPayment(ctx, paymentAttempt{Event: client.EventRef{ID: p.Key.Event}, Key: p.Key, Ref: ref, Total: p.Amount, CaptureMethod: p.CaptureMethod, StartedAt: p.Created}, p)
 }
 
-// ErrForeignPayment means that a payment belongs to another cluster, or to this cluster before a restore.
+// ErrForeignPayment means that a payment was created by another cluster, or by this cluster before it was restored from
+// a backup.
 var ErrForeignPayment = errors.New("the payment belongs to another cluster, or to this cluster before a restore")
 
-// checkAttempt is CheckStatus for a caller that knows the attempt, but perhaps not the provider's id of its payment.
+// checkAttempt reads the payment of an attempt from the provider, and reports its state to the shard. Unlike
+// CheckStatus, it also works if the provider's id of the payment is unknown.
 func (x *Executor) checkAttempt(ctx context.Context, attempt paymentAttempt) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, attempt)
 	if payment.KindOf(err) == payment.NotFound {
@@ -135,7 +137,7 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 	switch p.Status {
 	case payment.StatusAuthorised:
 	case payment.StatusCaptured:
-		// Money that was refunded at the provider directly cannot pay for seats.
+		// Subtract any amount that was refunded directly at the provider: it cannot pay for seats.
 		if paid.AmountMinor = p.CapturedMinor - p.RefundedMinor; paid.AmountMinor <= 0 {
 			return x.failAttempt(ctx, attempt, result)
 		}
@@ -189,7 +191,8 @@ func (x *Executor) sell(ctx context.Context, attempt paymentAttempt, paid holdfa
 	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
-		// The shard refuses the report. Reconciliation lists the payment until an operator has dealt with it.
+		// The shard refuses to record the unmatched payment. Reconciliation keeps listing the payment until an operator
+		// has dealt with it.
 		x.Stats.UnreportedPayments.Add(1)
 		x.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment", string(attempt.Ref),
 			"event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused", refused.Outcome.String())
@@ -264,8 +267,9 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 	}
 }
 
-// HandleWebhook reads the payment named in a webhook from the provider, and reports its state to the shard. It skips
-// this if the payment belongs to another cluster, or if the webhook announces a payment whose order exists already.
+// HandleWebhook fetches the payment that a webhook names from the provider, and reports its state to the shard. It does
+// nothing if the webhook announces a payment whose order already exists. For a payment of another cluster, it returns
+// ErrForeignPayment.
 func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEvent) error {
 	if !webhook.Key.IsZero() {
 		event, err := x.resolveEvent(ctx, webhook.Key)
@@ -290,8 +294,8 @@ func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 	return x.checkRefunds(ctx, attempt, p)
 }
 
-// checkRefunds detects refunds of an order that first succeeded but later failed, and reports them to the shard.
-// Payments without an order are skipped, because reconciliation checks those.
+// checkRefunds detects refunds that the provider first reported as successful but that later failed, and reports them
+// to the shard. It skips payments without an order, which reconciliation checks instead.
 func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
 	order, err := x.Cluster.GetOrder(ctx, attempt.Event, attempt.Key.Hold.Order())
 	if errors.Is(err, holdfast.NotFound) {
@@ -306,24 +310,25 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	if order.Payment != string(attempt.Ref) || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
 		return nil
 	}
-	// Fetch the payment again. p was read before the order, so it may lack a refund that the order already shows, and
-	// that refund would appear to have failed.
+	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
+	// simply be too old to show the order's latest refund.
 	if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || refundedSinceRecorded(p, order.CapturedMinor) >= shardRefundedMinor {
 		return err
 	}
 	return x.reportRefunds(ctx, attempt.Event, p, order.CapturedMinor, shardRefundedMinor)
 }
 
-// refundedSinceRecorded returns how much of p the provider has refunded since the shard recorded the payment. The shard
-// does not count earlier refunds as refunds: it records a smaller captured amount instead. For example, if 100 were
-// captured and 40 refunded before the shard learned of the payment, shardCapturedMinor is 60 and the result is 0.
+// refundedSinceRecorded returns how much of p the provider has refunded since the shard recorded the payment. Money
+// that was refunded earlier is left out, because the shard has subtracted it from the captured amount. For example, if
+// 100 were captured and 40 refunded before the shard learned of the payment, shardCapturedMinor is 60 and the result is
+// 0.
 func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
 	return p.RefundedMinor - max(p.CapturedMinor-shardCapturedMinor, 0)
 }
 
-// reportRefunds tells the shard how much of p the provider has refunded. The caller must read the two amounts from the
-// shard before it fetches p. Otherwise they could include a refund that is not in p yet, and that refund would appear
-// to have failed.
+// reportRefunds tells the shard how much of p the provider has refunded. The caller must read shardCapturedMinor and
+// shardRefundedMinor from the shard before it fetches p. Otherwise the shard's figures could include a refund that p
+// does not show yet, and that refund would appear to have failed.
 func (x *Executor) reportRefunds(ctx context.Context, event client.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64) error {
 	report := client.RefundReport{Event: event, Payment: string(p.Ref), Refunded: holdfast.Money{AmountMinor: refundedSinceRecorded(p, shardCapturedMinor), Currency: p.Amount.Currency}, RecordedMinor: shardRefundedMinor}
 	if report.Refunded.AmountMinor < shardRefundedMinor {
@@ -346,8 +351,8 @@ func (x *Executor) reportRefunds(ctx context.Context, event client.EventRef, p p
 	return x.SendCommand(ctx, "report refunds", func(ctx context.Context) error { return x.Cluster.ReportRefunds(ctx, report) })
 }
 
-// resolveEvent returns the event that a payment's key names. It returns ErrForeignPayment if the key was made by
-// another cluster, or by this one before its last restore.
+// resolveEvent returns the event that a payment key refers to. It returns ErrForeignPayment if the key was made by
+// another cluster, or by this cluster before it was last restored from a backup.
 func (x *Executor) resolveEvent(ctx context.Context, key payment.Key) (client.EventRef, error) {
 	if key.IsZero() {
 		return client.EventRef{}, ErrForeignPayment

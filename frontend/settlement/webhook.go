@@ -16,7 +16,7 @@ import (
 
 // HandleWebhook handles one webhook. It returns nil if the result is committed or the webhook does not concern this
 // cluster. If the signature is wrong, the error is a *payment.Error of kind Forged. After any other error, the provider
-// should send it again.
+// should send the webhook again.
 func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature string) error {
 	webhook, err := w.cfg.Provider.ParseWebhook(body, signature)
 	switch kind := payment.KindOf(err); {
@@ -52,8 +52,8 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 // findPaidOrderTimeout is short, because the lookup is optional and an unresponsive node must not delay a sale.
 const findPaidOrderTimeout = 500 * time.Millisecond
 
-// findPaidOrder implements Executor.FindPaidOrder. A stale read is enough: if it misses the order, the caller sends
-// Sell again, which is harmless.
+// findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. A stale read is
+// enough: if the read misses the order, the caller sends the Sell command again, which is harmless.
 func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key payment.Key, ref payment.Ref) *client.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()
@@ -65,13 +65,14 @@ func (w *Worker) findPaidOrder(ctx context.Context, event client.EventRef, key p
 }
 
 // ClusterIdentity returns the cluster's name and its restore epoch, which increases with each restore from a backup.
-// The values are cached from the shard's last lease response, so the epoch may be out of date for a few seconds after a
-// restore.
+// The values are cached from the shard's last answer to LeaseEffects, so the epoch may be out of date for a few seconds
+// after a restore.
 func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (client.ClusterIdentity, error) {
 	if id, ok := w.identityByShard.Load(shard); ok {
 		return id.(client.ClusterIdentity), nil
 	}
-	// A lease request with Max left at 0 leases no effects, but its response still contains the cluster's identity.
+	// Use a lease request to learn the cluster's identity, which is part of every response. With Max left at 0, the
+	// request takes no tasks from the outbox.
 	lease, err := w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
 		return client.ClusterIdentity{}, err

@@ -29,7 +29,8 @@ type Config struct {
 	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
 	// limit separately. Zero means ConcurrentEffectsMaxDefault.
 	ConcurrentEffectsMax int
-	// Handlers send mails to buyers and webhooks to organizers. Kinds without a handler are left to other workers.
+	// Handlers send mails to buyers and webhooks to organizers. If a kind of mail or webhook has no handler here, this
+	// worker leaves it to other workers.
 	Handlers map[holdfast.EffectKind]EffectHandler
 	// ReconcileEvery is how often Run compares the provider's payments with the shards' records. Zero means
 	// ReconcileEveryDefault, negative means never.
@@ -54,8 +55,8 @@ const (
 
 	longPollWait        = 5 * time.Second  // how long a lease request waits at the leader if no effect is due
 	leaseRequestTimeout = 10 * time.Second // timeout of a whole lease request
-	// The worker pauses between lease requests, so that each request returns more effects. Under light load it takes
-	// longer for effects to accumulate, so the pause is longer.
+	// The worker pauses between lease requests to let effects accumulate, so that it can lease them in batches. Under
+	// light load they accumulate more slowly, so it uses batchingPauseLong.
 	batchingPause     = 50 * time.Millisecond
 	batchingPauseLong = 250 * time.Millisecond
 
@@ -84,14 +85,15 @@ type Worker struct {
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
 
-	// identityByShard caches the client.ClusterIdentity that each shard has reported. It is the prefix of our
-	// idempotency keys at the provider, and tells our payments from those of other clusters on the same account.
+	// identityByShard caches the client.ClusterIdentity that each shard has reported. The identity is the prefix of our
+	// idempotency keys at the provider. It distinguishes our payments from those of other clusters that use the same
+	// account.
 	identityByShard sync.Map
 }
 
 // New returns a worker. It asks the provider which account the API keys belong to, so that payments of other accounts
-// are never touched. If the provider does not respond in time, New still succeeds, because the rest of the shop works
-// without it. Run then asks again.
+// are never touched. If the provider does not respond in time, New still succeeds, so that the rest of the shop can
+// start. Run repeats the lookup later.
 func New(ctx context.Context, cfg Config) (*Worker, error) {
 	invalid := func(field, message string) error {
 		return &holdfast.Error{Kind: holdfast.Invalid, Op: "settlement", Field: field, Message: message}
@@ -171,7 +173,7 @@ func (w *Worker) providerAccountID(ctx context.Context) (string, error) {
 	return account, nil
 }
 
-// awaitAccount repeats providerAccountID until it succeeds.
+// awaitAccount keeps asking the payment provider for our account's id until it gets an answer or ctx ends.
 func (w *Worker) awaitAccount(ctx context.Context) {
 	for ctx.Err() == nil && w.cfg.Provider != nil {
 		_, err := w.providerAccountID(ctx)
@@ -222,7 +224,8 @@ func (w *Worker) splitByService() []externalService {
 	return all
 }
 
-// Run handles effects and reconciles periodically until ctx ends, then finishes the effects in progress.
+// Run executes effects, such as captures and refunds, and periodically reconciles the shards' records with the
+// provider's. When ctx ends, it finishes the effects in progress and returns.
 func (w *Worker) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -268,14 +271,14 @@ func (inFlight *inFlightEffects) ids() []holdfast.EffectID {
 	return slices.Collect(maps.Keys(inFlight.effects))
 }
 
-// nextSequence returns the sequence number for a new lease request, which lets the leader ignore a delayed older
-// request. It is based on the time, so that it keeps increasing after a restart.
+// nextSequence returns the sequence number for a new lease request. The leader uses these numbers to ignore requests
+// that arrive out of order. They are based on the time, so that they keep increasing after a restart.
 func (inFlight *inFlightEffects) nextSequence() uint64 {
 	inFlight.lastSequence = max(inFlight.lastSequence+1, uint64(time.Now().UnixNano()))
 	return inFlight.lastSequence
 }
 
-// add marks an effect as in flight. It returns false if it already was.
+// add marks an effect as in flight. It returns false if the effect was already marked.
 func (inFlight *inFlightEffects) add(id holdfast.EffectID) bool {
 	inFlight.mu.Lock()
 	defer inFlight.mu.Unlock()
@@ -320,8 +323,8 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 		lease, err := w.lease(ctx, shard, service, inFlight, free)
 		lastBatchSize = len(lease.Effects)
 		if w.cfg.Provider == nil && errors.Is(err, holdfast.Denied) {
-			// This frontend has no payment provider, and its role does not allow it to lease effects. Stop asking: a
-			// frontend with the settlement role will execute them.
+			// This frontend has no payment provider, and its role does not allow it to lease effects. Stop asking. A
+			// frontend with the settlement role will execute the effects instead.
 			return
 		}
 		if err != nil {
@@ -343,17 +346,19 @@ func (w *Worker) runShard(ctx context.Context, shard holdfast.ShardID, service e
 	}
 }
 
-// leasesPerShardMax returns how many effects of one shard the worker may lease at once. It is at most four seconds'
-// worth of provider calls, so that leases do not expire while effects wait for the rate limit.
+// leasesPerShardMax returns how many effects of one shard the worker may lease at once. The result is at most the
+// number of provider calls that the rate limit allows in four seconds, so that leases do not expire while effects wait
+// to start.
 func (w *Worker) leasesPerShardMax() int {
 	startableSoon := int(min(w.cfg.RateLimits.ReadsPerSecond, w.cfg.RateLimits.WritesPerSecond)) * 4
 	return min(w.cfg.ConcurrentEffectsMax, max(startableSoon, 1))
 }
 
-// lease long-polls the shard's leader for at most free new effects. The request lists the effects that this worker is
-// still executing, and the leader does not hand those out. One of them may finish during the poll and need a retry,
-// which the outdated list would delay. So lease cancels the request when an effect finishes, and returns an empty
-// lease.
+// lease long-polls the shard's leader for new effects; free is the maximum number. The request lists the effects that
+// this worker is still executing, so that the leader does not hand them out again.
+//
+// If one of those effects finishes during the poll, lease cancels the request and returns an empty lease. Otherwise the
+// outdated list would delay a retry of that effect.
 func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int) (client.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout)
 	defer cancel()
@@ -383,16 +388,17 @@ func (w *Worker) lease(ctx context.Context, shard holdfast.ShardID, service exte
 
 var errEffectFinished = errors.New("an effect has finished")
 
-// releaseLeases gives up this worker's leases, so that other workers need not wait for them to expire. It sends a lease
-// request that asks for no effects: the leader releases every lease that a request does not list as in progress.
+// releaseLeases gives up this worker's leases, so that other workers need not wait for them to expire. It does this
+// with a lease request that asks for no new effects. On every such request, the leader releases the worker's leases
+// that are not listed as in progress.
 func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_, _ = w.cfg.Client.LeaseEffects(ctx, client.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
-// runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect
-// from inFlight. Otherwise the shard would hand it out again at once, causing a tight retry loop.
+// runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect from
+// inFlight. Without the pause, the shard would hand the effect out again at once, causing a tight retry loop.
 func (w *Worker) runEffect(ctx context.Context, service externalService, inFlight *inFlightEffects, e client.Effect, lease client.Lease) {
 	defer inFlight.remove(e.ID)
 	if err := w.executeWithinLease(ctx, service, e, lease); err != nil {
@@ -435,8 +441,9 @@ func (w *Worker) logConfigurationError(err error) {
 	}
 }
 
-// CallProvider waits for the rate limit, runs call with a timeout, and counts the result. call must make one call to
-// the provider. step names it for Config.CrashPoint.
+// CallProvider waits for the rate limit, runs the given function with a timeout, and records the result in the
+// statistics. The function must make one request to the payment provider. step is the name of that request for
+// Config.CrashPoint.
 func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err
@@ -458,7 +465,7 @@ func (w *Worker) CallProvider(ctx context.Context, class payment.PriorityClass, 
 	return err
 }
 
-// sendCommand runs send with a timeout. send must send one command to a shard.
+// sendCommand runs the given function with a timeout. The function must send one command to a shard.
 func (w *Worker) sendCommand(ctx context.Context, step string, send func(context.Context) error) error {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err

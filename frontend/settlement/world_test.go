@@ -51,10 +51,10 @@ type world struct {
 	reconcileEvery time.Duration
 }
 
-// inWorld runs a test in a synctest bubble. The cluster's clocks follow the bubble's time.
+// inWorld runs a test in the virtual time of testing/synctest. The cluster's clocks follow that time.
 func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		// Advance the bubble's fake time to the date at which the test cluster's wall clock starts.
+		// Advance the virtual clock of testing/synctest to the date at which the test cluster's wall clock starts.
 		time.Sleep(time.Until(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)))
 		w := &world{t: t, ctx: t.Context(), hints: map[int]int{}, online: true, reconcileEvery: -1}
 		w.cluster = clienttest.New(t, clienttest.Config{})
@@ -113,7 +113,8 @@ func (w *world) tick(ctx context.Context) {
 	}
 }
 
-// leap lets a long time pass in one step, while no worker runs.
+// leap advances the test's clock and the cluster's clock by a long duration d in one step. No worker runs during that
+// time.
 func (w *world) leap(d time.Duration) {
 	leaping := make(chan struct{})
 	set := func(to chan struct{}) {
@@ -210,7 +211,7 @@ func (w *world) onStep(hook func(ctx context.Context, step string) error) {
 	w.step = hook
 }
 
-// begun is a payment attempt that exists at the provider.
+// begun describes a payment attempt for which a payment has been created at the provider.
 type begun struct {
 	hold   client.Hold
 	quote  client.Quote
@@ -307,7 +308,7 @@ func (w *world) refundAll(b begun, reason holdfast.RefundReason) error {
 	return err
 }
 
-// wantOrder checks the state of an order. 0 means that there must be no order.
+// wantOrder checks that the order for the payment attempt b has the state want. If want is 0, there must be no order.
 func (w *world) wantOrder(b begun, want holdfast.OrderState) {
 	w.t.Helper()
 	if o := w.order(b); o.State != want {
@@ -359,8 +360,8 @@ func (w *world) quiet() bool {
 	return quiet
 }
 
-// settled waits until all work is finished, then compares the sandbox's payments with the orders, and expects a
-// reconciliation without differences.
+// settled waits until all payment work is finished. It then checks that a reconciliation finds no differences, and that
+// the sandbox's payments match the orders.
 func (w *world) settled(within time.Duration) settlement.Report {
 	w.t.Helper()
 	w.await("everything is settled", within, w.quiet)

@@ -34,7 +34,8 @@ var ContentTypes = map[string]string{
 type Table struct {
 	Name    string   // worksheet name; at most 28 characters
 	Columns []string // column names, in snake_case
-	// Rows have one cell for each column: a string, int, holdfast.Money, time.Time in the zone to show, or nil.
+	// Rows yields the rows, each with one cell per column. A cell is a string, an int, a holdfast.Money, a time.Time or
+	// nil. A time is shown in its own time zone.
 	Rows iter.Seq2[[]any, error]
 }
 
@@ -122,7 +123,8 @@ func escapeCSVText(text string) string {
 }
 
 func writeJSON(w io.Writer, t Table) error {
-	// keys holds the column names as JSON strings without the closing quote, so that "_minor" can be appended.
+	// keys holds the column names as JSON strings without the closing quote, so that the suffix "_minor" can be
+	// appended for amounts of money.
 	keys := make([][]byte, len(t.Columns))
 	for i, name := range t.Columns {
 		quoted, _ := json.Marshal(name) // cannot fail for a string

@@ -27,7 +27,7 @@ import (
 // that tests can lower it.
 var rowsPerSheet = excelize.TotalRows - 1
 
-// spooledCell is a cell in the temporary file.
+// spooledCell is a spreadsheet cell as it is buffered in the temporary file.
 type spooledCell struct {
 	Text   string
 	Number float64
@@ -93,7 +93,7 @@ func writeXLSX(w io.Writer, t Table) (err error) {
 		}
 		count -= rowsPerSheet
 	}
-	// Give excelize a zip writer that streams to w. Its own would buffer the whole archive in memory.
+	// Give excelize a zip writer that streams to w. Its default writer would buffer the whole archive in memory.
 	archive := zip.NewWriter(w)
 	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
 		compressor, err := flate.NewWriter(w, flate.BestSpeed)
@@ -113,7 +113,8 @@ func (w pacedWriter) Write(b []byte) (int, error) {
 	return w.WriteCloser.Write(b)
 }
 
-// measure copies the rows to spool. It counts them, and finds the widths and styles that they need.
+// measure copies the table's rows to spool, a temporary file. Along the way it counts the rows, and determines the
+// column widths and cell styles.
 func (b *workbook) measure(t Table, spool io.Writer) (count int, err error) {
 	buffered := bufio.NewWriterSize(spool, 64<<10)
 	out, values := gob.NewEncoder(buffered), make([]spooledCell, len(t.Columns))

@@ -47,9 +47,9 @@ func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse,
 		DirectURL: device.VerificationURIComplete, ExpiresMs: device.Expiry.UnixMilli()}, err
 }
 
-// deviceAuth sends the first request of the device flow, and adds the client secret, which RFC 8628 section 3.1
-// requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect it, so deviceAuth tries the
-// header first and then the body.
+// deviceAuth sends the first request of the OAuth device flow. It adds the client secret, which RFC 8628 section 3.1
+// requires but golang.org/x/oauth2 v0.38.0 omits. Providers differ in where they expect the secret, so deviceAuth first
+// sends it in a header, and then tries the body.
 func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAuthResponse, error) {
 	inHeader := context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}})
 	device, err := provider.DeviceAuth(inHeader)
@@ -81,7 +81,8 @@ var (
 	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified", "the sign-in provider has not verified your mail address; sign in with a code by mail")
 )
 
-// FinishDevice waits up to pollTimeout for the person to confirm at the provider, and returns the session.
+// FinishDevice waits up to pollTimeout for the user to confirm the sign-in on the identity provider's page, and returns
+// the new session.
 func (s *Service) FinishDevice(ctx context.Context, req *DeviceRequest) (Session, error) {
 	state, ok := s.verify(purposeDevice, req.Device)
 	var device oauth2.DeviceAuthResponse

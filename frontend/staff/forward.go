@@ -58,8 +58,8 @@ func statusAsTrailer(r *http.Response) error {
 	return nil
 }
 
-// Forward forwards one gRPC call. Without a valid token it forwards nothing: the cluster would otherwise run the call
-// with this frontend's own permissions.
+// Forward passes one gRPC call from a staff user on to the cluster. It refuses a call without a valid user token,
+// because the cluster would run such a call with this frontend's own permissions.
 func (s *Service) Forward(w http.ResponseWriter, r *http.Request) error {
 	token, bearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if _, err := s.Identity.VerifyUser(token); !bearer || err != nil || len(r.Header.Values("Authorization")) != 1 {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Members send the status of a refused call in the header. The proxy must move it to the trailer: gRPC clients ignore
-// it in a header that was flushed before the end of the stream.
+// When a member refuses a gRPC call, it sends the status in the HTTP header. The proxy must move the status to the
+// trailer, because gRPC clients ignore a status in a header that is flushed before the stream ends.
 func TestStatusOfRefusedCallsArrivesAsTrailer(t *testing.T) {
 	member := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Grpc-Status", "7")

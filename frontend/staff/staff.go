@@ -30,7 +30,8 @@ import (
 type Config struct {
 	Client   *client.Client
 	Identity *identity.Identity // this frontend's certificate (role settlement); nil in a cluster without TLS
-	// AddMAC adds a MAC, bound to purpose, to body. CheckMAC verifies and removes it, and works on any frontend.
+	// AddMAC adds a MAC to body. The MAC is valid only for the given purpose. CheckMAC verifies and removes the MAC,
+	// even if another frontend added it.
 	AddMAC   func(purpose string, body []byte) []byte
 	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
 	// Provider returns the OpenID Connect provider at which staff can sign in.
@@ -50,7 +51,7 @@ const (
 	sessionLifetime = 12 * time.Hour
 	// codeLifetime is how long a mailed code is valid.
 	codeLifetime = 15 * time.Minute
-	// pollTimeout is how long one request waits for the person to confirm at the provider.
+	// pollTimeout is how long one request waits for the user to confirm the sign-in at the identity provider.
 	pollTimeout = 20 * time.Second
 )
 
@@ -85,7 +86,7 @@ func (s *Service) Available() error {
 type signedState struct {
 	Until int64  `json:"until"` // Unix seconds
 	Mail  string `json:"mail,omitempty"`
-	// Device is the provider's response at the start of a device flow.
+	// Device is the identity provider's response at the start of an OAuth device flow.
 	Device json.RawMessage `json:"device,omitempty"`
 }
 

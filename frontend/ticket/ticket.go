@@ -35,16 +35,16 @@ type Ticket struct {
 //
 //	format uint8 | key id [4] | event uint32 | order [16] | seat uint32 | ticket version uint16
 //
-// Integers are little-endian. The version determines the signature algorithm, so that a forger cannot choose another.
-// Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
+// Integers are little-endian. The format byte determines the signature algorithm, so that a forger cannot choose
+// another. Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
 const (
 	codePrefix    = "HFT"
 	versionTicket = 1
 	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
 	signingDomain = "holdfast ticket v1\x00"
 
-	// versionVoucher marks the code of an extra, such as parking. The format is the same, but the different version
-	// keeps older scanners from accepting it as a ticket.
+	// versionVoucher is the first byte in the code of an extra, such as parking. The rest is laid out like a ticket,
+	// but this byte keeps older scanners from accepting the code as one.
 	versionVoucher = 2
 
 	keyIDBytes = 4
@@ -67,7 +67,7 @@ func KeyID(public ed25519.PublicKey) (id [keyIDBytes]byte) {
 	return id
 }
 
-// NewSigner returns a signer for a key's 32-byte seed.
+// NewSigner returns a signer whose Ed25519 key is derived from the given 32-byte seed.
 func NewSigner(seed []byte) (*Signer, error) {
 	if len(seed) != ed25519.SeedSize {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "ticket key", Field: "seed", Message: fmt.Sprintf("the seed must have %d bytes", ed25519.SeedSize)}
@@ -80,7 +80,7 @@ func NewSigner(seed []byte) (*Signer, error) {
 // Public returns the key that scanners need.
 func (s *Signer) Public() ed25519.PublicKey { return s.key.Public().(ed25519.PublicKey) }
 
-// Format redacts the private key.
+// Format implements fmt.Formatter, so that printing a Signer never reveals its private key.
 func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket signer)")) }
 
 // Code returns the code of a ticket. The same ticket always has the same code.
@@ -181,7 +181,8 @@ func decode(code string) ([]byte, error) {
 		return nil, ErrNotATicket
 	}
 	b, err := encoding.DecodeString(rest)
-	// Encoding b again and comparing rejects non-canonical spellings, so that each ticket has exactly one code.
+	// Encode b again and compare the result with the input. This rejects non-canonical base32, so that each ticket has
+	// exactly one valid code.
 	if err != nil || len(b) != codeBytes || b[0] != versionTicket && b[0] != versionVoucher || encoding.EncodeToString(b) != rest {
 		return nil, ErrNotATicket
 	}

@@ -143,7 +143,7 @@ func TestCodesNeedPaidOrder(t *testing.T) {
 	}
 }
 
-// The test rebuilds the QR modules from the SVG path and compares them with the expected code.
+// The test rebuilds the QR code's black and white squares from the SVG path, and compares them with the expected code.
 func TestQRCodeContainsCode(t *testing.T) {
 	code := signer(t, 1).Code(example)
 	var out bytes.Buffer

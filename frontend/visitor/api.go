@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// The API calls, in the order of a purchase. The types include only the fields that callers of this package need.
+// This file has the API calls, in the order in which a purchase makes them. The types include only the fields that
+// callers of this package need.
 
 // QueueEntry is the visitor's entry in the queue.
 type QueueEntry struct {
@@ -66,7 +67,8 @@ func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
 	return v.call(ctx, http.MethodDelete, v.eventPath("/waitlist"), "", nil, nil)
 }
 
-// AwaitTurn polls at the interval that the server sets, until the entry is no longer waiting or ctx ends.
+// AwaitTurn polls the visitor's queue entry, at the interval that the server sets, until the visitor is no longer
+// waiting or ctx ends.
 func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
 	for {
 		entry, err := v.QueueEntry(ctx)
@@ -79,7 +81,7 @@ func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
 	}
 }
 
-// IsWaiting reports whether an entry in this state still waits for a session.
+// IsWaiting reports whether a visitor whose queue entry has this state is still waiting to enter the shop.
 func IsWaiting(state string) bool {
 	switch state {
 	case "waiting", "called", "no_show", "requeued":
@@ -102,13 +104,13 @@ type Best struct {
 	AllowSplit bool `json:"allow_split,omitempty"`
 }
 
-// General asks for tickets without numbered seats.
+// General is the part of a hold request that asks for general-admission tickets, which have no numbered seats.
 type General struct {
 	Section int `json:"section"`
 	Count   int `json:"count"`
 }
 
-// Money is an amount in minor units.
+// Money is an amount in a currency's minor unit, such as cents.
 type Money struct {
 	AmountMinor int64  `json:"amount_minor"`
 	Currency    string `json:"currency"`
@@ -154,7 +156,8 @@ type Buyer struct {
 	Promo string `json:"promo,omitempty"`
 }
 
-// Checkout is a payment that was started, or an order if there was nothing to pay.
+// Checkout is the API's response to starting a checkout. It describes the new payment, or names the order if there was
+// nothing to pay.
 type Checkout struct {
 	Quote struct {
 		Total Money `json:"total"`
@@ -217,7 +220,7 @@ func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, metho
 	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.PublishableKey, form)
 }
 
-// Authenticate completes the sandbox's 3-D Secure challenge. answer is "yes" or "no".
+// Authenticate completes the sandbox's 3-D Secure challenge. The answer must be "yes" or "no".
 func (v *Visitor) Authenticate(ctx context.Context, providerURL string, c Checkout, answer string) error {
 	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
 	if !ok {

@@ -175,8 +175,8 @@ func (v *Visitor) tryOnce(ctx context.Context, method, path, key string, body []
 
 // identify adds the headers that say who the visitor is.
 func (v *Visitor) identify(req *http.Request) {
-	// Browsers send cookies. API clients send the queue token to the queue and waitlist routes, and their secret to
-	// all other routes.
+	// Browsers send cookies. API clients send one of two credentials: the queue token on the queue and waitlist routes,
+	// and the visitor's secret on all other routes.
 	switch path := req.URL.EscapedPath(); {
 	case v.cfg.Cookies != "":
 		req.Header.Set("Cookie", v.cfg.Cookies)

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/frontend/visitor"
 )
 
-// scriptedFrontend is a frontend with scripted responses that records the requests.
+// scriptedFrontend is a fake frontend. It records the requests and answers them with prepared responses.
 type scriptedFrontend struct {
 	mu      sync.Mutex
 	answers []func(http.ResponseWriter)
@@ -42,7 +42,7 @@ func says(status int, body string) func(http.ResponseWriter) {
 	}
 }
 
-// dies breaks the connection during a response.
+// dies is a scripted response that breaks the connection, as a crashing frontend would.
 func dies(http.ResponseWriter) { panic(http.ErrAbortHandler) }
 
 func serve(t *testing.T, d *scriptedFrontend) string {
@@ -112,8 +112,9 @@ func TestAwaitTurn(t *testing.T) {
 	}
 }
 
-// Config.Patience runs out while the second try is waiting for its answer. The visitor must still receive that answer.
-// If no answer arrives within Patience, the visitor must not report an APIError.
+// Config.Patience limits how long a request is retried. If it runs out while a try is in progress, the visitor must
+// still receive that try's answer. If a single try takes longer than Patience, the visitor must give up with an error
+// that is not an APIError.
 func TestPatienceDoesNotCutOffTheLastAnswer(t *testing.T) {
 	for delay, wantAnswer := range map[time.Duration]bool{20 * time.Second: true, 31 * time.Second: false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/frame"
 )
 
-// Table has the codes of all events of a shard. Its methods identify an event by its index in the shard, and a code by
-// its slot (see container.Slab).
+// Table stores the access codes of all events of a shard. Its methods identify an event by its index in the shard, and
+// a code by its slot (see container.Slab).
 type Table struct {
 	codes container.Slab[record]
 	uses  container.Slab[use]
@@ -30,7 +30,7 @@ type Table struct {
 	counts []uint32        // number of codes, indexed by event
 }
 
-// record is the stored form of one code.
+// A record is the stored form of one access code.
 type record struct {
 	Code    holdfast.AccessCode
 	Uses    uint32 // number of holds and orders that use the code
@@ -40,7 +40,7 @@ type record struct {
 	_       uint8 // padding
 }
 
-// use records that a hold or order uses an access code.
+// A use links an access code to the hold or order that redeemed it.
 type use struct {
 	Hold holdfast.HoldID
 	Code uint32 // slot in Table.codes
@@ -66,7 +66,7 @@ func (t *Table) hash(event uint16, code holdfast.AccessCode) uint64 {
 	return container.HashID(t.seed+uint64(event), code)
 }
 
-// Find returns the slot of a code, or 0 if the event does not have it.
+// Find returns the slot of an access code, or 0 if the event has no such code.
 func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
 	if t.codes.Len() == 0 {
 		return 0
@@ -77,7 +77,7 @@ func (t *Table) Find(event uint16, code holdfast.AccessCode) uint32 {
 	})
 }
 
-// At returns the code in a slot. Its Seats must not be changed.
+// At returns the access code in a slot. The caller must not modify the result's Seats.
 func (t *Table) At(slot uint32) Code {
 	r := t.codes.At(slot)
 	c := Code{Hash: r.Code, CodeTerms: t.terms[r.Terms], Uses: r.Uses}
@@ -93,8 +93,8 @@ func (t *Table) Len(event uint16) int {
 	return int(t.counts[event])
 }
 
-// Put creates codes, or updates the terms of existing ones. It returns false, and changes nothing, if that would exceed
-// the limit on codes or on terms.
+// Put creates access codes, or updates the terms of existing ones. It returns false, and changes nothing, if that would
+// exceed the maximum number of codes or of stored terms.
 func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.AccessCode) bool {
 	added := 0
 	for _, code := range codes {
@@ -123,7 +123,7 @@ func (t *Table) Put(event uint16, terms command.CodeTerms, codes []holdfast.Acce
 	return true
 }
 
-// Revoke makes codes invalid. It returns false, and changes nothing, if one does not exist.
+// Revoke makes the given access codes invalid. It returns false, and changes nothing, if any of them does not exist.
 func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	for _, code := range codes {
 		if t.Find(event, code) == 0 {
@@ -136,9 +136,9 @@ func (t *Table) Revoke(event uint16, codes []holdfast.AccessCode) bool {
 	return true
 }
 
-// Renumber updates the terms of an event's codes after an edit of the event has changed the indexes of its seats,
-// phases, allocations or price types. Nothing changes until the caller calls commit. A code that refers to something
-// that the edit removed is revoked, and its terms are cleared.
+// Renumber updates the terms of an event's access codes, which refer to seats, phases, allocations and price types by
+// index. It is needed when an edit of the event changes those indexes. Nothing changes until the caller calls commit.
+// If the edit removed something that a code refers to, the code is revoked and its terms are cleared.
 //
 // ok is false if a valid code would be revoked although mayRevoke is false, or if t.terms would exceed termsMax.
 func (t *Table) Renumber(event uint16, renumbering *command.Renumbering, mayRevoke bool) (commit func(), ok bool) {
@@ -195,7 +195,8 @@ func (t *Table) findUse(hold holdfast.HoldID) uint32 {
 	return t.byHold.Find(container.HashID(t.seed, hold), func(slot uint32) bool { return t.uses.At(slot).Hold == hold })
 }
 
-// Use records that a hold uses the code in slot, in place of any code that it used before.
+// Use registers the hold as a user of the access code in the given slot. It releases any code that the hold used
+// before.
 func (t *Table) Use(slot uint32, hold holdfast.HoldID) {
 	t.Release(hold)
 	t.codes.Edit(slot).Uses++
@@ -241,8 +242,9 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 	return Table{codes: t.codes.Freeze(pin), uses: t.uses.Freeze(pin), terms: t.terms[:len(t.terms):len(t.terms)]}
 }
 
-// CopyEvents copies the codes of some events, and their uses, from another table. The keys of events are the events to
-// copy, and the values are their indexes in t. The caller must call Rebuild afterwards.
+// CopyEvents copies the access codes of some events from another table, together with the records of which holds use
+// them. The events map has one entry per event to copy: its index in the other table, mapped to its index in t. The
+// caller must call Rebuild afterwards.
 func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	terms := map[uint32]uint32{} // maps an index in from.terms to its index in t.terms
 	slots := t.codes.CopyFrom(&from.codes, func(r *record) (copied bool) {
@@ -262,7 +264,7 @@ func (t *Table) CopyEvents(from *Table, events map[uint16]uint16) {
 	})
 }
 
-// CanAddAll reports whether all codes of another table can be added.
+// CanAddAll reports whether t has room for all access codes of the other table.
 func (t *Table) CanAddAll(other *Table) bool { return len(t.terms)+len(other.terms) <= termsMax }
 
 // IsEmpty reports whether the table has never had a code.

@@ -35,7 +35,8 @@ const (
 	recordOverhead = 128 // approximate bytes per record, excluding Author, Command and Before
 )
 
-// Compile-time check: the largest record (two event specs, each with 1 KiB to spare) fits into a Log.
+// This fails to compile if the largest possible record does not fit into a Log. That record holds two event specs, with
+// a margin of 1 KiB for each.
 const _ = uint(BytesMax - 2*(holdfast.SpecBytesMax+1<<10) - recordOverhead)
 
 func (r *Record) bytes() int { return recordOverhead + len(r.Author) + len(r.Command) + len(r.Before) }

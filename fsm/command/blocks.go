@@ -77,7 +77,8 @@ func (s *EventSpec) appendBlocks(b []byte) []byte {
 	return appendBlock(b, tagStoredForm, s.storedFormBody())
 }
 
-// blocks decodes the optional blocks that appendBlocks writes, up to the end of the input.
+// The blocks method decodes the optional parts of an event's spec, as written by appendBlocks. It reads to the end of
+// the input.
 func (r *reader) blocks(s *EventSpec) {
 	last := uint8(0)
 	for r.more() {

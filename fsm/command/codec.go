@@ -174,7 +174,8 @@ func (c *Sell) Append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendMoney(b, c.Amount)
 	b = appendString(b, c.Payment)
-	// Optional: Mode and Account, and after them either CaptureBeforeMs (paid sales) or Promo and MailHash (others).
+	// Mode and Account are encoded only if they or a later field are set. They may be followed by either
+	// CaptureBeforeMs (in paid sales) or Promo and MailHash (in other sales).
 	hasPromoOrContact := c.Promo != (holdfast.PromoCode{}) || c.MailHash != (holdfast.MailHash{})
 	if c.Mode != 0 || c.Account != "" || c.CaptureBeforeMs != 0 || hasPromoOrContact {
 		b = append(b, byte(c.Mode))
@@ -190,7 +191,7 @@ func (c *Sell) Append(b []byte) []byte {
 	return finishCommand(b, at)
 }
 
-// Sell decodes a Sell command from its binary form. Payment and Account point into cmd.
+// Sell decodes a Sell command from its binary form. The result's Payment and Account strings share memory with cmd.
 func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	r, c := newReader(cmd, KindSell), &d.sell
 	c.Header, c.Hold = r.header(), r.id16()
@@ -252,8 +253,8 @@ func (c *CorrectEvent) Append(b []byte) []byte {
 	b, at := c.begin(b, KindCorrectEvent)
 	b = binary.LittleEndian.AppendUint32(b, c.ExpectedVersion)
 	if c.RefuseIfTaken {
-		// A zero byte signals RefuseIfTaken. It cannot be mistaken for the spec, which starts with a non-zero name
-		// length.
+		// An extra zero byte means that RefuseIfTaken is set. The decoder cannot mistake it for the first byte of the
+		// spec, which is the length of the name and never zero.
 		b = append(b, 0)
 	}
 	b = c.Spec.Append(b)

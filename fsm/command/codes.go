@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// PutCodes creates access codes, which admit buyers to a presale or to reserved seats. It also updates the terms of
-// existing ones without resetting their use counts. If Revoked is set, it revokes the codes instead, and all of them
+// PutCodes creates access codes, which admit buyers to a presale or to reserved seats. For codes that already exist, it
+// updates the terms without resetting the use counts. If Revoked is set, it revokes the codes instead, and all of them
 // must exist.
 type PutCodes struct {
 	Header

@@ -90,13 +90,13 @@ type SeatSelection struct {
 	Section holdfast.SectionIndex
 	// Tier restricts SelectBest and SelectWheelchair to one price tier, unless it is AnyTier.
 	Tier holdfast.TierIndex
-	// Count is how many to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
+	// Count is the number of units to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
 	Count uint8
 	// Adjacent makes SelectBest choose only seats that are side by side in one row.
 	Adjacent bool
 }
 
-// SelectionsMax limits the selections of one Hold.
+// SelectionsMax is the maximum number of SeatSelections in one Hold command.
 const SelectionsMax = 8
 
 // Hold reserves all selected seats for the buyer, or none. The hold's id is the command's id.
@@ -203,14 +203,15 @@ type PutEvent struct {
 	Spec            EventSpec
 }
 
-// CorrectEvent is like PutEvent, but allows more changes. The payment account may change until the first payment. Seats
-// that are neither held nor sold may get new labels and tiers. In a draft with no holds, orders or queue, everything
-// but the name may change. Access codes and blocked seats are carried over to the new spec: see Renumbering.
+// CorrectEvent replaces an event's spec, and allows changes that PutEvent refuses. The payment account may change until
+// the first payment. Seats that are neither held nor sold may get new labels and tiers. In a draft with no holds,
+// orders or queue, everything but the name may change. Access codes and blocked seats are carried over to the new spec:
+// see Renumbering.
 type CorrectEvent struct {
 	Header
 	ExpectedVersion uint32 // must be the version of the event's current spec
 	Spec            EventSpec
-	// If RefuseIfTaken is set, the command fails with SeatTaken rather than move a held or sold seat to another
+	// If RefuseIfTaken is set, the command fails with SeatTaken when it would move a held or sold seat to another
 	// allocation.
 	RefuseIfTaken bool
 }
@@ -322,30 +323,31 @@ func malformed(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Op: "decode", Field: field, Message: fmt.Sprintf(format, args...)}
 }
 
-// KindOf returns the kind of a command that Split returned.
+// KindOf returns the kind of an encoded command, as returned by Split.
 func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ keyFlag) }
 
-// IDOf returns the id of a command that Split returned.
+// IDOf returns the id of an encoded command, as returned by Split.
 func IDOf(cmd []byte) holdfast.CommandID { return holdfast.CommandID(cmd[1:17]) }
 
-// SetID replaces the id of a command that Split returned.
+// SetID replaces the id in an encoded command, as returned by Split.
 func SetID(cmd []byte, id holdfast.CommandID) { copy(cmd[1:17], id[:]) }
 
-// EventOf returns the event of a command that Split returned.
+// EventOf returns the event id of an encoded command, as returned by Split.
 func EventOf(cmd []byte) holdfast.EventID {
 	return holdfast.EventID(binary.LittleEndian.Uint32(cmd[17:]))
 }
 
-// HasKey reports whether a command that Split returned has an idempotency key.
+// HasKey reports whether an encoded command, as returned by Split, has an idempotency key.
 func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
 
 // KeyOf returns the idempotency key of a command for which HasKey is true.
 func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
 
-// FingerprintWithoutID is like Fingerprint, but leaves out the command's id and event. It is for comparing commands
-// with the same idempotency key, whose ids differ.
+// FingerprintWithoutID returns a checksum of an encoded command that leaves out the command's id and event. It is for
+// comparing commands that have the same idempotency key but different ids.
 func FingerprintWithoutID(cmd []byte) uint32 {
-	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted address, so leave those out too.
+	// Each retry of a JoinWaitlist has a new offer id and a newly encrypted email address. Leave both out of the
+	// fingerprint, so that the retries compare as equal.
 	if KindOf(cmd) == KindJoinWaitlist {
 		if c, err := new(Decoder).JoinWaitlist(cmd); err == nil && c.Person != nil {
 			cmd = cmd[:len(cmd)-len(c.Offer)-2-len(c.Person)]

@@ -136,7 +136,7 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 	}
 }
 
-// TestThePackedFormIsPinned: the encoding of commands must not change, because existing logs and archives contain it.
+// The encoding of commands must never change, because existing logs and archives contain it.
 func TestThePackedFormIsPinned(t *testing.T) {
 	h := command.Header{ID: holdfast.CommandID{0xC0, 15: 0xC1}, Event: 7}
 	buyer, hold := holdfast.BuyerID{0xB0, 15: 0xB1}, holdfast.HoldID{0xD0, 15: 0xD1}
@@ -226,8 +226,8 @@ func TestThePackedFormIsPinned(t *testing.T) {
 	}
 }
 
-// TestCommandsSurviveTheRoundTrip: a batch splits into its commands, each decodes to the original, and Check accepts
-// it.
+// Encoding and decoding must not change commands. The test splits an encoded batch into its commands; each must decode
+// to the original and pass Check.
 func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 	var d command.Decoder
 	rapid.Check(t, func(t *rapid.T) {
@@ -285,7 +285,7 @@ func TestSetIDChangesNothingElse(t *testing.T) {
 	})
 }
 
-// TestAppendSetsTheKind: the encoded kind follows from the command's Go type, not from Header.Kind.
+// The kind in an encoded command must come from the command's Go type, not from Header.Kind.
 func TestAppendSetsTheKind(t *testing.T) {
 	for _, kind := range kinds() {
 		c := exampleOf(kind)
@@ -315,7 +315,7 @@ func TestDecodersTakeTheirOwnKindOnly(t *testing.T) {
 	}
 }
 
-// TestDecodedCommandsShareNoMemory: decoding a command of another kind does not change an earlier result.
+// Decoding a command must not change a command of another kind that the same Decoder returned earlier.
 func TestDecodedCommandsShareNoMemory(t *testing.T) {
 	var d command.Decoder
 	want := func(seats ...holdfast.SeatIndex) []command.SeatSelection {

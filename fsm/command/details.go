@@ -58,7 +58,7 @@ func (s *EventSpec) MissingFields() (fields []string) {
 	return fields
 }
 
-// detail points to a value in Details. field is its name in the event file.
+// A detail pairs a pointer to a field of Details with that field's name in the event file.
 type detail[T any] struct {
 	field string
 	value *T
@@ -131,7 +131,8 @@ func (d *Details) isEmpty() bool {
 		!d.Doors.IsSet() && !d.Starts.IsSet() && !d.Ends.IsSet() && len(d.Performers) == 0
 }
 
-// body encodes the details for their block in an EventSpec, or returns nil if they are empty: see appendBlocks.
+// body returns the encoded details, or nil if they are empty. appendBlocks stores the result as an optional block of
+// the encoded EventSpec.
 func (d *Details) body() (b []byte) {
 	if d.isEmpty() {
 		return nil

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// This file defines the cluster-level commands: they manage frontends' keys, organizations' users and shards, and move
-// events between shards.
+// This file defines the cluster-level commands. They manage frontends' keys, the users of organizations, and the set of
+// shards. They also move events between shards.
 
 // PutKey publishes a frontend's public key, or changes the validity period of a published key. Setting NotAfterMs to a
 // past time revokes the key. Publishing the same key again changes nothing.
@@ -23,7 +23,7 @@ func (c *PutKey) Append(b []byte) []byte {
 	return finishCommand(AppendKey(b, &c.Key), at)
 }
 
-// AppendKey appends an encoded key to b.
+// AppendKey appends the binary encoding of a frontend's key to b.
 func AppendKey(b []byte, k *holdfast.FrontendKey) []byte {
 	b = append(b, k.Public[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(k.NotBeforeMs))
@@ -76,7 +76,7 @@ func (c *PutUser) Append(b []byte) []byte {
 	return finishCommand(AppendUser(b, c.User), at)
 }
 
-// AppendUser appends an encoded user to b.
+// AppendUser appends the binary encoding of u to b.
 func AppendUser(b []byte, u holdfast.User) []byte {
 	return append(appendString(appendString(b, u.Organization), u.Mail), byte(u.Role))
 }
@@ -136,7 +136,7 @@ func (c *AddShard) Append(b []byte) []byte {
 	return finishCommand(AppendShardMembers(append(b, byte(c.Shard)), c.Members), at)
 }
 
-// AppendShardMembers appends encoded members to b.
+// AppendShardMembers appends the binary encoding of members to b.
 func AppendShardMembers(b []byte, members []ShardMember) []byte {
 	b = append(b, byte(len(members)))
 	for _, m := range members {
@@ -213,7 +213,7 @@ func (c *MoveEvent) Append(b []byte) []byte {
 	return finishCommand(append(b, c.Data...), at)
 }
 
-// MoveEvent decodes a MoveEvent command from its binary form. The Data field points into cmd.
+// MoveEvent decodes a MoveEvent command from its binary form. The result's Data field shares memory with cmd.
 func (d *Decoder) MoveEvent(cmd []byte) (*MoveEvent, error) {
 	r := newReader(cmd, KindMoveEvent)
 	c := &MoveEvent{Header: r.header(), Step: MoveStep(r.u8())}

@@ -54,7 +54,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // BeginEntry starts an entry in b[:0]. Append encoded commands to the result, then call FinishEntry.
 func BeginEntry(b []byte) []byte { return BeginEntryAtVersion(b, RulesVersion) }
 
-// BeginEntryAtVersion is like BeginEntry, but records the given rules version in the entry instead of RulesVersion.
+// BeginEntryAtVersion starts a log entry in b[:0], like BeginEntry. The entry will be applied under the given version
+// of the state machine's rules, instead of the current RulesVersion.
 func BeginEntryAtVersion(b []byte, rules uint8) []byte {
 	b = append(b[:0], make([]byte, entryHeaderBytes)...)
 	b[2] = rules
@@ -78,10 +79,11 @@ type AuthorRange struct {
 	Author       string // at most AuthorBytesMax
 }
 
-// AuthorBytesMax is the maximum length of an author's name. Longer names are truncated.
+// AuthorBytesMax is the maximum length of the name that records who sent a command. Longer names are truncated.
 const AuthorBytesMax = 255
 
-// AppendAuthors adds authors to an entry, after its last command and before FinishEntry.
+// AppendAuthors appends the list of who sent the commands to the log entry b. Call it after the last command and before
+// FinishEntry.
 func AppendAuthors(b []byte, authors []AuthorRange) []byte {
 	if len(authors) == 0 {
 		return b
@@ -165,7 +167,8 @@ func OpenEntry(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// RulesOf returns the rules version recorded in an encoded log entry, which must be valid. See RulesVersion.
+// RulesOf returns the version of the state machine's rules (see RulesVersion) that an encoded log entry is applied
+// under. The entry must be valid.
 func RulesOf(entry []byte) uint8 { return entry[2] }
 
 // CommandsOf returns a valid entry without its header. The result starts with the commands, and still includes the
@@ -175,7 +178,8 @@ func CommandsOf(entry []byte) []byte { return entry[entryHeaderBytes:] }
 // CountOf returns the number of commands in a valid entry.
 func CountOf(entry []byte) int { return int(binary.LittleEndian.Uint32(entry[16:])) }
 
-// Fingerprint returns a checksum of a command. It shows whether a retry has the same contents as the first command.
+// Fingerprint returns a checksum of a command. Comparing checksums shows whether a retry has the same contents as the
+// original command.
 func Fingerprint(cmd []byte) uint32 { return crc32.Checksum(cmd, castagnoli) }
 
 // ClockDeltaMax is holdfast.ClockDeltaMax in microseconds.

@@ -100,7 +100,8 @@ func (s *EventSpec) validateExtras() error {
 	return nil
 }
 
-// extrasBody encodes each tier's PerOrderMax, or returns nil if no tier has Extra set.
+// extrasBody encodes the event's extras (add-ons such as parking) as one byte per tier: its PerOrderMax. It returns nil
+// if the event has no extras.
 func (s *EventSpec) extrasBody() (b []byte) {
 	if !slices.ContainsFunc(s.Tiers, func(t Tier) bool { return t.Extra }) {
 		return nil

@@ -123,8 +123,8 @@ func appendMoney(b []byte, m holdfast.Money) []byte {
 	return append(b, currency[:]...)
 }
 
-// money reads an amount and its currency. If the currency equals previous, the one decoded last time, that string is
-// reused to avoid an allocation.
+// money reads an amount and its currency. The argument is the currency decoded last time. If the new currency is the
+// same, that string is reused to avoid an allocation.
 func (r *reader) money(previous holdfast.Currency) holdfast.Money {
 	amount := int64(r.u64())
 	code := r.take(3)
@@ -193,8 +193,8 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 	return b
 }
 
-// selections decodes a list of seat selections, appending to the two given buffers. seats is the backing store for each
-// selection's Seats.
+// selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
+// points into the second buffer.
 func (r *reader) selections(selections []SeatSelection, seats []holdfast.SeatIndex) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8())
 	if r.err == nil && (n == 0 || n > SelectionsMax) {

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The generators must set every field of all commands and results, so that the round-trip tests cover them. Add each
-// new field to its generator and to the encoding.
+// The random test generators must set every field of all commands and results, so that the round-trip tests cover every
+// field. When you add a field, add it to both its generator and the encoding.
 func TestTheGeneratorsSetEveryField(t *testing.T) {
 	set := map[reflect.Type][]bool{} // for each type: which fields a generator has set
 	missing := 0

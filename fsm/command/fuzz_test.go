@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// The fuzz targets decode arbitrary bytes. If a decoder accepts them, encoding the result must return the same bytes.
-// Otherwise it must return an error that names the invalid field.
+// The fuzz targets decode arbitrary bytes. If a decoder accepts the input, encoding the result must give the same
+// bytes. If the decoder rejects the input, its error must name the invalid field.
 
 func seedCommands() (seeds [][]byte) {
 	eur := holdfast.Money{AmountMinor: 100, Currency: "eur"}

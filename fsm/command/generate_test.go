@@ -360,7 +360,7 @@ func extras(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// removed marks a random selection of the event's seats and standing places as removed.
+// removed randomly picks some of the event's seats and standing places, and marks them as removed from the event.
 func removed(t *rapid.T, s *command.EventSpec) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
@@ -380,7 +380,7 @@ func removed(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// localTimes adds a time zone, and local times to the schedule.
+// localTimes may give the event a random time zone, and then also adds local times to its schedule.
 func localTimes(t *rapid.T, s *command.EventSpec) {
 	if s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).Draw(t, "time zone"); s.TimeZone.Name == "" {
 		return

@@ -23,7 +23,7 @@ type Layout struct {
 	ranges []indexRange // sorted by the index of their first seat
 }
 
-// indexRange covers consecutive seat indexes: one row, or general-admission places that were added together.
+// indexRange is a range of consecutive seat indexes: one row, or general-admission places that were added together.
 type indexRange struct {
 	first   holdfast.SeatIndex
 	count   uint32

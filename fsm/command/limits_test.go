@@ -16,8 +16,8 @@ func seal(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b[:len(b):len(b)], crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// Split must refuse input that does not start with a complete command of a valid length. The error names the field
-// "length".
+// command.Split must refuse input that does not start with a complete command of a valid length. The error must name
+// "length" as the invalid field.
 func TestSplitRefuses(t *testing.T) {
 	sized := func(kind command.Kind, n int) []byte {
 		b := binary.LittleEndian.AppendUint16(nil, uint16(n))
@@ -233,7 +233,8 @@ func TestTheLargestDescriptionFitsABatch(t *testing.T) {
 	}
 }
 
-// wide returns a spec with the given number of one-seat rows and allocation spans. Each span covers one row.
+// wide returns an event spec with the given numbers of rows and of allocated seat ranges (spans). Each row has one
+// seat, and each span covers one row.
 func wide(spans, rows int) command.EventSpec {
 	s := command.EventSpec{Name: "wide", Currency: "eur", Tiers: []command.Tier{{Name: "t"}}, Sections: []command.Section{{Name: "s"}}}
 	for i := range rows {

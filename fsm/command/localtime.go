@@ -60,7 +60,8 @@ func (r *reader) localTime(field string) LocalTime {
 	return LocalTime{UnixMs: int64(r.u64()), Local: r.text(field, len(localTimeForm))}
 }
 
-// TimeZone is the time zone of an event's venue, with the details needed to convert its local times again.
+// TimeZone is the time zone of an event's venue. It also keeps what is needed to recompute the event's Unix times if
+// the zone's rules change.
 type TimeZone struct {
 	Name string // IANA name, like America/Vancouver; empty means the event has no local times
 	// Release is the version of the time zone database, such as 2026f, with which the local times were converted. A

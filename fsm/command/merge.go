@@ -12,7 +12,7 @@ import (
 // WithoutRemoved converts it back. Both copy a slice before they change it, because several specs may share it.
 
 // MergedInto merges the organizer's new spec s with the stored spec (old), so that existing seats, tiers and price
-// types keep their indexes. Those missing from s are kept but marked as removed, and new ones are appended.
+// types keep their indexes. Any that s omits are kept but marked as removed, and new ones are appended.
 func (s EventSpec) MergedInto(old *EventSpec) EventSpec {
 	if field, _ := old.ForbiddenChange(&s); field == "" && old.isAsWritten() {
 		return s
@@ -132,13 +132,13 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	return append(rows, part(added)), append(parts, len(rows))
 }
 
-// follows reports whether p is the seat right after the other one, with no aisle between them.
+// follows reports whether seat p comes right after seat other, with no aisle between them.
 func (p Placement) follows(other Placement) bool {
 	return !p.Removed && !other.Removed && !p.Aisle && p.Position == other.Position+1
 }
 
-// mergeTiers reorders the tiers of s so that each keeps its index from the old spec. A new tier at the index of a
-// dropped one counts as a rename.
+// mergeTiers reorders the tiers of s so that each keeps its index from the old spec. If a tier was dropped and a new
+// one is at the same index, the tier is treated as renamed.
 func (s *EventSpec) mergeTiers(old *EventSpec) {
 	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
@@ -150,8 +150,9 @@ func (s *EventSpec) mergeTiers(old *EventSpec) {
 	}
 	s.setTiers(tiers, indexes)
 
-	// Give a removed tier its default price in every price type. Each hold keeps a copy of the current prices. If the
-	// tier is added back later and a hold swaps to its seats, a price of 0 in that copy would make them free.
+	// Give a removed tier its default price in every price type, instead of 0. Each hold keeps a copy of the current
+	// prices. If the tier is added back later and a hold swaps to its seats, a price of 0 in that copy would give them
+	// away.
 	for at, tier := range tiers {
 		for _, t := range s.Prices.Types {
 			if t.TierMinor != nil && !slices.Contains(indexes, at) {
@@ -190,8 +191,8 @@ func (s *EventSpec) editTiers(edit func(*holdfast.TierIndex)) {
 	s.Prices.Steps = edited(s.Prices.Steps, func(step *PriceStep) { edit(&step.Tier) })
 }
 
-// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if a
-// different type has become the default, which ForbiddenChange refuses later.
+// mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if s
+// has a different default type, because ForbiddenChange will refuse such a spec anyway.
 func (s *EventSpec) mergePriceTypes(old *EventSpec) {
 	before, written := old.Prices.Types, s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
@@ -213,7 +214,7 @@ func (s *EventSpec) mergePriceTypes(old *EventSpec) {
 	}
 	s.setPriceTypes(types, indexes)
 
-	// Give a removed type the default price, in case a hold that still uses it is repriced.
+	// Give a removed price type the default price, in case a hold that still uses the type is repriced.
 	for k, t := range types {
 		if k > 0 && t.Removed {
 			for i := range s.Tiers {
@@ -240,7 +241,7 @@ func (s *EventSpec) setPriceTypes(types []PriceType, indexes []int) {
 	})
 }
 
-// isAsWritten reports whether the spec's stored form equals its written form.
+// isAsWritten reports whether the stored spec is exactly what the organizer wrote, with no removed or reordered parts.
 func (s *EventSpec) isAsWritten() bool { return len(s.Removed) == 0 && s.storedFormBody() == nil }
 
 // WithoutRemoved returns the spec as the organizer wrote it, without the seats, tiers and price types that are marked
@@ -319,8 +320,8 @@ func edited[T any](list []T, edit func(*T)) []T {
 	return list
 }
 
-// without filters out the elements for which gone is true. It also returns each element's new index, or -1 if it was
-// dropped.
+// without returns list without the elements for which gone returns true. It also returns each element's new index, or
+// -1 if the element was dropped.
 func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
 	for i, element := range list {
 		if indexes = append(indexes, -1); !gone(element) {

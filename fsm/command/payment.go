@@ -19,8 +19,8 @@ type AttachPayment struct {
 	Payment string
 }
 
-// FailPayment reports that a payment attempt was cancelled or has failed permanently at the provider. If the seats were
-// already sold with this attempt, this means that capturing the money failed.
+// FailPayment reports that a payment attempt was cancelled or has failed permanently at the provider. If the attempt
+// has already produced an order, the command means that the money could not be captured.
 type FailPayment struct {
 	Header
 	Hold    holdfast.HoldID
@@ -28,9 +28,9 @@ type FailPayment struct {
 	Payment string // empty if the payment was never created at the provider
 }
 
-// AckEffect reports the result of an effect to the shard. For a completed capture or refund, Amount must equal the
-// requested amount. If a payment could not be voided because it was already captured, Amount is the captured amount,
-// and the provider's payment id must be known.
+// AckEffect reports the result of an effect, such as a capture or refund, to the shard. For a completed capture or
+// refund, Amount must equal the requested amount. If a payment could not be voided because it was already captured,
+// Amount is the captured amount, and the provider's payment id must be known.
 type AckEffect struct {
 	Header
 	Effect    holdfast.EffectID
@@ -40,7 +40,7 @@ type AckEffect struct {
 	ErrorCode string         // human-readable error code; at most ErrorCodeBytesMax
 }
 
-// ErrorCodeBytesMax limits a provider's error code.
+// ErrorCodeBytesMax is the maximum length of a payment provider's error code.
 const ErrorCodeBytesMax = 32
 
 // Refund refunds an order or some of its seats. A repetition is harmless: each seat is refunded once.
@@ -56,9 +56,9 @@ type Refund struct {
 }
 
 // ReportUnmatchedPayment reports a payment at the provider that has no order, for example because it succeeded after
-// its hold expired. If the payment is only authorised, it is voided. If it is captured, the buyer gets the original
-// seats, provided that the buyer could hold them again now. Otherwise the money is refunded. Repeated reports change
-// nothing.
+// its hold expired. If the payment is only authorised, it is voided. If it is already captured, the buyer gets the
+// original seats, provided that a new hold on them would be allowed. Otherwise the money is refunded. Repeated reports
+// change nothing.
 type ReportUnmatchedPayment struct {
 	Header
 	Hold     holdfast.HoldID
@@ -71,7 +71,8 @@ type ReportUnmatchedPayment struct {
 }
 
 // Dispute reports a chargeback of an order's payment. While the dispute is open, the tickets are suspended and cannot
-// be refunded. If it is lost, the bank has taken Amount back. The seats are not put back on sale.
+// be refunded. If the organizer loses the dispute, Amount is the money that the bank has taken back. The seats are not
+// put back on sale.
 type Dispute struct {
 	Header
 	State   holdfast.DisputeState
@@ -104,12 +105,14 @@ type MarkRefunded struct {
 	Reference string            // the transfer's reference, for display; 1 to ReferenceBytesMax
 }
 
-// ReferenceBytesMax is the maximum length of a manual refund's reference.
+// ReferenceBytesMax is the maximum length of the reference for a refund that was paid manually, such as by bank
+// transfer.
 const ReferenceBytesMax = 64
 
 // SetRestoreEpoch tells a shard that it was restored from a backup, so its payment records may be out of date. The
-// shard stops all pending effects by dead-lettering them, and suspends holds and payments. Holds and payments resume
-// when the command is sent again with the same RestoreEpoch and with Reconciled set.
+// shard sets all pending effects, such as captures, aside for an operator (dead-letters them), and suspends holds and
+// payments. Holds and payments resume when the command is sent again with the same RestoreEpoch and with Reconciled
+// set.
 type SetRestoreEpoch struct {
 	Header
 	RestoreEpoch holdfast.RestoreEpoch
@@ -130,7 +133,7 @@ type ErasePerson struct {
 }
 
 // MailOrder sends the buyer a message about the order's current state, with the link to the tickets. MailHash
-// identifies the mail address; zero keeps the current one.
+// identifies the recipient's mail address; if it is zero, the order's current address is used.
 type MailOrder struct {
 	Header
 	Order    holdfast.OrderID
@@ -145,7 +148,8 @@ type ReseatOrder struct {
 	Block    bool                 // take the old seats off sale
 }
 
-// ReturnOrder refunds an order of a postponed event, with its fees, at the buyer's request: see Postponement.
+// ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. See
+// Postponement.
 type ReturnOrder struct {
 	Header
 	Order holdfast.OrderID
@@ -321,7 +325,7 @@ func (d *Decoder) FailPayment(cmd []byte) (*FailPayment, error) {
 	return c, r.done()
 }
 
-// AckEffect decodes an AckEffect command from its binary form. Payment and Code point into cmd.
+// AckEffect decodes an AckEffect command from its binary form. The Payment and ErrorCode fields point into cmd.
 func (d *Decoder) AckEffect(cmd []byte) (*AckEffect, error) {
 	r, c := newReader(cmd, KindAckEffect), &d.ackEffect
 	c.Header, c.Effect, c.Result = r.header(), holdfast.EffectID(r.u64()), holdfast.EffectResult(r.u8())
@@ -393,7 +397,7 @@ func (d *Decoder) RetryEffect(cmd []byte) (*RetryEffect, error) {
 	return c, r.done()
 }
 
-// ReportRefunds decodes a ReportRefunds command from its binary form. Payment and Code point into cmd.
+// ReportRefunds decodes a ReportRefunds command from its binary form. The Payment and ErrorCode fields point into cmd.
 func (d *Decoder) ReportRefunds(cmd []byte) (*ReportRefunds, error) {
 	r, c := newReader(cmd, KindReportRefunds), &d.reportRefunds
 	c.Header, c.Refunded = r.header(), r.money(c.Refunded.Currency)

@@ -185,8 +185,6 @@ func (c *PaymentRules) validatePromos() error {
 	return nil
 }
 
-// The next functions refuse prices that the payment provider cannot charge, because buyers could not pay them.
-
 // ValidateNew checks a newly submitted spec. In addition to Validate, it checks that the payment provider can charge
 // the prices. Validate omits that check, because specs in old logs and snapshots must stay valid when a currency is
 // withdrawn or the provider's limits change.
@@ -209,8 +207,9 @@ func (s *EventSpec) ValidateNew() error {
 	return s.validateChargeLimits()
 }
 
-// validateChargeLimits checks each price against the provider's charge limits. One seat must not cost more than the
-// maximum charge, and the largest allowed order must reach the minimum.
+// validateChargeLimits checks each price against the smallest and largest amounts that the provider can charge. One
+// seat must not cost more than the largest amount, and an order with the maximum number of seats must cost at least the
+// smallest.
 func (s *EventSpec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
 	seats, highestMinor := int64(s.Rules.WithDefaults().SeatsPerHold), int64(0)
@@ -231,8 +230,8 @@ func (s *EventSpec) validateChargeLimits() error {
 	})
 }
 
-// validateChargeStep handles currencies in which cards can be charged only in fixed steps, such as multiples of 10
-// minor units. It refuses prices and fees that could produce any other total.
+// validateChargeStep applies to currencies in which a charge must be a multiple of a fixed step, such as 10 minor
+// units. It refuses prices and fees that could produce a total that is not such a multiple.
 func (s *EventSpec) validateChargeStep() error {
 	c := &s.PaymentRules
 	rule, _ := s.Currency.Rule()
@@ -269,7 +268,8 @@ const promoBytes = 16 + 2 + 8 + 4
 // Compile-time check that the largest encoded PaymentRules fits the block's 16-bit length field.
 const _ = uint(1<<16 - 1 - promoBytes*PromosMax - 128 - 2*holdfast.NameBytesMax)
 
-// body encodes the rules for their block in an EventSpec: see appendBlocks.
+// body returns the binary encoding of the payment rules. It forms an optional block of an encoded EventSpec: see
+// appendBlocks.
 func (c *PaymentRules) body() (b []byte) {
 	b = append(b, byte(c.Mode))
 	b = appendString(b, c.Account)

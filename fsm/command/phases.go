@@ -28,8 +28,8 @@ type Phase struct {
 	// buyer's seats for the event, including those from earlier phases.
 	SeatsPerOrder  uint8
 	SeatsPerPerson uint16
-	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. Their order is drawn when
-	// the phase opens.
+	// WaitingRoom makes visitors queue for this phase, under the rules in EventSpec.Queue. When the phase opens, a
+	// lottery puts the waiting visitors in random order.
 	WaitingRoom bool
 	JoinLeadMs  uint32 // how long before Opens visitors may join the queue; 0 means 30 minutes
 }
@@ -82,8 +82,8 @@ func (s *EventSpec) PhaseAt(ms int64) int {
 }
 
 // RulesIn returns s.Rules and s.Queue, adjusted for the given phase if the event has phases. For a phase without a
-// waiting room, the returned QueueRules are disabled but keep their Identity. A buyer is thus identified in the same
-// way in all phases, which the limit per person depends on.
+// waiting room, the returned QueueRules are disabled but keep their Identity field. The ticket limit per person works
+// only if buyers are identified in the same way in all phases.
 func (s *EventSpec) RulesIn(phase int) (Rules, QueueRules) {
 	rules, queue := s.Rules, s.Queue
 	if len(s.Phases) == 0 {
@@ -265,7 +265,7 @@ func (s *EventSpec) allocationTermsBody() (b []byte) {
 
 func (a Allocation) hasTerms() bool { return a.Owner != "" || a.Release.IsSet() }
 
-// Compile-time check that the largest encoded list of phases fits the block's 16-bit length field.
+// Compile-time check that the largest encoded list of phases fits in a block, whose length field has 16 bits.
 const _ = uint(0xFFFF - 1 - PhasesMax*(1+holdfast.NameBytesMax+2*(8+1+len(localTimeForm))+12+1+AllocationsMax) - PhaseAddressesMax*len(holdfast.AccessCode{}))
 
 func (p *Phase) append(b []byte) []byte {

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// phases randomly adds phases, and owners and release dates of allocations.
+// phases adds random sale phases to s, and gives its allocations random owners and release dates.
 func phases(t *rapid.T, s *command.EventSpec) {
 	at := rapid.Int64Range(1, 1<<40)
 	for i := range s.Allocations {
@@ -61,7 +61,7 @@ func putCodes(t *rapid.T) *command.PutCodes {
 	return c
 }
 
-// TestCodesAreStable: the hashes must not change, because shards have stored them.
+// The hashes of access codes and mail addresses must never change, because shards have stored them.
 func TestCodesAreStable(t *testing.T) {
 	code, address := command.AccessCodeOf("gold-2027 ab"), command.AddressCodeOf(" Ann@Example.org")
 	if code != command.AccessCodeOf("GOLD2027AB") || code.String() != "code_ef9760cd73a57f1ff25b0188609f4c92" {
@@ -73,8 +73,8 @@ func TestCodesAreStable(t *testing.T) {
 }
 
 // twoPhases returns an event with two phases. The members' presale runs from 10 s to 20 s, and its waiting room opens
-// at 5 s. The general sale starts at 30 s, and its waiting room opens at 27 s. The sponsor's seats are released at 40
-// s.
+// at 5 s. The general sale starts at 30 s, and its waiting room opens at 27 s. At 40 s, the sponsor's seats go on
+// general sale.
 func twoPhases() command.EventSpec {
 	s := command.EventSpec{Name: "gala", Currency: "eur", Tiers: []command.Tier{{Name: "all"}}, Sections: []command.Section{{Name: "floor", Capacity: 9}},
 		Allocations: []command.Allocation{{Name: "members", Spans: []command.Span{{First: 0, Last: 1}}}, {Name: "sponsor", Spans: []command.Span{{First: 2, Last: 3}}}},
@@ -98,8 +98,9 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		phase    int
 		soldAs   []holdfast.AllocationIndex
 	}{
-		// In the presale, a request for public seats (0) gets the members' allocation (1). The public seats themselves
-		// map to index 3, which does not exist, so nobody can buy them.
+		// soldAs maps each allocation to the one under which its seats are sold. In the presale, the members'
+		// allocation (1) is sold as public (0). The public seats map to index 3, which does not exist, so nobody can
+		// buy them.
 		{0, 5_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{5_000, 10_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
 		{19_999, 20_000, 0, []holdfast.AllocationIndex{3, 0, 2}},
@@ -129,7 +130,8 @@ func TestPhasesNameTheField(t *testing.T) {
 		field string
 		set   func(*command.EventSpec)
 	}{
-		// Invalid: this phase's waiting room opens 3 s earlier, just before the first phase closes at 20 s.
+		// Invalid: the second phase's waiting room opens 3 s before the phase, at 19.999 s, but the first phase closes
+		// only at 20 s.
 		{"phases[1].opens", func(s *command.EventSpec) { s.Phases[1].Opens.UnixMs = 22_999 }},
 		{"", func(s *command.EventSpec) { s.Phases[1].Opens.UnixMs = 23_000 }},
 		{"phases[0].opens", func(s *command.EventSpec) { s.Phases[0].Opens = command.LocalTime{} }},

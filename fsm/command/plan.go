@@ -40,16 +40,16 @@ const (
 // neighbouring seats are about 25 drawing units apart.
 type Point struct{ X, Y int32 }
 
-// Shape is an area of the hall's drawing that is not a seat, such as the stage. If its text is the name of a
-// general-admission section, it shows where that section is.
+// A Shape is an area of the seat map that is not a seat, such as the stage. If its text is the name of a
+// general-admission section, the shape marks that section on the map.
 type Shape struct {
 	Text   string
 	Points []Point // the outline
 }
 
-// Accessible says how wheelchair spaces and companion seats are sold. Any buyer who needs them can request their
-// allocation, without an access code or proof of disability. They go on general sale only once the venue, section or
-// tier is otherwise sold out; Release says which.
+// Accessible says how wheelchair spaces and companion seats are sold. They form an allocation (a reserved set of
+// seats), from which any buyer who needs them can buy without an access code or proof of disability. They go on general
+// sale only when all other seats have sold out in the venue, section or tier, as chosen by Release.
 type Accessible struct {
 	Allocation holdfast.AllocationIndex // the allocation of all accessible seats; 0 means the event has none
 	Release    ReleaseScope
@@ -70,7 +70,7 @@ const (
 const (
 	ShapesMax      = 1024
 	ShapePointsMax = 255
-	// CoordinateMax limits the X and Y of a Point. It corresponds to a million drawing units.
+	// CoordinateMax limits the X and Y of a Point on the seat map. It is the width of about 40,000 seats.
 	CoordinateMax = 10_000_000
 )
 
@@ -82,7 +82,8 @@ type Seat struct {
 	Tier   holdfast.TierIndex // AnyTier means inherit the row's tier
 }
 
-// NewRow builds a Row from 1 to RowSeatsMax seats, compressing regularly numbered seats into runs.
+// NewRow builds a Row from a list of seats, which must have between 1 and RowSeatsMax elements. It compresses regularly
+// numbered seats into runs.
 func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
 	row := Row{Label: label, Seats: uint16(len(seats)), Tier: tier}
 	for i := range seats {
@@ -99,8 +100,8 @@ func NewRow(label string, tier holdfast.TierIndex, seats []Seat) Row {
 	return row
 }
 
-// extend adds one seat to r if it has the same attributes and continues r's numbering, in steps of 1 or 2. It reports
-// whether it did.
+// The extend method appends the single seat `next` to the run r, and reports whether it did. The seat must have the
+// same attributes as the run, and must continue its numbering in steps of 1 or 2.
 func (r *SeatRun) extend(next *SeatRun) bool {
 	if next.Aisle || next.Step == 0 || r.Step == 0 || next.Prefix != r.Prefix || next.Access != r.Access || next.Tier != r.Tier {
 		return false
@@ -279,7 +280,8 @@ func (s *EventSpec) validatePlan() error {
 	return s.validateAccessible()
 }
 
-// validateAccessible rejects accessible seats that are outside the accessible allocation, where anyone could buy them.
+// validateAccessible checks that every wheelchair space and companion seat is in the allocation reserved for them.
+// Otherwise anyone could buy these seats.
 func (s *EventSpec) validateAccessible() error {
 	inside := map[[2]int][]Span{} // the accessible allocation's spans, keyed by section and row
 	if a := s.Accessible.Allocation; a != 0 {
@@ -341,8 +343,9 @@ func (s *EventSpec) planBody() (b []byte) {
 	return b
 }
 
-// appendPoints encodes each point as the change in its distance from the previous point. In an evenly spaced row the
-// distance does not change, so most seats take only two zero bytes.
+// appendPoints encodes points as second differences: it computes the step from each point to the next, and stores how
+// that step differs from the previous step. In an evenly spaced row all steps are equal, so most seats take only two
+// zero bytes.
 func appendPoints(b []byte, points []Point) []byte {
 	var last, step Point
 	for _, p := range points {
@@ -382,7 +385,7 @@ func (r *reader) varint() int32 {
 	return int32(v)
 }
 
-// plan reads the result of planBody.
+// The plan method decodes the seating plan that EventSpec.planBody encoded.
 func (r *reader) plan(s *EventSpec) {
 	s.Accessible = Accessible{Allocation: holdfast.AllocationIndex(r.u8()), Release: ReleaseScope(r.u8())}
 	for range r.count("shapes", int(r.u16()), ShapesMax) {

@@ -79,7 +79,8 @@ func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 	}
 }
 
-// TestUpdatesKeepSeats: a sold seat keeps its name and its price, but aisles and positions can be corrected.
+// TestUpdatesKeepSeats: an update of an event cannot rename or reorder the seats of a row, but can add an aisle between
+// them.
 func TestUpdatesKeepSeats(t *testing.T) {
 	section := func(labels string) *Section {
 		return &Section{Name: "s", Rows: []Row{NewRow("A", holdfast.AnyTier, seatsOf(labels))}}

@@ -10,8 +10,8 @@ import (
 // Prices holds an event's price types, such as adult and child, and its early-bird prices. The zero value means that
 // each tier has one price.
 type Prices struct {
-	// Types are prices for different groups, such as adults and children. Buyers choose one for each seat. The first
-	// type is the default and costs Tier.PriceMinor. Types can be added, but not reordered.
+	// Types lists the price types, such as adult and child. Buyers choose one for each seat. The first type is the
+	// default and costs Tier.PriceMinor. Types can be added, but not reordered.
 	Types []PriceType
 	// Steps are early-bird prices. For each tier, the first step that has not ended applies. After the last one, the
 	// normal prices apply.
@@ -24,8 +24,8 @@ type PriceType struct {
 	PerOrderMax uint8   // most tickets of this type per order; 0 means no limit, and is required for the default type
 	TierMinor   []int64 // the price in each tier; nil for the default type
 	NeedsCode   bool    // the buyer needs an access code that unlocks this type: see CodeTerms.PriceType
-	// Removed marks a type that was removed during the sale. Existing tickets keep it, but it can no longer be chosen:
-	// NeedsCode is set, and no access code may unlock it.
+	// Removed marks a price type that was removed during the sale. Existing tickets keep the type, but buyers can no
+	// longer choose it: it has NeedsCode set, and no access code may unlock it.
 	Removed bool
 }
 
@@ -45,7 +45,7 @@ const (
 	PriceStepsMax = 64
 )
 
-// Compile-time check that the largest encoded Prices fit the block's 16-bit length field.
+// Compile-time check that the largest encoding of Prices fits in a block, whose length field has 16 bits.
 const _ = uint(1<<16 - 1 - PriceTypesMax*(2+holdfast.NameBytesMax+8*TiersMax) - PriceStepsMax*(34+holdfast.NameBytesMax+8*PriceTypesMax))
 
 // PriceTypes returns the number of prices that each tier has, at least 1.
@@ -64,7 +64,7 @@ func (s *EventSpec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint3
 	return list
 }
 
-// NormalPrices is like PriceList, but ignores early-bird steps.
+// NormalPrices returns all prices without early-bird discounts, indexed by tier*PriceTypes() + type.
 func (s *EventSpec) NormalPrices() []int64 {
 	list := make([]int64, 0, len(s.Tiers)*s.PriceTypes())
 	for i := range s.Tiers {
@@ -169,7 +169,7 @@ func (p *Prices) body() (b []byte) {
 	return b
 }
 
-// prices decodes the result of Prices.body. tiers is the event's number of tiers.
+// prices decodes the price types and steps that Prices.body encoded. tiers is the event's number of tiers.
 func (r *reader) prices(tiers int) (p Prices) {
 	amounts := func(n int) (minor []int64) {
 		for range r.count("prices", n, max(TiersMax, PriceTypesMax)) {

@@ -60,9 +60,9 @@ type StartSession struct {
 	Proof
 }
 
-// AdvanceQueue calls the next Count visitors from the queue, or fewer if the event's rules or the free seats do not
-// allow more. The other fields only save the state of the leader's admission controller (package node/admission), so
-// that a new leader can continue from it.
+// AdvanceQueue gives the next Count visitors in the queue their turn, or fewer if the event's rules or the free seats
+// do not allow more. The other fields only save the state of the leader's admission controller (package
+// node/admission), so that a new leader can continue from that state.
 type AdvanceQueue struct {
 	Header
 	Count             uint32
@@ -148,7 +148,8 @@ func (c *JoinBatch) Append(b []byte) []byte {
 	if len(c.Leaves) == 0 {
 		return finishCommand(append(binary.LittleEndian.AppendUint16(b, c.Count), c.Root[:]...), at)
 	}
-	// The first leaf is written where the root would be. A marker byte, 1, and the remaining leaves follow it.
+	// Encode the list of visitor hashes (Leaves). The first hash takes the place of Root. A marker byte with the value
+	// 1 and the remaining hashes follow.
 	b = binary.LittleEndian.AppendUint16(b, uint16(len(c.Leaves)))
 	b = append(append(b, c.Leaves[0][:]...), 1)
 	return finishCommand(appendHashes(b, c.Leaves[1:]), at)
@@ -239,7 +240,7 @@ func appendProof(b []byte, p *Proof) []byte {
 	return appendHashes(append(b, byte(len(p.Path))), p.Path)
 }
 
-// queueCommands has the structs into which a Decoder decodes the commands in this file.
+// queueCommands holds one reusable struct for each command in this file. A Decoder decodes into them.
 type queueCommands struct {
 	open          OpenQueue
 	joinBatch     JoinBatch

@@ -77,7 +77,7 @@ func queueCommand(t *rapid.T, kind command.Kind) command.Command {
 	return nil
 }
 
-// queueRules randomly generates valid rules, or none.
+// queueRules generates random valid rules for a waiting room, or the zero value for an event without one.
 func queueRules(t *rapid.T) (l command.QueueRules) {
 	if !rapid.Bool().Draw(t, "line") {
 		return l
@@ -226,7 +226,8 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.beacon.genesis", func(l *command.QueueRules) { l.Beacon.GenesisMs = 0 }},
 		{"queue.beacon.period", func(l *command.QueueRules) { l.Beacon.PeriodMs = command.BeaconPeriodMsMin - 1 }},
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = command.BeaconRoundMax + 1 }},
-		// Invalid: round 2 is published exactly when entry to the draw closes, but it must come later.
+		// Invalid: the beacon publishes its random value for round 2 exactly at the draw's cut-off time. The draw must
+		// use a value that is published later.
 		{"queue.beacon.round", func(l *command.QueueRules) { l.Beacon.Round = 2 }},
 		{"", func(l *command.QueueRules) { l.Beacon.Round = 3 }},
 	} {

@@ -41,7 +41,7 @@ const (
 	ByAssertion Identity = 3 // an account of the shop that embeds the waiting room
 )
 
-// Challenge says what a visitor must do before joining.
+// Challenge says what a visitor must do before joining the queue, to deter bots.
 type Challenge uint8
 
 // The kinds of challenges that deter bots from joining the queue.

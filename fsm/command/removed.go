@@ -8,8 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Removal marks a row or standing places that the organizer deleted during the sale. They stay in the spec so that seat
-// indexes do not shift, but they are blocked, and a Block command cannot unblock them.
+// A Removal marks a row or standing places that the organizer deleted during the sale. The deleted seats stay in the
+// spec, so that seat indexes do not shift. They are blocked from sale, and the organizer cannot unblock them with a
+// Block command.
 type Removal struct {
 	Section holdfast.SectionIndex
 	Row     uint16 // index of the removed row; 0 for general admission
@@ -25,8 +26,8 @@ type Placement struct {
 	Removed  bool   // the organizer deleted this seat, so it stays blocked
 }
 
-// Position translates a seat of this stored row to its position in the organizer's row. It returns false if the seat
-// was removed.
+// Position converts a seat's index in this stored row to its position in the row as the organizer wrote it. It returns
+// false if the seat was removed.
 func (row *Row) Position(seat uint32) (uint32, bool) {
 	if row.Placements == nil {
 		return seat, true
@@ -59,7 +60,7 @@ func (s *EventSpec) RemovedUnits() map[SeatLocation]int {
 	return units
 }
 
-// RemovalKey returns the key under which RemovedUnits would count the given seat or standing place.
+// RemovalKey returns the map key that the given seat or standing place would have in the result of RemovedUnits.
 func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	at, _ := l.SeatLocation(unit)
 	if l.spec.Sections[at.Section].General() {
@@ -68,7 +69,8 @@ func (l *Layout) RemovalKey(unit holdfast.SeatIndex) SeatLocation {
 	return at
 }
 
-// WrittenRows returns the rows of a section as the organizer wrote them. indexes[i] is the position of stored row i in
+// WrittenRows returns the rows of a section as the organizer wrote them in the event file. These can differ from the
+// stored rows, which include removed seats and may be split into parts. indexes[i] is the position of stored row i in
 // the result, or -1 if that row was removed. Use Row.Position to translate seat positions.
 func (s *EventSpec) WrittenRows(section holdfast.SectionIndex) (rows []Row, indexes []int) {
 	stored := s.Sections[section].Rows
@@ -103,8 +105,8 @@ func rowsByLabel(rows []Row) map[string][]int {
 	return all
 }
 
-// joinRows merges the stored rows listed in parts into one row. ok is false unless they fill each position exactly
-// once.
+// joinRows merges the stored rows listed in parts into one row, as the organizer wrote it. ok is false unless the parts
+// together have exactly one seat for each position in that row.
 func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 	first := &stored[parts[0]]
 	if first.Placements == nil {
@@ -201,8 +203,8 @@ func (r *reader) removed() (all []Removal) {
 	return all
 }
 
-// storedFormBody encodes what MergedInto adds to a spec: bitmaps of the removed tiers and price types, and the rows'
-// Placements. It returns nil if there are none.
+// storedFormBody encodes the fields that only the cluster's stored copy of a spec has (MergedInto adds them): which
+// tiers and price types were removed, and the rows' Placements. It returns nil if there are none.
 func (s *EventSpec) storedFormBody() (b []byte) {
 	var tiers, types uint64
 	for i := range s.Tiers {

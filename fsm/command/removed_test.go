@@ -39,7 +39,8 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	rows[2].Label = "D"
 	next.Sections = []command.Section{{Name: "box", Capacity: 4}, next.Sections[2], next.Sections[0]}
 	next.Sections[1].Capacity = 70
-	// The allocation still covers row C and the floor, now under their new indexes.
+	// The allocation still covers row C and the floor section. Their indexes have changed, so refer to them by the new
+	// ones.
 	next.Allocations[0].Spans = []command.Span{{Section: 2, Row: 1, Last: 3}, {Section: 1, Last: 9}}
 	merged := next.MergedInto(&old)
 	if err := merged.Validate(); err != nil {
@@ -55,7 +56,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		t.Errorf("the allocation has %+v, want %+v", merged.Allocations[0].Spans[0], want)
 	}
 
-	// Reapplying the event description that the organizer sees must change nothing.
+	// The organizer sees the event spec without the removed units. Applying that spec again must change nothing.
 	visible := merged.WithoutRemoved()
 	if visible.Units() != next.Units() || len(visible.Sections) != 3 || visible.Sections[1].Capacity != 70 {
 		t.Errorf("without the removed units: %+v", visible.Sections)
@@ -178,8 +179,9 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 	})
 }
 
-// A hold keeps the prices from the time it was created. A tier that was removed at that time may be added back, and the
-// hold may then swap to its seats. So a removed tier must keep a price, or those seats would be free.
+// A hold keeps the price list from the time when it was created. A tier that had been removed by then may be added back
+// later, and the buyer may then swap to seats of that tier. So a removed tier must keep a price, or those seats would
+// cost nothing.
 func TestRemovedTierIsNotFree(t *testing.T) {
 	old, next := venueSpec(), venueSpec()
 	old.Tiers = append(old.Tiers, command.Tier{Name: "box", PriceMinor: 9000})

@@ -31,9 +31,9 @@ type Result struct {
 	Event   holdfast.EventID
 	Shard   holdfast.ShardID
 	Version uint32
-	// Queue commands return these fields. QueueNumber identifies the visitor (for JoinBatch, the first one), and
-	// Position is their place in the queue. All visitors at positions below CalledUpTo have been given their turn. Zero
-	// is a valid value for all three, so the caller must know from the command and its outcome which of them apply.
+	// Queue commands return these fields. QueueNumber identifies the visitor (for JoinBatch, the first visitor of the
+	// batch), and Position is their place in the queue. All visitors at positions below CalledUpTo have been given
+	// their turn. Zero is a valid value for all three, so only the command and its outcome tell which fields are set.
 	QueueNumber holdfast.QueueNumber
 	Position    holdfast.QueuePosition
 	CalledUpTo  holdfast.QueuePosition
@@ -43,7 +43,7 @@ type Result struct {
 	OrderState holdfast.OrderState
 	// Effect identifies the task, such as a refund, that the command added to the outbox.
 	Effect holdfast.EffectID
-	// Entries are the queue entries of JoinBatch.Leaves, in the same order.
+	// Entries has one queue entry for each visitor listed in the command's JoinBatch.Leaves, in the same order.
 	Entries []JoinedEntry
 }
 
@@ -146,7 +146,7 @@ func (r *Result) Append(b []byte) []byte {
 	return b
 }
 
-// appendQueueAndOrder appends the fields from QueueNumber on.
+// appendQueueAndOrder encodes the result's QueueNumber and the fields that follow it, and appends them to b.
 func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 	if fields&hasQueueNumber != 0 {
 		b = binary.LittleEndian.AppendUint32(b, uint32(r.QueueNumber))
@@ -237,7 +237,7 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	return rest, r.done()
 }
 
-// queueAndOrder reads a result's fields from QueueNumber on.
+// queueAndOrder decodes the result's QueueNumber and the fields that follow it.
 func (r *reader) queueAndOrder(result *Result, fields uint32) {
 	if fields&hasQueueNumber != 0 {
 		result.QueueNumber = holdfast.QueueNumber(r.u32())

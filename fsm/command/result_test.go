@@ -50,7 +50,7 @@ func TestResultsSurviveTheRoundTrip(t *testing.T) {
 	})
 }
 
-// sameResult compares two results as encoded: an empty list equals an absent one.
+// sameResult reports whether two results are equal. Like the encoding, it does not distinguish an empty list from nil.
 func sameResult(a, b *command.Result) bool {
 	x, y := *a, *b
 	same := slices.Equal(x.Seats, y.Seats) && slices.Equal(x.Unavailable, y.Unavailable) && slices.Equal(x.Alternatives, y.Alternatives)

@@ -29,11 +29,11 @@ type EventSpec struct {
 	PaymentRules PaymentRules // fees, tax and payment account; if zero, the shard does not manage payments
 	Prices       Prices       // price types and early-bird steps; if zero, each tier has one price
 	Questions    []Question   // asked at the checkout
-	// Accessible and Shapes belong to the seating plan: see plan.go.
+	// Accessible and Shapes are part of the event's seating plan. Their types are described in plan.go.
 	Accessible Accessible
 	Shapes     []Shape
-	// Organization is the event's owner, and cannot be changed. Its users may see and edit the event. If it is empty,
-	// only operators may.
+	// Organization is the event's owner, and cannot be changed. The organization's users may see and edit the event. If
+	// the field is empty, only operators have that access.
 	Organization string
 	TimeZone     TimeZone // the venue's time zone
 	Details      Details  // what buyers read about the show
@@ -132,7 +132,7 @@ const (
 	PriceMinorMax  = 1_000_000_000_00 // in minor units: a billion euros, for example
 )
 
-// Compile-time check: the total of a hold cannot overflow.
+// Compile-time check: the total price of a hold cannot overflow an int64.
 const _ = uint64(math.MaxInt64)/holdfast.UnitsPerHoldMax/PriceMinorMax - 1
 
 // Units returns the total number of seats and general-admission places.
@@ -425,7 +425,7 @@ func DecodeSpec(b []byte) (EventSpec, error) {
 	return s, r.done()
 }
 
-// spec reads an event description and validates it.
+// The spec method decodes an EventSpec and validates it.
 func (r *reader) spec() (s EventSpec) {
 	s.Name = r.text("name", holdfast.NameBytesMax)
 	s.Title = r.text("title", holdfast.NameBytesMax)
@@ -456,8 +456,8 @@ func (r *reader) spec() (s EventSpec) {
 	return s
 }
 
-// count validates a decoded element count n and returns it. It fails and returns 0 if n exceeds max or the remaining
-// bytes, so that corrupt input cannot cause a large allocation.
+// count returns n, the decoded length of a list. If n exceeds max or the number of remaining bytes, count records an
+// error and returns 0, so that corrupt input cannot cause a large allocation.
 func (r *reader) count(field string, n, max int) int {
 	if r.err == nil && (n > max || n > len(r.b)) {
 		r.fail(field, "%d, at most %d", n, max)

@@ -31,7 +31,8 @@ func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {
 			t.Fatal("encoding it again gives other bytes")
 		}
 		cut := rapid.IntRange(0, len(packed)-1).Draw(t, "cut")
-		// Truncated input is valid only if the cut falls between optional blocks. It then encodes a shorter spec.
+		// A spec ends with optional blocks. Truncated input is therefore valid if the cut falls between two blocks, and
+		// must then decode to a shorter spec.
 		shorter, err := command.DecodeSpec(packed[:cut])
 		if err == nil && !bytes.Equal(shorter.Append(nil), packed[:cut]) {
 			t.Fatalf("truncated to %d of %d bytes, it was accepted", cut, len(packed))

@@ -15,7 +15,7 @@ const (
 	// StageUnset marks events created before stages were introduced. Visitors see such an event as soon as its sale or
 	// queue is open or scheduled.
 	StageUnset Stage = 0
-	// StageDraft: visitors do not see the event, and its schedule does not start.
+	// StageDraft: visitors do not see the event, and its sale does not start at the scheduled time.
 	StageDraft Stage = 1
 	// StagePublished: visitors see the event.
 	StagePublished Stage = 2

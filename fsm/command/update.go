@@ -82,9 +82,10 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	return "", ""
 }
 
-// Conflict is like ForbiddenChange, but lets seats that are neither held nor sold change their label or tier, and lets
-// a tier without buyers be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that the update would
-// change.
+// Conflict checks whether the event can be updated to next. If not, it returns the offending field and the reason. It
+// applies the rules of ForbiddenChange, with two exceptions: a seat that is neither held nor sold may change its label
+// or tier, and a tier without buyers may be renamed. blockingUnits lists up to ResultSeatsMax held or sold seats that
+// the update would change.
 func (l *Layout) Conflict(next *EventSpec, taken func(holdfast.SeatIndex) bool) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.ForbiddenChange(next); field == "" {
@@ -128,8 +129,8 @@ func (s EventSpec) relabelled(next *EventSpec) *EventSpec {
 	return &s
 }
 
-// Allocations returns the allocation to which spec assigns each seat, by seat index. spec must contain every seat of
-// the layout.
+// Allocations returns each seat's allocation according to spec, indexed by seat. spec must contain every seat of the
+// layout.
 func (l *Layout) Allocations(spec *EventSpec) []holdfast.AllocationIndex {
 	allocationOf, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
 	for _, r := range l.ranges {
@@ -175,8 +176,8 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) EventS
 	return next
 }
 
-// Reallocated returns the held and sold seats that next would move to an allocation with a different
-// name. The updated spec must contain every existing seat.
+// Reallocated returns the held and sold seats that the updated spec, next, would move to a different allocation.
+// Allocations are compared by name. next must contain every existing seat.
 func (l *Layout) Reallocated(next *EventSpec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
 	before, after := l.Allocations(l.spec), l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
@@ -238,8 +239,8 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 	return unit, ok && exists && there.Seat == at.Seat
 }
 
-// findRow finds a row of the old spec in the updated one, and returns the new index of each of its seats, keyed by seat
-// label. For general admission it returns the index of the first place under the key "".
+// findRow looks up a row of the old event spec in the updated spec. It returns a map from each seat's label to its new
+// index. For a general-admission section, the map has only the key "", with the index of the first place.
 func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
 	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
 	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
@@ -274,8 +275,9 @@ func (r *Renumbering) MayBreakAccessCodes() bool {
 		slices.ContainsFunc(r.next.Prices.Types, func(t PriceType) bool { return t.Removed })
 }
 
-// Terms translates the indexes in an access code's terms to the updated spec. If the code refers to something that the
-// update removes, such as a phase, Terms returns the spec's field ("phases") and the name of the removed item instead.
+// Terms translates the indexes in an access code's terms to the updated spec. The translation fails if the code refers
+// to something that the update removes. Terms then returns the spec's field, such as "phases", and the name of the
+// removed item.
 func (r *Renumbering) Terms(t CodeTerms) (translated CodeTerms, field, name string) {
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {

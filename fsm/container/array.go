@@ -40,8 +40,8 @@ type Array[T any] struct {
 	pool      *Pool[T]  // recycles pages; if nil, pages are allocated normally
 }
 
-// leaf groups 64 pages. The generation of a leaf or page is the array's viewCount at the time it was created. A view
-// whose number is greater than the generation was frozen later, and therefore shares the leaf or page.
+// A leaf is a group of 64 pages. Each leaf and page has a generation: the array's viewCount when the leaf or page was
+// created. Views with a higher number were frozen later, so they share that leaf or page with the array.
 type leaf[T any] struct {
 	generation uint64
 	pages      [pagesPerLeaf]page[T]
@@ -63,7 +63,8 @@ type viewRef struct {
 // next write.
 type Pin struct{ released atomic.Bool }
 
-// Release removes the pin. It may be called more than once and from any goroutine.
+// Release declares that the frozen views protected by this pin are no longer in use. It may be called more than once
+// and from any goroutine.
 func (p *Pin) Release() { p.released.Store(true) }
 
 // Released reports whether the pin has been released.
@@ -119,7 +120,7 @@ func (a *Array[T]) Grow(n int) {
 	}
 }
 
-// Freeze returns a view of the current items, which may be read until the pin is released.
+// Freeze returns a read-only view of the current items. The view stays valid until pin.Release is called.
 func (a *Array[T]) Freeze(pin *Pin) Array[T] {
 	a.dropReleased()
 	a.viewCount++
@@ -142,7 +143,7 @@ func (a *Array[T]) Discard() {
 	*a = Array[T]{pool: a.pool}
 }
 
-// copyShared copies a page and its leaf if a view shares them.
+// copyShared makes private copies of a page and its leaf if a frozen view still uses them.
 func (a *Array[T]) copyShared(pageIndex uint32) {
 	if a.frozen {
 		invariant.Fail("write to a frozen view")
@@ -184,7 +185,7 @@ func (a *Array[T]) dropReleased() {
 	}
 }
 
-// newPage returns an empty slice with one page of zeroed capacity.
+// newPage returns an empty slice whose capacity is one page. The memory is zeroed.
 func (a *Array[T]) newPage() []T {
 	if a.pool != nil {
 		return a.pool.Take(1 << a.shift)[:0]
@@ -224,7 +225,7 @@ func (p *Pool[T]) Take(n int) []T {
 	return items
 }
 
-// Trim keeps at most max pages.
+// Trim shrinks the pool to at most max free pages.
 func (p *Pool[T]) Trim(max int) {
 	if len(p.free) > max {
 		clear(p.free[max:])

@@ -143,7 +143,7 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 		for i := range uint32(items) {
 			*p.Edit(i) += items
 		}
-		// Also grow the array. The new items continue the consecutive values that the reader expects in the next view.
+		// Also grow the array. The reader goroutines expect consecutive values, so the new items continue the sequence.
 		p.Grow(p.Len() + 1000)
 		for i := uint32(items); i < uint32(p.Len()); i++ {
 			*p.Edit(i) = uint64(i) + *p.At(0)

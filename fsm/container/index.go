@@ -32,8 +32,8 @@ type Index struct {
 	pool    *Pool[uint64] // recycles pages; if nil, pages are allocated normally
 }
 
-// hashTable is an array of 8-byte cells. Each holds the upper 32 bits of a hash followed by a slot, or 0 if it is
-// empty.
+// hashTable is an array of 8-byte cells. A cell holds the upper 32 bits of a key's hash, followed by the slot number of
+// its record. An empty cell is 0.
 type hashTable struct {
 	pages [][]uint64 // allocated on first write; a nil page has only empty cells
 	size  uint32     // number of home positions, excluding overflow cells; 0 means no table
@@ -129,8 +129,8 @@ func (x *Index) tableFor(hash uint64) *hashTable {
 	return &x.current
 }
 
-// moveCells does one step of growth: it moves a few cells from the old table to the new one. It stops only at a cell
-// that is empty or in its home position, so that no probe sequence is split between the tables.
+// moveCells moves a few cells from the old table to the new one while the index grows. It stops only at a cell that is
+// empty or in the position that its hash prefers (its home), so that no probe sequence is split between the tables.
 //
 // Cells are moved in hash order, so each belongs after all cells that are already in the new table. It can therefore be
 // appended without shifting any other.
@@ -184,7 +184,8 @@ func (t *hashTable) home(hash uint64) uint32 {
 	return uint32(hash >> 32 * uint64(t.size) >> 32)
 }
 
-// find returns the first slot with this hash that the callback accepts, and the position of its cell.
+// find returns the first slot that is stored under hash and for which hasKey returns true. at is the position of its
+// cell. Both are 0 if there is no such slot.
 func (t *hashTable) find(hash uint64, hasKey func(slot uint32) bool) (slot, at uint32) {
 	hash >>= 32
 	i := t.home(hash << 32)
@@ -223,7 +224,7 @@ func (t *hashTable) insert(cell uint64, pool *Pool[uint64]) {
 }
 
 // remove deletes the cell at i, and closes the gap by shifting later cells left. It stops at a cell that is empty or
-// already in its home position.
+// already in the position that its hash prefers.
 func (t *hashTable) remove(i uint32) {
 	for {
 		next := t.at(i + 1)
@@ -285,7 +286,8 @@ func mix(a, b uint64) uint64 {
 	return high ^ low
 }
 
-// Arbitrary odd constants: the fractional parts of the square roots of 2, 3 and 5, the first made odd.
+// Arbitrary odd constants. They are the fractional parts of the square roots of 2, 3 and 5, with the lowest bit of the
+// first one set.
 const (
 	hashOdd1 = 0x6A09E667F3BCC909
 	hashOdd2 = 0xBB67AE8584CAA73B

@@ -8,8 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestIndexAgainstAMap adds and removes slots while the index grows. Many hashes are equal or close together at either
-// end of the range, where a table without wrap-around could fail.
+// TestIndexAgainstAMap adds and removes entries while the index grows, and compares it with a Go map. Many of the
+// hashes are equal, or close to the smallest or largest possible hash. Those could break the index, because its probing
+// does not wrap around.
 func TestIndexAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := Index{pool: &Pool[uint64]{}}
@@ -76,8 +77,8 @@ func TestIndexAgainstAMap(t *testing.T) {
 	})
 }
 
-// TestIndexGrowsInSteps adds 300,000 slots. Each add may move only a few cells to the larger table, and the tables must
-// stay empty enough for short searches.
+// TestIndexGrowsInSteps adds 300,000 entries to an index. While the index grows, each Add may move only a few entries
+// from the old table to the new one. The tables must stay empty enough for searches to be short.
 func TestIndexGrowsInSteps(t *testing.T) {
 	var x Index
 	grown, most := 0, uint32(0)

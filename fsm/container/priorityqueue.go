@@ -45,7 +45,8 @@ func (q *PriorityQueue) Add(slot uint32, priority Priority) {
 		q.nodes.Grow(int(slot) + 1)
 	}
 	*q.nodes.Edit(slot) = treapNode{priority: priority}
-	// Go down to the first node with a lower weight than the new one. Split its subtree into the new node's children.
+	// Descend to the first node whose weight is lower than the new node's. The new node replaces it, and the subtree
+	// found there is split to form the new node's two children.
 	link := &q.root
 	for *link != 0 && q.nodes.At(*link).priority.weight() >= priority.weight() {
 		q.Steps++
@@ -97,7 +98,7 @@ func (q *PriorityQueue) split(tree uint32, priority Priority) (before, after uin
 	return before, tree
 }
 
-// join merges two trees; all nodes of the first are before those of the second.
+// join merges two trees. All nodes of the first tree must sort before those of the second.
 func (q *PriorityQueue) join(before, after uint32) uint32 {
 	if before == 0 || after == 0 {
 		return before + after
@@ -123,5 +124,5 @@ func (q *PriorityQueue) walk(tree uint32, yield func(uint32) bool) bool {
 	return q.walk(n.left, yield) && yield(tree) && q.walk(n.right, yield)
 }
 
-// Len returns the number of slots.
+// Len returns the number of record slots in the queue.
 func (q *PriorityQueue) Len() int { return q.count }

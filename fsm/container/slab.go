@@ -14,8 +14,8 @@ import (
 // only one goroutine may write, and the pointers returned by At and Edit are short-lived.
 type Slab[T any] struct {
 	records Array[T] // slot n is at index n-1
-	// next is slotInUse for occupied slots. For a free slot it links to the next one in the stack of free slots, or is
-	// 0 at the bottom.
+	// For an occupied slot, next holds slotInUse. Free slots form a stack: for each of them, next holds the free slot
+	// below it, or 0 at the bottom.
 	next  Array[uint32]
 	free  uint32 // top of the stack of free slots
 	inUse int
@@ -23,7 +23,8 @@ type Slab[T any] struct {
 
 const slotInUse = ^uint32(0)
 
-// slotsMax limits the number of slots: a seat stores the slot of its hold in 29 bits.
+// slotsMax is the maximum number of slots in a Slab. The limit exists because a seat has only 29 bits to store the slot
+// number of its hold.
 const slotsMax = 1<<29 - 1
 
 // Add adds a record and returns its slot.
@@ -75,7 +76,8 @@ func (s *Slab[T]) Len() int { return s.inUse }
 // Slots returns the highest slot that was ever used.
 func (s *Slab[T]) Slots() int { return s.records.Len() }
 
-// All yields the records by slot. The slab may change during the iteration; a record that is added then may be missed.
+// All yields the records in slot order. The slab may change during the iteration, but records added meanwhile may be
+// missed.
 func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
 	return func(yield func(uint32, *T) bool) {
 		for slot := uint32(1); slot <= uint32(s.next.Len()); slot++ {
@@ -110,12 +112,13 @@ func (s *Slab[T]) EditEach(slots []uint32) iter.Seq[*T] {
 	}
 }
 
-// Freeze returns a view of the slab: see Array.Freeze.
+// Freeze returns a read-only view of the slab's current records. The view stays valid until pin is released.
 func (s *Slab[T]) Freeze(pin *Pin) Slab[T] {
 	return Slab[T]{records: s.records.Freeze(pin), next: s.next.Freeze(pin), free: s.free, inUse: s.inUse}
 }
 
-// Write writes the slab to a snapshot: for each slot, either its free-list link or the in-use marker and its record.
+// Write writes the slab to a snapshot. For a free slot it writes the link to the next free slot. For an occupied slot
+// it writes a marker, followed by the record.
 func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 	f.U32(uint32(s.Slots()))
 	f.U32(s.free)
@@ -128,7 +131,7 @@ func (s *Slab[T]) Write(f *frame.Writer, write func(*T, *frame.Writer)) {
 	}
 }
 
-// Read decodes the snapshot data produced by Write. It checks that the free slots form one stack.
+// Read decodes the snapshot data produced by Write. It checks that all free slots are linked into a single list.
 func (s *Slab[T]) Read(f *frame.Reader, read func(*T, *frame.Reader)) {
 	slots := uint32(f.Count("slots", slotsMax))
 	s.free = f.U32()

@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestSlabAgainstAMap adds, writes and removes records at random, and compares with a map and a stack of free slots.
+// TestSlabAgainstAMap adds, writes and removes records at random. It compares the Slab with a simple model: a map and a
+// stack of free slots.
 func TestSlabAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s Slab[uint64]

@@ -47,8 +47,8 @@ const (
 	bucketCount  = 1 << 15
 )
 
-// Compile-time check: one log entry cannot advance the clock by a full rotation, so Due visits each bucket at most
-// once.
+// Compile-time check: one log entry cannot advance the clock by a full rotation of the timing wheel, so Due visits each
+// bucket at most once.
 const _ = uint(bucketMicros*bucketCount - 2*holdfast.ClockDeltaMax/1000)
 
 func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketCount) }
@@ -91,8 +91,8 @@ func (w *Wheel) Remove(slot uint32) {
 	w.count--
 }
 
-// Due appends the slots whose deadline is at or before clock, ordered by deadline and then by idOf. The caller must
-// remove them before the next call.
+// Due appends to slots every slot whose deadline is at or before clock, ordered by deadline and then by idOf. The
+// caller must remove those slots from the wheel before calling Due again.
 func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
 	from, to := w.now/bucketMicros, clock/bucketMicros
 	w.now = max(w.now, clock)

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// wheelModel is a simple, slow implementation of Wheel: the deadline of each slot.
+// wheelModel is a simple, slow reference implementation of Wheel. It maps each slot to its deadline.
 type wheelModel map[uint32]holdfast.Clock
 
 func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID) []uint32 {
@@ -75,8 +75,8 @@ func TestWheelAgainstAModel(t *testing.T) {
 				for i, slot := range got {
 					w.Remove(slot)
 					delete(want, slot)
-					// Give some expired slots a new deadline at once, as the machine does when it starts a payment's
-					// grace period.
+					// Give some expired slots a new deadline at once, as the state machine does when it starts a
+					// payment's grace period.
 					if i%3 == 0 {
 						want[slot] = clock + 15_000_000
 						w.Add(slot, want[slot])

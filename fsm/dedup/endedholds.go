@@ -28,8 +28,8 @@ type endedHold struct {
 }
 
 const (
-	// EndedHoldsMax is how many ended holds are remembered. They take 9 MiB, and cover about the first five minutes of
-	// a sale with 50,000 seats.
+	// EndedHoldsMax is how many ended holds are remembered. That many take 9 MiB, and are enough for about the first
+	// five minutes of a sale with 50,000 seats.
 	EndedHoldsMax = 1 << 18
 	ringParts     = 8
 	holdsPerPart  = EndedHoldsMax / ringParts

@@ -27,7 +27,8 @@ type join struct {
 // Len returns the number of visitors.
 func (j *Joins) Len() int { return j.visitors.Len() }
 
-// Missing returns the leaves that are not in the table, in their order and without duplicates.
+// Missing returns the Merkle leaves of those visitors who are not in the table yet. It keeps the order of leaves and
+// drops duplicates.
 func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	seen := make(map[draw.Hash]bool, len(leaves))
 	for _, leaf := range leaves {
@@ -38,7 +39,8 @@ func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	return missing
 }
 
-// Add stores a batch whose first visitor has the given queue number. The leaves must be a result of Missing.
+// Add stores a batch of visitors, each identified by a Merkle leaf, and numbers them from first. Pass only leaves that
+// the method Missing has returned.
 func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	if j.slotByLeaf == nil && len(leaves) > 0 {
 		j.slotByLeaf = map[draw.Hash]uint32{}
@@ -51,7 +53,8 @@ func (j *Joins) Add(first holdfast.QueueNumber, leaves []draw.Hash) {
 	}
 }
 
-// Batch returns the leaves of the batch whose first visitor has this queue number, or nil if that batch is not stored.
+// Batch returns the Merkle leaves of the batch of visitors that starts at queue number first, or nil if that batch is
+// not stored.
 func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
 	slot := uint32(sort.Search(j.Len(), func(i int) bool { return j.visitors.At(uint32(i)).queueNumber >= first }))
 	if int(slot) == j.Len() || j.visitors.At(slot).queueNumber != first {
@@ -60,7 +63,7 @@ func (j *Joins) Batch(first holdfast.QueueNumber) []draw.Hash {
 	return j.batchAt(slot)
 }
 
-// batchAt returns the leaves of the batch that begins at a slot.
+// batchAt returns the Merkle leaves of the batch of visitors that begins at j.visitors[slot].
 func (j *Joins) batchAt(slot uint32) []draw.Hash {
 	leaves := make([]draw.Hash, j.visitors.At(slot).batchSize)
 	for i := range leaves {
@@ -69,7 +72,8 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 	return leaves
 }
 
-// Entries returns the queue entry of each leaf, or nil if a leaf is not in the table.
+// Entries returns the queue entry of each visitor, identified by their Merkle leaf. It returns nil if any of them is
+// not in the table.
 func (j *Joins) Entries(leaves []draw.Hash) []command.JoinedEntry {
 	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {

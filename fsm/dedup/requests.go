@@ -117,9 +117,11 @@ func (t *Requests) insert(r Request) {
 }
 
 // CopyEvents copies the requests of the given events from another table, when an event moves between shards. fromClock
-// is the other table's current hold clock, and clock is this table's. If the clocks differ, the arrival times cannot be
-// compared; if this table is not empty, old arrival times would break the order of its list. In both cases the copies
-// count as having arrived now.
+// is the other table's current hold clock, and clock is this table's.
+//
+// The copies keep their arrival times only if the clocks are equal and this table is empty. Otherwise they count as
+// having arrived now, because times on different clocks cannot be compared, and because the table must stay sorted by
+// arrival time.
 func (t *Requests) CopyEvents(from *Requests, events map[holdfast.EventID]bool, fromClock, clock holdfast.Clock) {
 	restartRetention := fromClock != clock || t.Len() > 0
 	for slot := from.oldest; slot != 0; slot = from.records.At(slot).nextSlot {
@@ -166,7 +168,8 @@ func (t *Requests) Freeze(pin *container.Pin) Requests {
 	return Requests{records: t.records.Freeze(pin), oldest: t.oldest}
 }
 
-// Write writes the requests to a snapshot, oldest first, so that the bytes do not depend on their slots.
+// Write writes the requests to a snapshot, oldest first. This order keeps the snapshot's bytes independent of where
+// each request is stored in memory.
 func (t *Requests) Write(f *frame.Writer) {
 	f.U32(uint32(t.Len()))
 	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {
@@ -197,8 +200,8 @@ func (t *Requests) Read(f *frame.Reader) {
 	}
 }
 
-// Check verifies the table and describes each problem that it finds. stale lists requests that should have expired.
-// lost lists errors in the index and the counters.
+// Check verifies the table and returns a description of each problem, in two lists: stale for requests that should have
+// expired, and lost for errors in the table's index and counters.
 func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, refused, buyers := 0, 0, map[uint64]int{}
 	for slot := t.oldest; slot != 0; slot = t.records.At(slot).nextSlot {

@@ -53,7 +53,7 @@ type window struct {
 	index   container.Index // maps a command id to its position in entries plus one
 }
 
-// entry is what is stored for one command.
+// An entry is the record of one command and its outcome.
 type entry struct {
 	idSuffix    [idSuffixBytes]byte // the command id without its first five bytes, which are the span
 	outcome     holdfast.Outcome
@@ -65,13 +65,15 @@ const (
 	spanMs        = 256
 	windowsMax    = 256
 
-	// entryBytes is the size of an entry, and about the size of its share of the index.
+	// entryBytes is the size of an entry. The hash index needs about as many bytes again for each entry.
 	entryBytes = 16
-	// spareBytes limits the page pools: each keeps at most as much memory as is in use, plus this amount.
+	// spareBytes limits the unused memory pages that are kept for reuse. Each pool keeps at most as much memory as is
+	// in use, plus this amount.
 	spareBytes = 4 << 20
 )
 
-// Compile-time check: the ring has room for every span in which a valid id can expire, including the current one.
+// Compile-time check: the ring buffer Table.windows has a slot for every 256 ms span in which a valid command id can
+// expire, including the current span.
 const _ = uint(windowsMax - (holdfast.CommandValidityMax/1_000_000/spanMs + 2))
 
 // NewTable returns an empty table that can store up to capacity outcomes.
@@ -87,10 +89,10 @@ func NewTable(capacity int) Table {
 // SetSeed sets the hash seed. It must be called before the first Add.
 func (t *Table) SetSeed(seed uint64) { t.seed = seed }
 
-// Len returns the number of outcomes.
+// Len returns the number of stored command outcomes.
 func (t *Table) Len() int { return t.count }
 
-// Full reports whether the table refuses new outcomes until a window is dropped.
+// Full reports whether the table is at capacity. It then refuses new outcomes until old ones expire.
 func (t *Table) Full() bool { return t.count >= t.Capacity }
 
 // Find returns the stored outcome of the command with this id. same is true if the stored fingerprint matches, which
@@ -141,7 +143,8 @@ func (t *Table) Add(id holdfast.CommandID, fingerprint uint32, outcome holdfast.
 	t.count++
 }
 
-// Expire drops the windows whose span is over at clock.
+// Expire forgets the outcomes of commands whose ids have expired by the time clock. It drops them in whole windows of
+// 256 ms.
 func (t *Table) Expire(clock holdfast.Clock) {
 	for now := spanAt(clock); t.oldestSpan < now; t.oldestSpan++ {
 		if t.count == 0 {
@@ -172,13 +175,13 @@ func (t *Table) Freeze(pin *container.Pin) Table {
 	return frozen
 }
 
-// spanOf returns the number of the 256 ms span in which an id expires. The id starts with the expiry time in
-// milliseconds, as six big-endian bytes, so dropping the sixth byte divides it by 256.
+// spanOf returns the expiry time of a command id in units of 256 ms, called spans. The id starts with its expiry time
+// in milliseconds, as six big-endian bytes. Dropping the sixth byte divides that time by 256.
 func spanOf(id holdfast.CommandID) uint64 {
 	return uint64(id[0])<<32 | uint64(id[1])<<24 | uint64(id[2])<<16 | uint64(id[3])<<8 | uint64(id[4])
 }
 
-// spanAt returns the number of the 256 ms span that contains the given time.
+// spanAt divides time into spans of 256 ms, and returns the number of the span that contains clock.
 func spanAt(clock holdfast.Clock) uint64 { return uint64(clock) / 1000 / spanMs }
 
 // Write writes the table to a snapshot: the windows in order of expiry, each with its outcomes in order of arrival.
@@ -227,8 +230,8 @@ func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	}
 }
 
-// Check verifies the table and describes each problem that it finds. stale lists wrong counters, and windows whose ids
-// are not valid at clock. lost lists stored outcomes that Find fails to return.
+// Check verifies the table and describes each problem that it finds. stale describes wrong counters, and outcomes whose
+// command ids are not valid at clock. lost describes stored outcomes that Find fails to return.
 func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.CommandValidityMax))
 	for i := range t.windows {

@@ -16,8 +16,8 @@ type remembered struct {
 }
 
 // TestTableAgainstAMap adds commands that are valid for different times, advances the clock in small and large steps,
-// and looks up repeated, reused and unknown IDs. A frozen copy of the table must keep the contents that it had when it
-// was made.
+// and looks up repeated, reused and unknown IDs. A frozen (read-only) copy of the table must not be affected by later
+// changes.
 func TestTableAgainstAMap(t *testing.T) {
 	const max = 300
 	rapid.Check(t, func(t *rapid.T) {
@@ -90,8 +90,8 @@ func TestTableAgainstAMap(t *testing.T) {
 }
 
 // TestTableKeepsEveryValidOutcome fills the table as fast as the rush at the start of a sale would. Every outcome must
-// be found until its command ID expires. The memory of deleted outcomes is reused, and freed when there are fewer
-// commands.
+// be found until its command ID expires. The table must reuse the memory of deleted outcomes, and shrink when the load
+// drops.
 func TestTableKeepsEveryValidOutcome(t *testing.T) {
 	const perSpan, spans = 20_000, 8
 	m := NewTable(10_000_000)
@@ -148,7 +148,8 @@ func TestTableRefusesInvalidOutcomes(t *testing.T) {
 	}
 }
 
-// TestEndedHoldsAgainstAList adds more holds than the ring buffer can keep. Only the latest must be found.
+// TestEndedHoldsAgainstAList records more ended holds than the ring buffer can keep. The oldest must be forgotten, and
+// the rest must still be found.
 func TestEndedHoldsAgainstAList(t *testing.T) {
 	e := NewEndedHolds()
 	how := func(i uint32) holdfast.Outcome {

@@ -11,7 +11,7 @@ import (
 // This file stores the frontends' public keys. A frontend needs them to verify the tokens that other frontends have
 // signed.
 
-// putKey adds a key or changes its validity. Expired keys are removed.
+// putKey adds a frontend's public key, or changes the expiry time of a stored key. It also removes all expired keys.
 func (m *Machine) putKey(key holdfast.FrontendKey) command.Result {
 	keys := make([]holdfast.FrontendKey, 0, len(m.keys)+1) // build a new slice, because views still read the old one
 	for _, k := range m.keys {

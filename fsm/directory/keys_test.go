@@ -87,7 +87,8 @@ func TestOldSnapshotsAreRead(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	d.assign(spec("a", 1))
 	b := d.snapshot()
-	// The old formats lack the 4-byte counts of keys, users and audit records.
+	// This snapshot ends with three 4-byte counts: of keys, users and audit records. Format 1 lacks all three, and
+	// format 2 lacks two.
 	for format, missing := range map[uint32]int{1: 12, 2: 8} {
 		old := bytes.Clone(b[:len(b)-4-missing]) // cut off those counts and the 4-byte checksum
 		binary.LittleEndian.PutUint32(old[4:], format)

@@ -118,7 +118,7 @@ func TestNewEventsGoToAnAddedShard(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	d.assign(spec("a", 1))
 	d.assign(spec("b", 1))
-	// Add a shard out of sequence, then the next one, then the same one again.
+	// Adding shard 3 before shard 2 has no effect. Adding shard 2 works, and adding it again changes nothing.
 	for _, c := range []struct{ shard, want int }{{3, 1}, {2, 2}, {2, 2}} {
 		if got := d.apply(addShard(c.shard))[0]; got.Outcome != holdfast.OK || int(got.Shard) != c.want {
 			t.Errorf("adding shard %d: %s, %s shards", c.shard, got.Outcome, got.Shard)

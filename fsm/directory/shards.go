@@ -10,7 +10,8 @@ import (
 // This file handles shards that are added to a running cluster. The directory stores each one's initial members, so
 // that all nodes bootstrap the new Raft group with the same configuration.
 
-// addShard adds the shard if it has the next free number, and otherwise does nothing. The result has the shard count.
+// addShard adds the shard that the command names, if its number is the next unused shard number. Otherwise it does
+// nothing. In both cases the result reports the number of shards.
 func (m *Machine) addShard(c *command.AddShard) command.Result {
 	if int(c.Shard) == m.shardCount+1 {
 		m.addedShards = append(m.addedShards, c.Members)

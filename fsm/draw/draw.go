@@ -62,7 +62,7 @@ func innerNode(left, right *Hash) Hash {
 	return sha256.Sum256(append(b, right[:]...))
 }
 
-// Root returns the root of a tree with at least one leaf.
+// Root returns the root hash of the Merkle tree over the given leaves. There must be at least one leaf.
 func Root(leaves []Hash) Hash {
 	if len(leaves) == 1 {
 		return leaves[0]
@@ -119,7 +119,8 @@ type JoinBatch struct {
 	Root  Hash                 // root of the Merkle tree of the visitors' keys
 }
 
-// EmptyChain returns the initial value of the hash chain over a queue's batches, before any visitor has joined.
+// EmptyChain returns the initial value of a queue's hash chain, before any visitor has joined. ExtendChain then adds
+// each batch of joining visitors to the chain.
 func EmptyChain(event holdfast.EventID) Hash {
 	return sha256.Sum256(binary.BigEndian.AppendUint32([]byte{tagNoBatches}, uint32(event)))
 }

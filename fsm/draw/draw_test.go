@@ -124,8 +124,8 @@ func TestEveryPathLeadsToTheRoot(t *testing.T) {
 	}
 }
 
-// TestANodeIsNoLeaf: an inner node of the Merkle tree must not be accepted as a leaf. Otherwise one person could claim
-// the queue entries of all leaves below that node.
+// TestANodeIsNoLeaf: an inner node of the Merkle tree must not be accepted as a leaf. Otherwise one person could pose
+// as the owner of all queue entries below that node.
 func TestANodeIsNoLeaf(t *testing.T) {
 	all := leaves(keys(0, 4))
 	above := draw.Root(all[:2])

@@ -14,10 +14,12 @@ import (
 // BLS signature of a round number (curve BLS12-381, scheme bls-unchained-g1-rfc9380). A round has exactly one valid
 // signature, so an attacker cannot pick a favourable one.
 
-// QuicknetChain is quicknet's chain hash, which appears in the URLs of its rounds.
+// QuicknetChain is the hash that identifies the randomness beacon quicknet. It is part of the URLs from which the
+// beacon's values are fetched.
 const QuicknetChain = "52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971"
 
-// quicknetKey is quicknet's BLS public key in hex (a compressed point in the curve group G2).
+// quicknetKey is the BLS public key of drand's randomness beacon "quicknet", in hex. It is a compressed point in the
+// curve group G2.
 const quicknetKey = "83cf0f2896adee7eb8b5f01fcad3912212c437e0073e911fb90022d3e760183c8c4b450b6a0a6c3ac6a5776a2d106451" +
 	"0d1fec758c921cc22b0e17e63aaf4bcb5ed66304de9cf809bd274ca73bab4af5a6e9c76a4bc09e76eae8991ef5ece45a"
 
@@ -27,8 +29,8 @@ const QuicknetSignatureBytes = 48
 
 func validQuicknetRound(r *holdfast.BeaconRound) bool {
 	if r.Previous != [64]byte{} || [64 - QuicknetSignatureBytes]byte(r.Signature[QuicknetSignatureBytes:]) != [64 - QuicknetSignatureBytes]byte{} {
-		// Quicknet does not use these bytes, but they go into the seed. Require zeros, so that they cannot be used to
-		// steer the draw.
+		// The beacon's signature does not protect these unused bytes, but they are an input to the lottery's seed.
+		// Require zeros, so that an attacker cannot use them to influence the result.
 		return false
 	}
 	raw, err := hex.DecodeString(quicknetKey)

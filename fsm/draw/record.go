@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// Record has all public data of a draw: anyone can recompute the order from it without access to the cluster. Before
-// the draw, Drawn is false, and Secret and Seed are zero.
+// A Record has all public data of a draw, the lottery that orders the waiting room. Anyone can recompute the visitors'
+// order from it, without access to the cluster. Before the draw, Drawn is false, and Secret and Seed are zero.
 //
 // Browsers verify the draw from the record's JSON form, so its field names and their meanings must not change. Hashes,
 // keys and signatures are in lower-case hex, and times are in Unix milliseconds.
@@ -31,7 +31,7 @@ type Record struct {
 	Chain        Hash        // running hash over all elements of Batches
 	Batches      []JoinBatch // the batches in which the participants joined, in order of arrival
 
-	// These fields are set when the draw is made.
+	// These fields are set when the draw (the waiting room's lottery) takes place.
 	Drawn    bool
 	DrawnMs  int64
 	Secret   RevealedSecret
@@ -40,7 +40,7 @@ type Record struct {
 	Seed     Hash
 }
 
-// RevealedSecret is the secret of a draw once it has been made public.
+// A RevealedSecret is the secret random input of a draw, after it has been made public.
 type RevealedSecret [32]byte
 
 // Format is the current version of the Record format.
@@ -86,8 +86,8 @@ func Verify(r *Record) error {
 	return nil
 }
 
-// verifyParticipants checks the record's list of participants: it was frozen at a valid time, and its hash chain
-// matches the batches.
+// verifyParticipants checks the list of visitors in the draw. The list must have been closed (frozen) at a valid time,
+// and its hash chain must match the batches in which the visitors joined.
 func verifyParticipants(r *Record) error {
 	switch {
 	case r.FrozenMs == 0:
@@ -229,7 +229,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		if r.Round != nil {
 			j.Round = &roundJSON{r.Round.Round, hex.EncodeToString(r.Round.Previous[:]), hex.EncodeToString(r.Round.Signature[:])}
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
-				// Match the format that drand publishes: no previous signature, and no zero padding.
+				// Match the format in which the beacon drand publishes its values: no previous signature, and no zero
+				// padding.
 				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*QuicknetSignatureBytes]
 			}
 		}
@@ -285,7 +286,7 @@ func (r *Record) UnmarshalJSON(b []byte) error {
 	return read.err
 }
 
-// hexReader reads hex of a known length, and keeps the first error.
+// A hexReader decodes hex strings of known length, and keeps the first error.
 type hexReader struct{ err error }
 
 func (h *hexReader) into(field, text string, to []byte) {

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// TestEveryTestThatThePageNamesIsThere: checks that every test cited in docs/draw.md exists.
+// TestEveryTestThatThePageNamesIsThere checks that every test cited in docs/draw.md exists.
 func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 	page, err := os.ReadFile("../../docs/draw.md")
 	must(t, err)
@@ -39,8 +39,8 @@ func TestEveryTestThatThePageNamesIsThere(t *testing.T) {
 
 // The tests below try to cheat their way to a better position in a draw. docs/draw.md cites each of them.
 
-// lastJoiner returns the hash over everyone who joined, for a queue of 1,000 visitors of whom the last has key k. The
-// seed of the draw depends on this hash.
+// lastJoiner returns the hash over all visitors in a queue of 1,000, where the last visitor to join has key k. The seed
+// of the draw depends on this hash.
 func lastJoiner(k holdfast.QueueKey) draw.Hash {
 	chain := draw.EmptyChain(event)
 	first := draw.JoinBatch{Count: 999, Root: draw.Hash{1}}
@@ -64,9 +64,9 @@ func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 	}
 }
 
-// TestBeaconPreventsSteeringTheDraw tries the attack of the previous test on a draw with a beacon. The seed then also
-// depends on a random value that the beacon publishes only after the last visitor joined. The attacker can only guess
-// that value, so the chosen key gets a random position.
+// TestBeaconPreventsSteeringTheDraw lets an attacker who knows the draw's secret join last, with a key chosen to get
+// the first position. The draw uses a beacon, so its seed also depends on a random value that the beacon publishes only
+// after the last visitor joined. The attacker can only guess that value, so the chosen key gets a random position.
 func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	secret, guess := holdfast.QueueSecret{7}, signed(100)
 	sum := 0
@@ -74,7 +74,8 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	for round := range uint64(rounds) {
 		var best holdfast.QueueKey
 		at := holdfast.QueuePosition(1000)
-		// The attacker tries 200 keys, and keeps the one that would rank best with the guessed beacon value.
+		// The attacker guesses the random value that the beacon will publish, tries 200 queue keys, and keeps the key
+		// that would get the best position.
 		for try := range 200 {
 			k := key(int(round)*1000 + try)
 			if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, guess), 1000, 999, k); p < at {
@@ -89,7 +90,8 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 	}
 }
 
-// TestWithoutTheSecretNoKeyIsBetter: even keys with a regular pattern get random positions.
+// TestWithoutTheSecretNoKeyIsBetter: visitors gain nothing in the draw by choosing their keys. Even keys with a regular
+// pattern get random positions.
 func TestWithoutTheSecretNoKeyIsBetter(t *testing.T) {
 	seed := sha256.Sum256([]byte("nobody knows"))
 	for name, make := range map[string]func(i int) holdfast.QueueKey{
@@ -124,7 +126,7 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 		forged := honest
 		forged.Batches = append([]draw.JoinBatch{}, honest.Batches...)
 		drop(&forged)
-		// The operator recomputes everything else, so that the record is consistent.
+		// The cheating operator recomputes the rest of the record, so that the forgery is consistent.
 		forged.Chain, forged.Participants = draw.EmptyChain(event), 0
 		for i := range forged.Batches {
 			forged.Chain = draw.ExtendChain(forged.Chain, &forged.Batches[i])

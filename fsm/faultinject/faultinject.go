@@ -59,7 +59,7 @@ type FaultDescription struct {
 	What      string // what the faulty build does
 }
 
-// All returns every fault, ordered by invariant.
+// All returns every fault, ordered by the number of the invariant that it breaks.
 func All() []FaultDescription {
 	return []FaultDescription{
 		{DoubleSell, "I1", "a held seat is held again for a buyer who asks for this seat alone"},

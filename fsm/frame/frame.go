@@ -16,12 +16,12 @@ import (
 
 // A snapshot is a sequence of frames, written and read in one pass through a buffer of 64 KiB. A frame is
 //
-// 	part uint8 | length uint32 | payload | crc32c uint32 over all of these
+//	part uint8 | length uint32 | payload | crc32c uint32 over all of these
 //
 // A snapshot is divided into numbered parts, such as the holds or the buyers. Each part starts a new frame and may span
 // many. Within a part, a record is a group of fields that is never split between frames. The last frame has the part
-// number End. It contains the total length and the crc32c of all earlier frames, so that missing, repeated or reordered
-// frames are detected. Integers are little-endian.
+// number End. That frame contains the total length and the crc32c of all earlier frames, so that missing, repeated or
+// reordered frames are detected. Integers are little-endian.
 
 const (
 	HeadBytes = 1 + 4 // size of a frame's header: part and length
@@ -266,8 +266,8 @@ func (f *Reader) Bytes(b []byte) {
 	}
 }
 
-// Long reads n bytes that Writer.Long wrote. It allocates as the bytes arrive, so that a damaged length does not
-// exhaust the memory.
+// Long reads n bytes that Writer.Long wrote. It allocates memory only as the bytes arrive, so that a corrupted value of
+// n cannot exhaust the memory.
 func (f *Reader) Long(n int) (b []byte) {
 	for len(b) < n && f.err == nil {
 		if len(f.rest) == 0 {

@@ -13,8 +13,8 @@ type Error struct {
 
 func (e *Error) Error() string { return "assertion failed: " + e.Message }
 
-// Require panics with an *Error if ok is false. Passing args allocates even if ok is true, so hot paths should pass
-// none, or use if !ok { Fail(…) }.
+// Require panics with an *Error if ok is false. Passing format arguments allocates memory even if ok is true. Hot paths
+// should therefore pass no arguments, or write if !ok { Fail(…) }.
 func Require(ok bool, format string, args ...any) {
 	if !ok {
 		Fail(format, args...)

@@ -197,8 +197,8 @@ func (e *modelEvent) isGeneralAdmission(u holdfast.SeatIndex) bool {
 	return len(e.spec.Sections[e.units[u].section].Rows) == 0
 }
 
-// setUnits sets the state and the owning hold of the units. Each unit that changes state increments the event's
-// revision.
+// setUnits sets the units' state, and the hold that owns them. The event's revision increases by one for each unit
+// whose state changes.
 func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
 	for _, u := range units {
 		at := &e.units[u]

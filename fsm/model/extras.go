@@ -10,7 +10,7 @@ import (
 // This file adds two features to the reference model: extras (such as parking), and price types that need an access
 // code.
 
-// noAllocation is a placeholder allocation for extras, which belong to no real allocation.
+// noAllocation is a placeholder allocation for extras such as parking, which belong to no real allocation.
 const noAllocation holdfast.AllocationIndex = 200
 
 func (e *modelEvent) isExtra(u holdfast.SeatIndex) bool { return e.spec.Tiers[e.units[u].tier].Extra }
@@ -60,8 +60,9 @@ func (h *modelHold) lacksCodeFor(priceType holdfast.PriceTypeIndex) bool {
 	return priceType != 0 && h.event.spec.Prices.Types[priceType].NeedsCode && h.event.codes[h.code].PriceType != priceType
 }
 
-// giveCodePrice gives the hold's seats the price type that its access code unlocks, up to that type's limit per order.
-// before is the hold before the current command. Seats that it already had under the same code keep their type.
+// giveCodePrice applies the price type that the hold's access code unlocks to the hold's seats, up to that type's limit
+// per order. The argument is the hold as it was before the current command. Seats that the hold already had under the
+// same code keep their price type.
 func (h *modelHold) giveCodePrice(before modelHold) {
 	e, priceType, count := h.event, h.event.codes[h.code].PriceType, uint8(0)
 	for _, u := range h.units {

@@ -135,7 +135,8 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 	if o == holdfast.OK {
 		m.endHold(h, holdfast.HoldReleased)
 		if rules := e.rules(); c.CoolDown {
-			// The cool-down is proportional to the part of the hold's lifetime that the buyer used.
+			// The cool-down (the wait before the buyer may hold seats again) is proportional to the fraction of the
+			// hold's lifetime that has passed.
 			lifetime := ms(rules.HoldTTLMs)
 			if h.extended {
 				lifetime += ms(rules.ExtensionMs)

@@ -121,7 +121,8 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		return command.Result{Outcome: holdfast.DedupTableFull}
 	default:
 		r.Outcome = m.execute(c)
-		// Make waitlist offers only after fillResult, because the result must show the state before them.
+		// Make waitlist offers only after fillResult, because the command's result must show the state before the
+		// offers.
 		defer m.offerWaitlist()
 		m.dedupTable[id] = modelOutcome{packed, r.Outcome}
 		if key.key != (holdfast.IdempotencyKey{}) && c.Head().Kind.CanHaveKey() {

@@ -69,7 +69,8 @@ func (e *modelEvent) rules() command.Rules {
 
 func (e *modelEvent) queueSpec() command.QueueRules { return queueOf(&e.spec, e.phase) }
 
-// queueOf returns the queue rules of the given phase, whose times replace those in spec.Queue.
+// queueOf returns the queue rules that apply in the given sale phase. They are spec.Queue, with the times of the
+// opening and the draw taken from the phase.
 func queueOf(spec *command.EventSpec, phase int) command.QueueRules {
 	queue := spec.Queue
 	if len(spec.Phases) == 0 {
@@ -90,7 +91,8 @@ func sameDrawRules(a, b *command.QueueRules) bool {
 	return x == y
 }
 
-// keepsDrawRules reports whether spec leaves the draw rules unchanged. It is always true before the queue is opened.
+// keepsDrawRules reports whether the new spec leaves the rules of the queue's draw unchanged. Before the queue is
+// opened, the rules may still change, so it returns true.
 func (m *model) keepsDrawRules(e *modelEvent, spec *command.EventSpec) bool {
 	next, before := queueOf(spec, e.phase), e.queueSpec()
 	return e.queue == nil || sameDrawRules(&next, &before)
@@ -207,8 +209,8 @@ func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
 	return holdfast.OK
 }
 
-// checkAccess returns OK if the access code allows a buyer to hold seats, and otherwise the refusal. own is the code
-// that the buyer's hold already uses, if any.
+// checkAccess returns OK if the access code allows a buyer to hold seats, and otherwise the reason for the refusal. The
+// argument own is the code that the buyer's hold already uses, if any.
 func (m *model) checkAccess(e *modelEvent, allocation holdfast.AllocationIndex, code, own holdfast.AccessCode) holdfast.Outcome {
 	none := code == holdfast.AccessCode{}
 	if allocation == holdfast.Public && e.audience() != command.ForEveryone && none {

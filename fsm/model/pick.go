@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// This file implements seat selection, by trying every possibility.
+// This file implements the reference model's seat selection, which simply tries every possibility.
 
 // validSelections reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
 func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
@@ -225,9 +225,9 @@ func (e *modelEvent) freeRuns(req seatRequest, row []holdfast.SeatIndex, n int, 
 	return runs
 }
 
-// bestRun returns the best group of n adjacent free seats in a row. Under the NoOrphans rule, it prefers groups that
-// leave no isolated free seat. Next it prefers the group closest to a target position, and then lower seat numbers.
-// twiceMiddle is the target position, doubled so that it can lie between two seats.
+// bestRun returns the best group of n adjacent free seats within one row. Under the NoOrphans rule, it prefers groups
+// that leave no isolated free seat. Next it prefers the group closest to a target position, and then lower seat
+// numbers. twiceMiddle is twice the target position, so that an integer can express a position between two seats.
 func (e *modelEvent) bestRun(req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex) []holdfast.SeatIndex {
 	runs := e.freeRuns(req, row, n, chosen)
 	if len(runs) == 0 {
@@ -299,9 +299,9 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	return rows
 }
 
-// nearbyAlternative suggests other seats when the requested seat (missed) is unavailable. It looks for as many adjacent
-// free seats as the buyer asked for: first nearby in the same row, then around the middle of the nearest row with the
-// same section and tier. In general admission, any free places of the section will do.
+// nearbyAlternative suggests other seats when a requested seat is unavailable; the argument missed is that seat. It
+// looks for as many adjacent free seats as the buyer asked for: first nearby in the same row, then around the middle of
+// the nearest row with the same section and tier. In general admission, it accepts any free places of the section.
 func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	req.ownSeats = nil // do not suggest the buyer's own seats
 	named, at := req.namedSeats(), e.units[missed]

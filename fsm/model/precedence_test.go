@@ -41,8 +41,8 @@ const baseEvent = `put 0
   allocation sponsor B3-3
   rules `
 
-// changed returns a test script command that replaces the rules of the event created by baseEvent. version must be the
-// event's current version.
+// The changed helper returns a test script command that replaces the rules of the event created by baseEvent. version
+// must be the event's current version.
 func changed(version, rules string) string {
 	return strings.Replace(baseEvent, "put 0", "put "+version, 1) + rules
 }
@@ -63,17 +63,18 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.EventPaused, "hold ann A9", "open\npause"},
 		{holdfast.EventClosed, "evt_3 hold ann A9", strings.Replace(baseEvent, "put", "evt_3 put", 1) + "\nevt_3 close"},
 		{holdfast.SelectionInvalid, "hold ann A9 and best 9", "open"},
-		// The setup gives ann two holds and lets one expire. She can then be refused for three reasons at once: she
-		// already has a hold, she must wait after the expiry (the cool-down), and she is at her seat limit.
+		// The setup gives the buyer "ann" two holds and lets one expire. She can then be refused for three reasons at
+		// once: she already has a hold, she must wait after the expiry (the cool-down), and she is at her seat limit.
 		{holdfast.HoldTooLarge, "hold ann best 9", "hold ann A1\nwait 1s\nkept = hold ann A2\nextend ann kept\nwait 1s\n" +
 			changed("1", "cool-down=1h per-buyer=1 per-hold=8 no-orphans")},
 		{holdfast.BuyerHasHold, "hold ann B3", ""},
 		{holdfast.BuyerCoolingDown, "hold ann B3", "sell kept invoiced 1000eur"},
-		// Switch to ben, who has reached the seat limit but, unlike ann, has no cool-down from an expired hold.
+		// Switch to the buyer "ben", who has reached the seat limit. Unlike "ann", he has no expired hold that would
+		// make him wait (the cool-down).
 		{holdfast.BuyerOverLimit, "hold ben B3 A2", "filled = hold ben A1\nsell filled invoiced 1000eur"},
-		// After this setup, A1 and A2 are sold, A3 is in payment, A4 is held, A5 is free and A6 is blocked. Taking A7
-		// would leave A8 isolated. Section "floor" has one free, one held and one sold place. Section "ring" is sold
-		// out.
+		// After this setup, seats A1 and A2 are sold, A3 is being paid for, A4 is held, A5 is free and A6 is blocked.
+		// Taking A7 would leave A8 as an isolated free seat. Section "floor" has one free, one held and one sold place.
+		// Section "ring" is sold out.
 		{holdfast.SeatRestricted, "hold cid A6 A4 A3 A2 and general 1 ring", changed("2", "no-orphans") + "\npaying = hold dan A3\npay dan paying #1 1000eur\nhold eva A4\nblock A6\n" +
 			"hold fay floor.1\nf = hold gus floor.2\nsell f invoiced 1000eur\nr = hold hal ring.1\nsell r invoiced 1000eur"},
 		{holdfast.SeatRestricted, "hold cid B3 A4 A3 A2 and general 1 ring", ""},
@@ -271,7 +272,8 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.BuyerHasHold, "join-waitlist ann 2", ""},
 		{holdfast.BuyerOverLimit, "join-waitlist ben 2", changed("1", "per-hold=2 per-buyer=1 ttl=1h\n  queue idle=1h session=2h")},
 		{holdfast.WaitlistNotNeeded, "join-waitlist ben 2", changed("2", "per-hold=2 per-buyer=2 ttl=1h\n  queue idle=1h session=2h")},
-		// Section "ring" does not have two free units, so ben may join the waitlist for it.
+		// Section "ring" has fewer than two free places, so the visitor "ben" may join the waitlist for two places
+		// there.
 		{holdfast.OK, "join-waitlist ben 2 in ring", ""},
 	},
 	"leave waitlist": {
@@ -344,7 +346,8 @@ func TestPrecedenceOfEveryOutcome(t *testing.T) {
 	})
 	t.Run("full queue", func(t *testing.T) { maps.Copy(reached, fillQueue(t)) })
 	t.Run("codes", func(t *testing.T) { maps.Copy(reached, fillCodes(t)) })
-	// Mark the outcomes that other tests cover as reached. KeysFull and UsersFull are tested in package directory.
+	// Some outcomes are covered by other tests, so count them as reached here. KeysFull and UsersFull are tested in
+	// package directory.
 	reached[holdfast.KeysFull]++
 	reached[holdfast.UsersFull]++
 	reached[holdfast.UpgradePending]++ // returned by the leader, not the machine: see package node/upgrade
@@ -382,8 +385,9 @@ func (s *transcript) mustApply(lines string) {
 	}
 }
 
-// newSmallEvent returns a machine with an event that has a single ticket. It is for tests that fill the machine's
-// tables, for which the model is too slow. do applies commands as one log entry, and counts their outcomes.
+// newSmallEvent returns a state machine with an event that has a single ticket. It is for tests that fill the machine's
+// tables, which would take too long with the reference model. The returned function do applies commands as one log
+// entry, and counts their outcomes.
 func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do func(...command.Command)) {
 	m, outcomes = fsm.New(fsm.Config{}), outcomeCounts{}
 	serial := uint64(0)
@@ -423,7 +427,8 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(&command.SetSale{State: holdfast.SaleOpen}, &command.OpenQueue{Secret: holdfast.QueueSecret{1}}, &command.Draw{})
 	three := leavesOf(1, []holdfast.QueueKey{key(0), key(1), key(2)})
 	cmds := []command.Command{&command.JoinBatch{Count: 3, Root: draw.Root(three)}}
-	// Fill the queue with batches of one visitor each. Their proofs need no Merkle path.
+	// Fill the queue with batches of one visitor each. A visitor in such a batch can prove membership without a Merkle
+	// path.
 	for i := 3; i < holdfast.JoinBatchesMax+2; i++ {
 		cmds = append(cmds, &command.JoinBatch{Count: 1, Root: draw.Leaf(1, key(i))})
 	}

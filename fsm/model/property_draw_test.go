@@ -66,8 +66,8 @@ func drawSpec(t *rapid.T) command.EventSpec {
 	return s
 }
 
-// drawPhases gives one in three events random sale phases and allocation release dates. The times are close together,
-// because the tests' wall clock covers only two seconds.
+// drawPhases adds random sale phases and allocation release dates to an event, with probability 1/3. The times are
+// close together, because the wall clock in these tests advances by only two seconds.
 func drawPhases(t *rapid.T, s *command.EventSpec) {
 	if s.Phases = nil; !often(t, "phases", 1, 3) {
 		return
@@ -98,7 +98,8 @@ func drawPhases(t *rapid.T, s *command.EventSpec) {
 	}
 }
 
-// fitPhases makes the phases valid again after a change of the allocations or of the queue.
+// fitPhases sets the spec's sale phases, adjusting them so that they are valid with its current allocations and queue
+// settings.
 func fitPhases(s *command.EventSpec, phases []command.Phase) {
 	s.Phases = slices.Clone(phases)
 	if len(s.Phases) > 0 {
@@ -335,7 +336,7 @@ func (d *driver) buyer(t *rapid.T) holdfast.BuyerID {
 	return buyerNo(uniform(buyers).Draw(t, "buyer"))
 }
 
-// hold picks a random hold and buyer: usually a live hold and its owner. It sets *event to the hold's event.
+// The hold method picks a random hold and buyer: usually a live hold and its owner. It sets *event to the hold's event.
 func (d *driver) hold(t *rapid.T, event *holdfast.EventID) (holdfast.BuyerID, holdfast.HoldID) {
 	var live, other []holdfast.HoldID
 	for id, h := range d.model.holds {

@@ -42,8 +42,8 @@ func drawQueueRules(t *rapid.T) (l command.QueueRules) {
 	return l
 }
 
-// openAndDrawQueue opens the event's queue and makes the draw right away, with a probability of 3/4. Many queue
-// commands are refused before the draw, and would otherwise rarely be tested.
+// openAndDrawQueue opens the event's queue and makes the draw right away in three of four calls. Without this shortcut,
+// commands that are allowed only after the draw would rarely be tested.
 func (d *driver) openAndDrawQueue(t *rapid.T, id holdfast.EventID) {
 	if !d.model.events[id].spec.Queue.Enabled || often(t, "slow", 1, 4) {
 		return
@@ -75,7 +75,7 @@ func (d *driver) joinBatch(t *rapid.T, id holdfast.EventID) command.Command {
 	return &command.JoinBatch{Header: d.header(id), Count: uint16(len(tree)), Root: root}
 }
 
-// proof returns the proof of a random queue entry. Occasionally the proof is invalid.
+// proof returns the Merkle proof of a random queue entry. Occasionally it returns an invalid proof on purpose.
 func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 	p := command.Proof{Key: keyOf(one(t, "person", peopleNames...)), QueueNumber: holdfast.QueueNumber(uniform(20).Draw(t, "number"))}
 	e := d.model.events[id]
@@ -100,7 +100,7 @@ func (d *driver) proof(t *rapid.T, id holdfast.EventID) command.Proof {
 	return p
 }
 
-// proofsOf lists the proofs of all queue entries.
+// proofsOf returns the Merkle proof of every entry in the event's queue.
 func proofsOf(m *model, e *modelEvent) (proofs []command.Proof) {
 	for _, enter := range e.queue.joinBatches {
 		for i, key := range m.keysByRoot[enter.root] {
@@ -207,7 +207,8 @@ func (d *driver) observeQueue(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 	d.observeRecord(t, m, e)
 }
 
-// observeRecord checks that the record of a draw verifies, and that the secret is not published before the draw.
+// observeRecord checks that the public record of a queue's draw passes verification, and that the draw's secret is not
+// published early.
 func (d *driver) observeRecord(t *rapid.T, m *fsm.Machine, e *modelEvent) {
 	view := m.StateView()
 	defer view.Release()

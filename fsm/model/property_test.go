@@ -190,8 +190,8 @@ func (d *driver) checkAlternatives(t *rapid.T, c command.Command, r command.Resu
 	}
 	e := d.model.events[hold.Event]
 	if len(e.codes[hold.Code].Seats) > 0 {
-		// Skip the check: this code is limited to certain seats, which the suggested alternatives do not take into
-		// account.
+		// Skip the check: the buyer's access code allows only certain seats, and the suggested alternatives ignore that
+		// restriction.
 		return
 	}
 	pick := e.pick(e.newSeatRequest(e.allocationFor(hold.Allocation, hold.Code), []command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
@@ -218,7 +218,8 @@ func (d *driver) verify(t *rapid.T) {
 	}
 }
 
-// takeView saves a StateView of d.silent, to check later that it has not changed. Only the last three views are kept.
+// takeView saves a StateView of the machine d.silent, so that the test can check later that the view has not changed.
+// Only the last three views are kept.
 func (d *driver) takeView(t *rapid.T) {
 	if len(d.views) == 3 {
 		d.views[0].view.Release()
@@ -347,8 +348,8 @@ func (d *driver) observe(t *rapid.T, m *fsm.Machine) {
 		d.observeQueue(t, m, e)
 		got.GrowthSteps = nil // checkNumbers has verified this field, so leave it out of the comparison
 		hasQueue := m == d.singly && e.spec.Queue.Enabled
-		// Do not compare the event's revision for d.singly. A changing queue increments the revision once per log
-		// entry, and d.singly gets one entry per command, so its revision runs ahead of the model's.
+		// Do not compare the event's revision on d.singly, the machine that gets each command in its own log entry. The
+		// revision grows once per log entry that changes the queue, so on that machine it runs ahead of the model's.
 		if hasQueue {
 			got.Revision = e.revision
 		}

@@ -12,9 +12,9 @@ import (
 // the Merkle root of each batch's keys. The model knows every visitor's key, so it can look up the owner of a queue
 // entry directly.
 
-// modelQueue is the waiting room of one event. Visitors join until the queue is frozen, and a lottery (the draw) then
-// orders them. Later visitors queue behind them. Visitors are called in order: each gets a turn, a limited time in
-// which to start a shopping session.
+// modelQueue is the waiting room of one event. When the queue is frozen, a lottery (the draw) orders the visitors who
+// have joined so far. Later visitors queue behind them. Each visitor who reaches the front gets a turn: a limited time
+// in which to start a shopping session.
 type modelQueue struct {
 	state                        holdfast.QueueState
 	paused, frozen, drawn        bool
@@ -45,7 +45,7 @@ type modelQueue struct {
 	changed                          bool // the current log entry has changed the queue
 }
 
-// modelTotals has the fields of fsm.QueueTotals.
+// modelTotals holds a waiting room's cumulative counters. It mirrors fsm.QueueTotals, which documents the fields.
 type modelTotals struct{ Arrived, ArrivalMs, Held, Units, Sold uint64 }
 
 // modelJoinBatch is a group of visitors who joined with one JoinBatch command.
@@ -56,7 +56,8 @@ type modelJoinBatch struct {
 	listed []holdfast.QueueKey // empty unless the command listed its visitors
 }
 
-// listedEntry finds a visitor's queue entry, among the batches whose JoinBatch command listed each visitor.
+// listedEntry finds a visitor's queue entry by key. It can find only visitors who were listed individually in a
+// JoinBatch command.
 func (e *modelEvent) listedEntry(key holdfast.QueueKey) (command.JoinedEntry, bool) {
 	for _, b := range e.queue.joinBatches {
 		if i := slices.Index(b.listed, key); i >= 0 {
@@ -226,8 +227,8 @@ func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
 	e.revision++
 }
 
-// updateTurnClock keeps turns from expiring while the queue is paused or the sale is not open. On resuming, it
-// postpones their deadlines by the length of the pause.
+// updateTurnClock keeps visitors' turns to enter the shop from expiring while the queue is paused or the sale is not
+// open. When the pause ends, it postpones the turns' deadlines by the length of the pause.
 func (m *model) updateTurnClock(e *modelEvent) {
 	q := e.queue
 	if q == nil {
@@ -245,7 +246,7 @@ func (m *model) updateTurnClock(e *modelEvent) {
 	}
 }
 
-// chain returns the hash over all join batches that take part in the draw.
+// chain returns the hash chain over all batches of visitors that take part in the waiting room's lottery.
 func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.EmptyChain(event)
 	for _, batch := range q.joinBatches {

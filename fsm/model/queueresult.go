@@ -78,7 +78,7 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	}
 }
 
-// fillJoined adds the entries of a JoinBatch that succeeded to its result.
+// fillJoined completes the result of a successful JoinBatch command with the visitors' queue entries.
 func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Result) {
 	r.CalledUpTo = e.queue.calledUpTo
 	for _, batch := range e.queue.joinBatches {

@@ -14,7 +14,7 @@ type Replayer struct {
 	event *modelEvent
 }
 
-// NewReplayer returns the model of an event with version 1, free seats and an open sale.
+// NewReplayer returns a Replayer for a new event: its version is 1, its seats are free and its sale is open.
 func NewReplayer(spec command.EventSpec) *Replayer {
 	const id = 1
 	m := newModel(0, 0)

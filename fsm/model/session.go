@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 
-// This file implements what follows the draw: visitors' turns, their sessions, and the admission of more visitors.
+// This file models the waiting room after the lottery (the draw): visitors' turns, their shopping sessions, and the
+// admission of more visitors.
 
 func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Outcome {
 	if o := e.checkQueueDrawn(); o != holdfast.OK {
@@ -86,7 +87,7 @@ func (q *modelQueue) count(state holdfast.QueueEntryState) (n uint32) {
 	return n
 }
 
-// browsing counts the visitors who have a session but no hold.
+// browsing returns the number of visitors who have a shopping session but hold no seats.
 func (m *model) browsing(e *modelEvent) (n uint32) {
 	for buyer, v := range e.queue.visitors {
 		if v.state == holdfast.EntryAdmitted && len(m.unsoldHolds(e, buyer)) == 0 {
@@ -97,7 +98,7 @@ func (m *model) browsing(e *modelEvent) (n uint32) {
 }
 
 // turnState reports whether the visitor at queue position p is still waiting, may enter the shop now, or has missed the
-// turn. In the second case, it also returns the deadline for entering.
+// turn. If the visitor may enter, it also returns the deadline for doing so.
 func (m *model) turnState(e *modelEvent, p holdfast.QueuePosition) (holdfast.QueueEntryState, holdfast.Clock) {
 	q, now := e.queue, m.clock
 	if p >= q.calledUpTo {
@@ -132,8 +133,8 @@ func (q *modelQueue) moveToBack(v *modelVisitor) {
 	q.tail = v.position + 1
 }
 
-// requeue gives a visitor who missed a turn a new position: the first two times near the front (10 to 73 positions from
-// it), and after that at the end.
+// requeue gives a new queue position to a visitor who missed their turn. The first two times, the visitor is placed 10
+// to 73 positions from the front. After that, they go to the back.
 func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 	q := e.queue
 	at := q.calledUpTo + 10 + holdfast.QueuePosition(q.requeuedTurns%64)
@@ -154,7 +155,7 @@ func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 	v.state, e.queue.changed = holdfast.EntrySessionExpired, true
 }
 
-// closeSession clears a session's deadlines and adds its duration to the moving average.
+// closeSession clears a shopping session's deadlines, and updates the moving average of session durations.
 func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 	q := e.queue
 	begun := v.sessionEnd - min(v.sessionEnd, holdfast.Clock(e.queueRules().SessionMs)*1000)
@@ -250,7 +251,7 @@ func (m *model) expireSessions() {
 	}
 }
 
-// advanceQueue calls the next visitors.
+// advanceQueue gives the next waiting visitors their turn to enter the shop.
 func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Outcome {
 	q := e.queue
 	switch {
@@ -283,7 +284,8 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	if e.rate() > 0 {
 		q.rateCredit -= uint64(n) * 1_000_000
 	}
-	// Like the machine, round the time up to 1/128 of a turn, and merge calls with the same time.
+	// Record when these visitors got their turn. Like the state machine, round that time up to a multiple of 1/128 of
+	// the turn's length, and merge groups with the same rounded time.
 	slot := holdfast.Clock(rules.CallMs)*1000/128 + 1
 	at := (m.clock/slot + 1) * slot
 	if last := len(q.calls) - 1; last >= 0 && !q.calls[last].expired && q.calls[last].calledAt >= at {
@@ -311,8 +313,9 @@ func (m *model) recentlyCalled(e *modelEvent) (n uint32) {
 	return n
 }
 
-// countCallable returns how many visitors may be called now. The number that the leader asked for is limited by the
-// session ceiling, the rate limit, and the number of buyers that the free seats can serve.
+// countCallable returns how many waiting visitors may be given their turn now. It caps the number that the leader asked
+// for by three limits: the maximum number of sessions, the admission rate, and the number of buyers for whom there are
+// free seats.
 func (m *model) countCallable(e *modelEvent, asked uint32) uint32 {
 	q := e.queue
 	var public [holdfast.SeatStateCount]uint32

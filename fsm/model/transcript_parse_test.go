@@ -11,8 +11,8 @@ import (
 
 // This file parses the transcripts in fsm/testdata. A line that cannot be parsed fails the test.
 
-// parse parses one command and the indented lines below it. The returned label is "h1: " for a line that begins with
-// "h1 = ", and otherwise empty.
+// parse parses one command of a test script, and the indented lines below it. If the line names its result, as in "h1 =
+// ...", the returned label is "h1: ". Otherwise the label is empty.
 func (s *transcript) parse(line string, below []string) (label string, c command.Command) {
 	name, key, valid := "", "", 30*time.Second
 	if before, after, labelled := strings.Cut(line, " = "); labelled {
@@ -360,8 +360,8 @@ func (s *transcript) rules(args []string) (r command.Rules) {
 }
 
 // The functions below parse sale phases and access codes in test scripts (see transcript.spec). In a phase, the options
-// "codes" and "addresses=ann@example.org" say who may buy, and "waiting-room" says how long before the phase opens
-// visitors may join its queue. Example commands:
+// "codes" and "addresses=ann@example.org" say who may buy, and "waiting-room" says how much earlier than the phase its
+// queue opens. Example commands:
 //
 //	codes ann-1 ann-2 uses=1 phase=members allocation=sponsor seats=A1,A2      creates or changes codes
 //	codes ann-1 revoked
@@ -384,7 +384,7 @@ func (s *transcript) phase(spec *command.EventSpec, args []string) command.Phase
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a command.Allocation) bool { return a.Name == name })
-				// Named allocations are numbered from 1. For an unknown name, at is -1, so the result is 0, the public
+				// Named allocations are numbered from 1. An unknown name gives `at` = -1 and thus index 0, the public
 				// allocation.
 				p.Allocations = append(p.Allocations, holdfast.AllocationIndex(at+1))
 			}

@@ -277,8 +277,8 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 	return b.String()
 }
 
-// changes formats the changes that a log entry made. For each event, it prints one line per group of seats with the
-// same new state, followed by the number of seats in each state.
+// The changes method formats the changes that a log entry made. For each event, it prints one line per group of seats
+// with the same new state, followed by the number of seats in each state.
 func (s *transcript) changes(changes []fsm.Change) string {
 	var b strings.Builder
 	for len(changes) > 0 {
@@ -314,8 +314,8 @@ func counts(c seating.Counts) string {
 	return strings.Join(parts, ", ")
 }
 
-// seats formats seat indexes as names. For example, "A1" is seat 1 in row A, and "floor.1" is the first place in the
-// general-admission section "floor".
+// The seats method formats seat indexes as names. For example, "A1" is seat 1 in row A, and "floor.1" is the first
+// place in the general-admission section "floor".
 func (s *transcript) seats(event holdfast.EventID, units []holdfast.SeatIndex) string {
 	var names []string
 	for _, u := range units {
@@ -351,7 +351,7 @@ func (s *transcript) unit(event holdfast.EventID, name string) holdfast.SeatInde
 	return holdfast.SeatIndex(len(e.units))
 }
 
-// show draws the seats of evt_1.
+// show draws the seats of the test's first event (evt_1) as text.
 func (s *transcript) show() string {
 	e, view := s.model.events[1], s.machine.StateView()
 	defer view.Release()

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/seating"
 )
 
-// This file derives from the model what the queries of a machine must return.
+// This file uses the reference model to compute what the real state machine's queries must return.
 
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
@@ -70,7 +70,8 @@ func (h *modelHold) seatPrices() (all []command.SeatPrice) {
 	return all
 }
 
-// called counts the visitors whose turn has started and not expired, but who have not entered the shop yet.
+// The method counts the visitors who have been called: their turn has started and not expired, but they have not
+// entered the shop yet.
 func (m *model) called(e *modelEvent) (n uint32) {
 	for _, c := range e.queue.calls {
 		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.EntryCalled {

@@ -61,7 +61,7 @@ func (m *model) removeFromWaitlist(e *modelEvent, v *modelVisitor) {
 	}
 }
 
-// waitlistSelection returns the seat selection of a waitlist request.
+// waitlistSelection converts a waitlist request into the seat selection that is used to pick seats for it.
 func (e *modelEvent) waitlistSelection(c *command.JoinWaitlist) []command.SeatSelection {
 	if int(c.Section) < len(e.spec.Sections) && len(e.spec.Sections[c.Section].Rows) == 0 {
 		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: c.Section, Count: c.Count}}
@@ -105,7 +105,8 @@ func (m *model) offerWaitlist() {
 			}
 			v.waitlistRequest, e.queue.changed = nil, true
 			e.queue.offers++
-			// No command creates this hold, so its id is built from the event, the phase and the number of the offer.
+			// A hold normally takes its id from the command that creates it. A waitlist offer has no such command, so
+			// build the id from the event, the phase and the number of the offer.
 			hold := holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
 			binary.BigEndian.PutUint64(hold[8:], uint64(e.phase)<<40|e.queue.offers)
 			binary.BigEndian.PutUint32(hold[6:], uint32(e.id))

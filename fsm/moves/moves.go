@@ -53,8 +53,9 @@ func (t Table) With(m Move) Table {
 	return slices.Concat(t[:i], Table{m}, t[i:])
 }
 
-// Progress returns a counter that increases whenever an event starts or finishes moving to or from this shard. An
-// event's n-th move contributes 2n while the shard stores its Data, and 2n+1 afterwards.
+// Progress returns a counter that increases whenever an event starts or finishes moving to or from this shard. The
+// counter is a sum over all events: an event's n-th move counts as 2n while the shard stores the move's Data, and as
+// 2n+1 afterwards.
 func (t Table) Progress() (n uint64) {
 	for _, m := range t {
 		if n += 2 * uint64(m.Number); len(m.Data) == 0 {

@@ -39,7 +39,7 @@ func (d *DropOuts) Add(expired, paymentBegun bool) {
 	}
 }
 
-// Sample holds the counters of an event's waiting-room queue at one moment. They are cumulative since the queue opened.
+// Sample holds the counters of an event's queue at one moment. The counters are totals since the queue opened.
 type Sample struct {
 	AtMs     int64  `json:"at_ms"`    // when the sample was taken, in Unix milliseconds
 	Tail     uint32 `json:"tail"`     // number of queue positions assigned
@@ -50,14 +50,14 @@ type Sample struct {
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
 
-// At most samplesMax samples are kept, and at most one per second. When the limit is reached, Record deletes a sample
-// where they lie closest together. It never deletes one of the newest samplesRecent.
+// At most samplesMax samples are kept, and at most one per second. When the limit is reached, Record deletes the sample
+// whose neighbours are closest together in time. The newest samplesRecent samples are never deleted.
 const (
 	samplesMax    = 192
 	samplesRecent = 64
 )
 
-// Record adds the current state of the queue. It allocates at most once a second.
+// Record adds a sample of the queue's current state. It allocates memory at most once a second.
 func (a *Activity) Record(s Sample) {
 	if a.latestSample != (Sample{}) && s.AtMs/1000 != a.latestSample.AtMs/1000 {
 		all := a.Samples()

@@ -11,9 +11,9 @@ import (
 type Figures struct {
 	AtMs int64 `json:"at_ms"` // time of the figures, in Unix milliseconds on the shard's wall clock
 
-	// Tiers, PriceTypes, Phases and Days each break down Total, except that Days omits held seats. Extras such as
-	// parking are not tickets: their revenue counts everywhere, but their quantities only in Tiers. PriceTypes lists
-	// their revenue in a last element named "extras".
+	// Tiers, PriceTypes, Phases and Days each split Total into groups, except that Days omits held seats. Extras such
+	// as parking are not tickets: their revenue is included in all these fields, but their quantities only in Tiers. In
+	// PriceTypes, their revenue is in a last element named "extras".
 	Total      Group   `json:"total"`
 	Tiers      []Group `json:"tiers"`
 	PriceTypes []Group `json:"price_types,omitempty"`
@@ -55,7 +55,7 @@ func (g *Group) add(other Group) {
 }
 
 // Balance explains the difference between an event's revenue and the money at the payment provider, before the
-// provider's own fees. With the suffix Minor left out:
+// provider's own fees. Its fields satisfy this equation, in which their suffix "Minor" is omitted:
 //
 //	revenue + Kept + Pending + ByHand − Outside − Capturing − Overdrawn = Provider
 type Balance struct {
@@ -81,13 +81,13 @@ type Problems struct {
 	Disputes      Problem `json:"disputes"` // open disputes
 }
 
-// Problem counts the cases of one problem.
+// Problem records how often one kind of problem has occurred.
 type Problem struct {
 	Count  int      `json:"count"`
 	Orders []string `json:"orders,omitempty"` // ids of up to five affected orders
 }
 
-// Add counts one occurrence of the problem. order is the affected order, or zero if there is none.
+// Add counts one occurrence of the problem. The argument is the affected order, or zero if there is none.
 func (p *Problem) Add(order holdfast.OrderID) {
 	const ordersMax = 5
 	if p.Count++; len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
@@ -108,8 +108,8 @@ const (
 	intervalsMax = 72
 )
 
-// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step;
-// steps that are not listed double. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
+// stepFactors gives the factor by which Series.StepMs grows when a series gets too long. The key is the current step.
+// For any other step, the factor is 2. This yields round steps: 1, 5, 15, 30 s; 1, 5, 15, 30 min; 1, 3 h.
 var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 60 * minuteMs: 3}
 
 // add records that seats were sold at time ms. If the series would get too long, it first merges its intervals into
@@ -133,9 +133,9 @@ func (s *Series) add(ms int64, seats int) {
 	s.Sold[at] += seats
 }
 
-// Heat is a seat's value in the heat map that shows which seats sold first. For an unsold seat, it equals the
-// holdfast.SeatState. Sold seats are divided into five equal groups by time of sale, from FirstSold (the earliest) to
-// FirstSold+4 (the latest).
+// Heat is a seat's value in the heat map that shows which seats sold first. For an unsold seat, the value is its
+// holdfast.SeatState. Sold seats are divided into five equal groups by time of sale, and have values from FirstSold
+// (the earliest) to FirstSold+4 (the latest).
 type Heat = byte
 
 // FirstSold is the Heat of the units that sold first. HeatLevels is the number of Heat values.
@@ -166,8 +166,8 @@ type Tally struct {
 	tickets      []Amounts // buffer for Order.Split
 }
 
-// NewTally returns an empty tally as of nowMs. states holds one holdfast.SeatState per unit; the tally reuses and
-// modifies that slice as its Seats field.
+// NewTally returns an empty tally of sales figures for the time nowMs. The states slice has one holdfast.SeatState per
+// unit; the tally keeps that slice as its Seats field and modifies it.
 func NewTally(spec *command.EventSpec, layout *command.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
 	t.AtMs, t.LastHour = nowMs, Series{FromMs: (nowMs/minuteMs - 59) * minuteMs, StepMs: minuteMs, Sold: make([]int, 60)}
@@ -229,7 +229,8 @@ func (t *Tally) AddOrder(o *Order, day string) {
 	}
 }
 
-// addSeat counts one seat and returns the amounts that it added to the total.
+// addSeat adds g, the amounts for one seat, to the tally. It returns what it added to Total, which for an extra such as
+// parking omits the quantities.
 func (t *Tally) addSeat(seat holdfast.SeatIndex, priceType holdfast.PriceTypeIndex, ms int64, g Group) Group {
 	tier := t.layout.Tier(seat)
 	t.Tiers[tier].add(g)

@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Order holds the fields of an order that the figures are computed from.
+// Order holds the fields of an order that are needed to compute sales statistics.
 type Order struct {
 	ID             holdfast.OrderID
 	State          holdfast.OrderState
@@ -72,7 +72,8 @@ func (o *Order) Split(buffer []Amounts) []Amounts {
 	}
 	priceSum = max(priceSum, order.Price)
 	for _, p := range o.Prices {
-		// Rounding running totals, not single shares, keeps rounding errors from adding up.
+		// Compute each seat's share as the difference between two rounded running totals. If each share were rounded on
+		// its own, the rounding errors would add up.
 		part := func(amount int64) int64 {
 			return share(amount, priceSoFar+p.AmountMinor, priceSum) - share(amount, priceSoFar, priceSum)
 		}

@@ -38,7 +38,8 @@ func (inv *Inventory) isOnGeneralSale(req *Request, accessibleZone *zone) bool {
 	if totalInScope > 0 {
 		return unsoldInScope <= 0
 	}
-	// The scope is the whole venue, or it is a section or tier without ordinary seats.
+	// Use the count for the whole venue: either the event's setting asks for that, or this section or tier has no
+	// ordinary seats.
 	return unsoldInVenue <= 0
 }
 
@@ -56,11 +57,11 @@ func (inv *Inventory) mayCrossAllocation(req *Request, u holdfast.SeatIndex) boo
 }
 
 // pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If
-// there are no such seats, it appends nothing. In the first section that has a match, it prefers the seats that use the
-// fewest wheelchair spaces, and then the front row.
+// there are no such seats, it appends nothing. It uses the first section that has a match. Within that section it picks
+// the match with the fewest wheelchair spaces; on a tie, the one nearest the front.
 func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection) []holdfast.SeatIndex {
 	g, count := inv.geometry, uint32(sel.Count)
-	// fewestWheelchairs stays above count until a match is found.
+	// While no match has been found, fewestWheelchairs is count+1, a value that no match can have.
 	bestFirst, fewestWheelchairs, bestSection := uint32(0), count+1, holdfast.AnySection
 	from, to := g.zonesFor(req.Allocation, sel.Section)
 	for i := from; i < to; i++ {
@@ -85,9 +86,9 @@ func (inv *Inventory) pickWheelchair(units []holdfast.SeatIndex, req *Request, s
 	return units
 }
 
-// wheelchairRun searches segment s for count adjacent free seats that include at least one wheelchair space, but as few
-// as possible. It returns the first of these seats and the number of wheelchair spaces among them. If it finds none, it
-// returns wheelchairs = count+1.
+// wheelchairRun searches segment s of a row for count adjacent free seats that include a wheelchair space. It prefers
+// the group with the fewest wheelchair spaces, and returns that group's first seat and its number of wheelchair spaces.
+// If there is no such group, it returns wheelchairs = count+1.
 func (inv *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := inv.geometry.segmentEnd(s)

@@ -67,8 +67,8 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 }
 
 func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
-	// For each release scope, want lists the accessible seats that a regular buyer gets once the ordinary stalls seats
-	// are sold.
+	// A release scope says which ordinary seats must be sold before anyone may buy accessible seats. For each scope,
+	// want lists the accessible seats that a regular buyer gets once the ordinary seats in the section Stalls are sold.
 	for release, want := range map[command.ReleaseScope][]holdfast.SeatIndex{
 		command.ReleaseVenue: nil, command.ReleaseNever: nil, command.ReleaseSection: {5, 6}, command.ReleaseTier: {5, 6},
 	} {

@@ -7,9 +7,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// Extras is a pseudo-allocation for items that are not tickets, such as parking. No Request can have it as its
-// Allocation, so a search for seats never finds an extra. ByAllocation omits it, so unsold extras do not keep an event
-// from being sold out.
+// Extras is a pseudo-allocation for items that are not tickets, such as parking. Request.Allocation never has this
+// value, so a search for seats never finds an extra. ByAllocation leaves extras out, so an event can be sold out while
+// extras remain.
 const Extras holdfast.AllocationIndex = 0xFF
 
 // IsExtra reports whether a unit is an extra rather than a ticket.
@@ -27,8 +27,8 @@ func (inv *Inventory) TicketsAmong(units []holdfast.SeatIndex) (count uint32) {
 	return count
 }
 
-// TicketsInHold is like TicketsAmong for the units of a hold, given as the hold's first unit and its number of units
-// (see Link).
+// TicketsInHold returns how many of a hold's units are tickets rather than extras. The units form a linked list (see
+// Link) that starts at first and has count elements.
 func (inv *Inventory) TicketsInHold(first holdfast.SeatIndex, count uint8) uint32 {
 	tickets := uint32(count)
 	for u := first; inv.geometry.hasExtras && count > 0 && int(u) < inv.Len(); u, count = inv.Next(u), count-1 {
@@ -71,8 +71,9 @@ func (inv *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelecti
 	return all
 }
 
-// pickExtras appends the requested extras to p.Units, after the seats have been picked. A swap keeps what the request
-// does not mention: the hold's seats if it asks only for extras, and each extra for which it gives no quantity.
+// pickExtras appends the requested extras, such as parking, to p.Units after the seats have been picked. For a Swap
+// command it also keeps what the request does not mention. The hold keeps its seats if the request asks only for
+// extras, and keeps each extra for which the request gives no quantity.
 func (p *Picker) pickExtras(inv *Inventory, req *Request) holdfast.Outcome {
 	keepSeats := len(p.Units) == 0
 	for _, u := range req.CurrentUnits {

@@ -17,11 +17,11 @@ type freeIndex struct {
 }
 
 const (
-	// segmentsPerGroup is the number of segments in a segment group. Searches are fastest if it is
+	// segmentsPerGroup is the number of row segments that share one entry of groupBounds. Searches are fastest if it is
 	// near the square root of the number of rows in a large section.
 	segmentsPerGroup = 64
 
-	// runLengthMax caps the run lengths that the index tracks. No request can ask for more adjacent units.
+	// runLengthMax is the longest run of adjacent free units that the index distinguishes. No request can ask for more.
 	runLengthMax = holdfast.UnitsPerHoldMax
 )
 
@@ -38,7 +38,8 @@ func newFreeIndex(g *geometry) freeIndex {
 		groupBounds: make([]uint8, groups), zoneBounds: make([]uint8, len(g.zones))}
 }
 
-// group returns the index in freeIndex.groupBounds for the segment geometry.searchOrder[position].
+// group returns the index in freeIndex.groupBounds of the group that contains the row segment
+// geometry.searchOrder[position].
 func (z *zone) group(position uint32) uint32 {
 	return z.firstGroup + (position-z.from)/segmentsPerGroup
 }
@@ -47,13 +48,14 @@ func (f *freeIndex) set(u uint32)      { f.bits[u/64] |= 1 << (u % 64) }
 func (f *freeIndex) clear(u uint32)    { f.bits[u/64] &^= 1 << (u % 64) }
 func (f *freeIndex) has(u uint32) bool { return f.bits[u/64]>>(u%64)&1 != 0 }
 
-// nextFree returns the first free unit in [from, to), or to if there is none.
+// nextFree returns the first free unit in [from, to). If there is none, it returns the end of the range.
 func (f *freeIndex) nextFree(from, to uint32) uint32 { return f.scan(from, to, 0) }
 
-// nextTaken returns the first unit in [from, to) that is not free, or to if there is none.
+// nextTaken returns the first unit in [from, to) that is not free. If there is none, it returns the end of the range.
 func (f *freeIndex) nextTaken(from, to uint32) uint32 { return f.scan(from, to, ^uint64(0)) }
 
-// scan returns the first unit in [from, to) whose bit is set after an XOR with flip, or to if there is none.
+// scan returns the first unit in the range [from, to) whose bit is set after an XOR with flip. If there is none, it
+// returns the end of the range.
 func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	if from >= to {
 		return to
@@ -69,7 +71,8 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	return min(w*64+uint32(bits.TrailingZeros64(word)), to)
 }
 
-// runStart returns the first unit of the run that contains u. It searches backwards no further than from.
+// runStart returns the first unit of the run of adjacent free units that contains u. It searches backwards, and stops
+// at the unit with index from.
 func (f *freeIndex) runStart(u, from uint32) uint32 {
 	for u > from {
 		w, last := (u-1)/64, (u-1)%64
@@ -81,8 +84,8 @@ func (f *freeIndex) runStart(u, from uint32) uint32 {
 	return from
 }
 
-// longestRun returns the length of the longest run in [from, to), capped at lengthMax. It stops at the first run that
-// reaches the cap.
+// longestRun returns the largest number of adjacent free units in [from, to), capped at lengthMax. It stops searching
+// as soon as it reaches the cap.
 func (f *freeIndex) longestRun(from, to, lengthMax uint32) (length uint32) {
 	for u := f.nextFree(from, to); u < to; {
 		end := f.nextTaken(u+1, to)
@@ -94,8 +97,8 @@ func (f *freeIndex) longestRun(from, to, lengthMax uint32) (length uint32) {
 	return length
 }
 
-// markFree marks unit u of segment s as free, and raises the run-length bounds of the segment, its group and its zone
-// as needed.
+// markFree marks unit u of row segment s as free. Where needed, it raises the upper bounds on adjacent free seats that
+// are stored for the segment, its group and its zone.
 func (inv *Inventory) markFree(u, s uint32) {
 	f, g := &inv.free, inv.geometry
 	f.set(u)
@@ -108,8 +111,8 @@ func (inv *Inventory) markFree(u, s uint32) {
 	inv.raiseBounds(s, uint8(min(end-begin, runLengthMax)))
 }
 
-// raiseBounds records that segment s has a run of the given length. It raises the bounds of the segment, its group and
-// its zone to that length where they are lower.
+// raiseBounds records that row segment s has the given number of adjacent free seats. It raises the upper bounds stored
+// for the segment, its group and its zone to at least that number.
 func (inv *Inventory) raiseBounds(s uint32, length uint8) {
 	f, seg := &inv.free, &inv.geometry.segments[s]
 	z := &inv.geometry.zones[seg.zone]
@@ -118,7 +121,8 @@ func (inv *Inventory) raiseBounds(s uint32, length uint8) {
 	}
 }
 
-// computeBounds measures the longest run in segment s, and raises the bounds to that length.
+// computeBounds measures the longest run of adjacent free seats in row segment s. It raises the stored upper bounds of
+// the segment, its group and its zone to that length.
 func (inv *Inventory) computeBounds(s uint32) {
 	inv.raiseBounds(s, uint8(inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), runLengthMax)))
 }
@@ -132,8 +136,8 @@ func (inv *Inventory) resyncFreeBit(u holdfast.SeatIndex) {
 	}
 }
 
-// longestRunAt returns the length of the longest run in the segment geometry.searchOrder[position], capped at
-// lengthMax. A result below the cap is exact, so it becomes the segment's new bound.
+// longestRunAt returns the largest number of adjacent free seats in the row segment geometry.searchOrder[position],
+// capped at lengthMax. A result below the cap is exact, so it is also stored in segmentBounds.
 func (inv *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	s := inv.geometry.searchOrder[position]
 	n := inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), lengthMax)
@@ -143,15 +147,15 @@ func (inv *Inventory) longestRunAt(position, lengthMax uint32) uint32 {
 	return n
 }
 
-// lowerGroupBound recomputes a group's bound after a search has lowered the bounds of its segments, which are
-// geometry.searchOrder[from:to].
+// lowerGroupBound recomputes the upper bound on adjacent free seats for a group of row segments. Call it after a search
+// has lowered the bounds of the group's segments, which are geometry.searchOrder[from:to].
 func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 	f.groupBounds[group] = slices.Max(f.segmentBounds[from:to])
 }
 
-// longestRunInZone returns the length of the zone's longest run, capped at lengthMax, and the first segment that has
-// such a run. The length is 0 if no run is longer than longerThan. The search also lowers bounds that it finds to be
-// too high.
+// longestRunInZone finds the longest run of adjacent free seats in a zone. It returns the length, capped at lengthMax,
+// and the first row segment that has such a run. The length is 0 if no run is longer than longerThan. The search also
+// lowers any stored upper bounds on run lengths that it finds to be too high.
 func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint32) (length, seg uint32) {
 	f, z := &inv.free, &inv.geometry.zones[zoneIndex]
 	if uint32(f.zoneBounds[zoneIndex]) <= longerThan {
@@ -180,8 +184,8 @@ func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint
 	return length, seg
 }
 
-// firstRunFrom searches the zone's segments forwards from position, for one with n adjacent free seats. It returns
-// that segment's position, or z.to if there is none. Positions are indexes into geometry.searchOrder.
+// firstRunFrom returns the position of the zone's first row segment, at or after position, that has n adjacent free
+// seats. It returns z.to if there is none. Positions are indexes into geometry.searchOrder.
 func (inv *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	for position < z.to {
 		group := z.group(position)
@@ -200,8 +204,8 @@ func (inv *Inventory) firstRunFrom(z *zone, position, n uint32) uint32 {
 	return z.to
 }
 
-// lastRunBefore searches the zone's segments backwards from position-1, for one with n adjacent free seats. It
-// returns that segment's position, or z.to if there is none. Positions are indexes into geometry.searchOrder.
+// lastRunBefore returns the position of the zone's last row segment before position that has n adjacent free seats. It
+// returns z.to if there is none. Positions are indexes into geometry.searchOrder.
 func (inv *Inventory) lastRunBefore(z *zone, position, n uint32) uint32 {
 	for position > z.from {
 		group := z.group(position - 1)

@@ -47,14 +47,16 @@ func TestBitScansAgainstLoops(t *testing.T) {
 	})
 }
 
-// drawBits returns a random 64-bit word. Often it has no bits, all bits, one bit, or all but one.
+// drawBits returns a random 64-bit word. It favours edge cases: words in which no bits, all bits, one bit, or all but
+// one are set.
 func drawBits(t *rapid.T) uint64 {
 	bit := uint64(1) << rapid.IntRange(0, 63).Draw(t, "bit")
 	return rapid.SampledFrom([]uint64{0, ^uint64(0), bit, ^bit, bit - 1, rapid.Uint64().Draw(t, "word")}).Draw(t, "of")
 }
 
-// TestBoundsCoverEveryRun checks the upper bounds on run lengths. It holds all seats of a section, searches without
-// success, and frees three adjacent seats. Only the bound of their segment group may rise, and only to 3.
+// The index of free seats keeps an upper bound on the number of adjacent free seats in each group of segments (parts of
+// rows). This test holds all seats of a section, searches without success, and frees three adjacent seats. Only the
+// bound of their group may rise, and only to 3.
 func TestBoundsCoverEveryRun(t *testing.T) {
 	inv := newInventory(t, stadium(1, 3*segmentsPerGroup))
 	inv.hold(func(uint32) bool { return true })

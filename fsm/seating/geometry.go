@@ -31,14 +31,15 @@ type geometry struct {
 	afterAisle         unitSet            // seats with an aisle between them and the seat before
 	wheelchairs        unitSet            // wheelchair spaces
 
-	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. The other
-	// fields of the keys are zero.
+	// removedUnits counts the seats that the organizer has removed (see removal.go), by section and tier. In its keys,
+	// all other fields of zone are zero.
 	removedUnits map[zone]int
 
-	// soldAs[i] is the allocation under which the seats of allocation i are sold now: see Inventory.SetSpec. The zones
-	// have these mapped allocations.
+	// soldAs[i] is the allocation under which the seats of allocation i are sold now: see Inventory.SetSpec. The
+	// allocation stored in each zone is the result of this mapping.
 	soldAs []holdfast.AllocationIndex
-	// specAllocations has each unit's allocation in the spec, before soldAs is applied. It is nil if soldAs is nil.
+	// specAllocations holds each unit's allocation as the spec defines it, before the soldAs mapping is applied. It is
+	// nil if soldAs is nil.
 	specAllocations []holdfast.AllocationIndex
 }
 
@@ -87,17 +88,17 @@ const (
 	// larger one slows lookups down. 16 is about the length of a row, and needs 250 KB for a million units.
 	unitsPerHint = 16
 
-	// unitsPerGeneralRow is the length of the artificial rows into which general admission is divided, so that a search
-	// can skip full rows.
+	// unitsPerGeneralRow is the number of places per artificial row. General-admission sections are divided into such
+	// rows internally, so that a search can skip the full ones.
 	unitsPerGeneralRow = command.RowSeatsMax
 )
 
 // Compile-time check: a row's length fits into its field.
 const _ = uint(math.MaxUint16 - command.RowSeatsMax)
 
-// newGeometry builds the geometry for a validated event spec. old is the event's previous geometry, or nil. Existing
-// seats keep their indexes, and new seats are numbered after them, section by section. For soldAs, see
-// Inventory.SetSpec.
+// newGeometry builds the geometry for a validated event spec. The argument old is the event's previous geometry, or
+// nil. Existing seats keep their indexes, and new seats are numbered after them, section by section. The seats of
+// allocation i are sold as allocation soldAs[i]: see Inventory.SetSpec.
 func newGeometry(spec *command.EventSpec, old *geometry, soldAs []holdfast.AllocationIndex) *geometry {
 	var growthSteps []command.Growth
 	if old != nil {
@@ -149,7 +150,8 @@ func sectionSizes(growthSteps []command.Growth, sections int) []uint32 {
 	return size
 }
 
-// appendGrowth appends g to growthSteps. If the last element is for the same section, it merges the two instead.
+// appendGrowth appends g, which adds units to a section, to growthSteps. If the last element is for the same section,
+// it merges the two instead.
 func appendGrowth(growthSteps []command.Growth, g command.Growth) []command.Growth {
 	if n := len(growthSteps); n > 0 && growthSteps[n-1].Section == g.Section {
 		growthSteps[n-1].Count += g.Count
@@ -274,8 +276,8 @@ func (g *geometry) splitRows(spec *command.EventSpec, allocation []holdfast.Allo
 }
 
 // beginSeatRange is called at seat u, where one of the spec's seat ranges begins. It records the range's aisle and
-// wheelchair spaces, and sets *tier to the range's tier. It reports whether a new segment must begin at u, which is the
-// case after an aisle or a change of tier.
+// wheelchair spaces, and sets *tier to the range's tier. It reports whether a new segment (a run of adjacent seats)
+// must begin at u, which is the case after an aisle or a change of tier.
 func (g *geometry) beginSeatRange(row *row, seats *command.SeatRun, u uint32, tier *holdfast.TierIndex) (split bool) {
 	if seats.Aisle {
 		g.afterAisle.add(u, g.unitCount)

@@ -50,8 +50,8 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 		row := g.rowOf(unit)
 		got := referenceUnit{section: int(g.section(unit)), row: int(row.ordinal), position: u - int(row.first), general: g.isGeneralAdmission[row.section],
 			tier: g.tier(unit), allocation: g.allocation(unit), aisle: g.afterAisle.has(uint32(unit))}
-		// The geometry splits general admission into artificial rows and the reference does not, so ignore row and
-		// position.
+		// The geometry splits general admission into artificial rows, but the test's reference implementation does not.
+		// Do not compare row and position there.
 		if got.general {
 			got.row, got.position = plain.row, plain.position
 		}

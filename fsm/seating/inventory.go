@@ -26,8 +26,8 @@ type Inventory struct {
 	free       freeIndex
 }
 
-// unit is the stored state of one unit. Every state change reads both fields, so they are kept side by side: in a large
-// event, cache misses take most of the time.
+// A unit is the stored state of one seat or other sellable item. Every state change reads both fields. They are stored
+// side by side because, in a large event, CPU cache misses take most of the time.
 type unit struct {
 	// stateAndOwner holds the seat's state in its lowest stateBits bits. The higher bits hold the owner: the index of
 	// the seat's hold or order, or 0 for a free or blocked seat.
@@ -81,7 +81,7 @@ func (inv *Inventory) SetSpec(spec *command.EventSpec, soldAs []holdfast.Allocat
 	inv.setGeometry(newGeometry(spec, inv.geometry, soldAs))
 }
 
-// SoldAs returns the soldAs mapping that was last passed to SetSpec.
+// SoldAs returns, for each allocation, the allocation under which its seats are sold now, as last passed to SetSpec.
 func (inv *Inventory) SoldAs() []holdfast.AllocationIndex { return inv.geometry.soldAs }
 
 func (inv *Inventory) setGeometry(g *geometry) {
@@ -298,8 +298,9 @@ func (inv *Inventory) ByAllocation() []Counts {
 	return sums
 }
 
-// BySpecAllocation is like ByAllocation, but counts each seat under the allocation that the spec gives it,
-// ignoring soldAs. Unless soldAs is nil, it has to scan the whole inventory.
+// BySpecAllocation returns the number of seats in each state, per allocation. Unlike ByAllocation, it counts each seat
+// under its original allocation in the spec, even if that allocation has since gone on general sale. If any allocation
+// is remapped in this way (see SetSpec), it has to scan the whole inventory.
 func (inv *Inventory) BySpecAllocation() []Counts {
 	if inv.geometry.soldAs == nil {
 		return inv.ByAllocation()

@@ -155,7 +155,8 @@ func TestCheckFindsEveryDamage(t *testing.T) {
 	}
 }
 
-// TestAMillionUnitsFitIn15MB measures the memory for the units of one event, without its holds.
+// TestAMillionUnitsFitIn15MB measures how much memory an event with a million seats or standing places needs, not
+// counting holds.
 func TestAMillionUnitsFitIn15MB(t *testing.T) {
 	spec := stadium(10, 5000)
 	sponsor := command.Allocation{Name: "sponsor"}

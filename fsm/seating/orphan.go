@@ -13,19 +13,20 @@ import "github.com/holdfast-db/holdfast"
 // for n adjacent free seats in the same row and allocation that create none. It refuses the request only if it finds
 // them. Best-available requests are never refused by this rule, but the picker avoids orphans for them where it can.
 
-// leavesOrphan reports whether taking the seats [first, end) would leave an orphan on either side.
+// leavesOrphan reports whether taking the seats [first, end) would leave a single free seat isolated on either side.
 func (inv *Inventory) leavesOrphan(r *row, first, end uint32) bool {
 	return inv.wouldBeOrphan(r, int64(first)-1, -1) || inv.wouldBeOrphan(r, int64(end), 1)
 }
 
-// wouldBeOrphan reports whether seat u, which is next to the seats being taken, would become an orphan.
-// side is -1 if u comes before those seats, and +1 if it comes after them.
+// wouldBeOrphan reports whether seat u, which is next to the seats being taken, would be left as an orphan: a free seat
+// without a free neighbour. side is -1 if u comes before those seats, and +1 if it comes after them.
 func (inv *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	if !inv.freeInRow(r, u) {
 		return false
 	}
-	// afterAisle records each aisle under the seat that follows it: u for an aisle before u, and u+1 for an aisle after
-	// u. The near side of u faces the seats being taken. If an aisle is there, taking them changes nothing for u.
+	// The "near side" of seat u faces the seats being taken. If there is an aisle on that side, taking them cannot
+	// isolate u. To look up an aisle in afterAisle, use the seat that follows it: u for an aisle before u, and u+1 for
+	// one after u.
 	nearSide, farSide := uint32(u+1), uint32(u)
 	if side > 0 {
 		nearSide, farSide = farSide, nearSide
@@ -39,9 +40,9 @@ func (inv *Inventory) freeInRow(r *row, u int64) bool {
 	return u >= int64(r.first) && u < int64(r.first)+int64(r.count) && inv.free.has(uint32(u))
 }
 
-// breaksOrphanRule reports whether the buyer's chosen seats leave an orphan that another choice would avoid. If so, it
-// sets p.Alternatives to the buyer's choice, with the seats of each offending row replaced by the nearest acceptable
-// ones. Call it after pickSpecificSeats.
+// breaksOrphanRule reports whether the buyer's chosen seats leave a single free seat isolated (an orphan), although
+// another choice would not. If so, it sets p.Alternatives to the buyer's choice, with the seats of each offending row
+// replaced by the nearest acceptable ones. Call it after pickSpecificSeats.
 func (p *Picker) breaksOrphanRule(inv *Inventory, req *Request) (broken bool) {
 	p.sortSpecificSeats(req)
 	for rest := p.specificSeats; len(rest) > 0; {
@@ -66,8 +67,8 @@ func (p *Picker) breaksOrphanRule(inv *Inventory, req *Request) (broken bool) {
 	return broken
 }
 
-// findWithoutOrphan suggests other seats in the same row if the chosen ones leave an orphan. instead.found is false if
-// there is no orphan, or no way to avoid one.
+// findWithoutOrphan suggests other seats in the same row if taking the chosen ones would leave a single free seat
+// isolated (an orphan). The result's found field is false if there is no orphan, or no way to avoid one.
 func (inv *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.SeatIndex) (instead candidate) {
 	if inv.geometry.isGeneralAdmission[r.section] || len(chosen) > holdfast.UnitsPerHoldMax || !inv.createdOrphan(r, chosen) {
 		return candidate{}
@@ -84,7 +85,8 @@ func (inv *Inventory) findWithoutOrphan(req *Request, r *row, chosen []holdfast.
 	return instead
 }
 
-// createdOrphan reports whether the chosen seats have an orphan next to them. They must already be marked as taken.
+// createdOrphan reports whether a free seat next to the chosen seats is left without a free neighbour. The chosen seats
+// must already be marked as taken.
 func (inv *Inventory) createdOrphan(r *row, chosen []holdfast.SeatIndex) bool {
 	for _, u := range chosen {
 		if inv.leavesOrphan(r, uint32(u), uint32(u)+1) {

@@ -9,8 +9,8 @@ import (
 )
 
 // TestOrphanRule checks that a buyer cannot leave an isolated free seat if another choice in the same row avoids it.
-// Each case draws the rows as explained in pick_test.go. In the field "named", * marks the buyer's choice. In
-// "instead", it marks the suggested seats; that field is nil if the choice is allowed.
+// Each case draws the rows as explained in pick_test.go. An asterisk marks the buyer's choice in the field "named", and
+// the suggested alternative in the field "instead". If the choice is allowed, "instead" is nil.
 func TestOrphanRule(t *testing.T) {
 	for _, c := range []struct {
 		rule           string

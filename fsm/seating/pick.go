@@ -28,7 +28,7 @@ import (
 // Seats do not count as adjacent across an aisle, or if they differ in allocation or tier. Rows that an update of the
 // spec adds to a section count as its back rows.
 
-// Request asks for the units of one hold.
+// A Request describes the units that a buyer wants for one hold.
 type Request struct {
 	Allocation   holdfast.AllocationIndex // the allocation to pick from
 	Selections   []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
@@ -42,9 +42,10 @@ type Request struct {
 // Picker chooses the units for requests, and holds the result of the last one. It reuses its slices, so that picking
 // allocates nothing.
 type Picker struct {
-	// IgnoreRemoved affects when accessible seats go on general sale (see accessible.go). If it is set, seats that the
-	// organizer has removed from the event need not be sold first. It is false only for log entries from before this
-	// rule was introduced, which must still give the same results when replayed.
+	// IgnoreRemoved affects when accessible seats go on general sale, which can depend on other seats selling out (see
+	// accessible.go). If it is set, seats that the organizer has removed from the event do not count as unsold. It is
+	// false only for log entries from before this rule was introduced, which must still give the same results when
+	// replayed.
 	IgnoreRemoved bool
 
 	Units         []holdfast.SeatIndex // the picked units; specific seats come first
@@ -123,7 +124,7 @@ func (inv *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 	}
 }
 
-// availability returns OK if the request can have the unit, otherwise the reason.
+// availability returns OK if the unit is available to the request, and otherwise the reason why not.
 func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Outcome {
 	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req, u) {
 		return holdfast.SeatRestricted
@@ -177,7 +178,7 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 	default:
 		p.Units = inv.pickBest(p.Units, req, sel)
 		if accessible := inv.geometry.accessible.Allocation; len(p.Units) == before && req.Allocation == holdfast.Public && accessible != holdfast.Public {
-			// The public allocation has no match, so try the accessible seats that are on general sale.
+			// No public seats match the request, so try the accessible seats that have gone on general sale.
 			fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, onlyOnGeneralSale: true, ignoreRemoved: p.IgnoreRemoved}
 			p.Units = inv.pickBest(p.Units, &fallback, sel)
 		}
@@ -188,8 +189,9 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 	return inv.shortageOutcome(req, sel, p.Units[:before])
 }
 
-// shortageOutcome chooses the refusal for a selection that cannot be met. It is NotEnough if the selection could
-// succeed once other buyers' holds end, and otherwise SoldOut. picked lists the units already picked for this request.
+// shortageOutcome returns the reason for refusing a selection that has too few free units. The reason is NotEnough if
+// the selection could succeed once other buyers' holds end, and otherwise SoldOut. The picked argument lists the units
+// already picked for this request.
 func (inv *Inventory) shortageOutcome(req *Request, sel *command.SeatSelection, picked []holdfast.SeatIndex) holdfast.Outcome {
 	var obtainable, heldByOthers int
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
@@ -270,8 +272,8 @@ func (inv *Inventory) pickBest(units []holdfast.SeatIndex, req *Request, sel *co
 	return units
 }
 
-// bestRow returns the first row with the longest run of free seats for a selection. Runs shorter than minLength are
-// ignored, and runs longer than maxLength count as maxLength.
+// bestRow finds the longest run of adjacent free seats for a selection, and returns its length and the first row that
+// has such a run. Runs shorter than minLength are ignored, and runs longer than maxLength count as maxLength.
 func (inv *Inventory) bestRow(req *Request, sel *command.SeatSelection, minLength, maxLength uint32) (length, row uint32) {
 	zones, segments := inv.geometry.zones, inv.geometry.segments
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
@@ -305,7 +307,7 @@ type runTarget struct {
 	noOrphans       bool   // prefer seats that leave no orphan
 }
 
-// candidate is the result of a search in a row: runTarget.count adjacent free seats.
+// A candidate is one possible choice of adjacent free seats in a row. Its number of seats is runTarget.count.
 type candidate struct {
 	found        bool
 	first        uint32 // the lowest unit number among the seats
@@ -332,8 +334,8 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	return best
 }
 
-// betterCandidate returns the better of two candidates. a.found may be false, but b.found must be true. Ties go to a,
-// so the caller must pass the candidate with the lower unit numbers as a.
+// betterCandidate returns the better of two choices of seats. The first may be empty (a.found is false), but the second
+// may not. A tie goes to the first, so the caller must pass the candidate with the lower unit numbers first.
 func betterCandidate(a, b candidate) candidate {
 	if !a.found || a.leavesOrphan && !b.leavesOrphan || a.leavesOrphan == b.leavesOrphan && b.offCenter < a.offCenter {
 		return b
@@ -345,8 +347,9 @@ func betterCandidate(a, b candidate) candidate {
 func (inv *Inventory) bestRunBetween(r *row, target runTarget, begin, end uint32) (best candidate) {
 	last := end - target.count // the last possible start
 	ideal := min(max((int64(target.doubledMidpoint)-int64(target.count)+1)>>1, int64(begin)), int64(last))
-	// ideal is the start that is closest to the preferred midpoint. Only two starts can leave an orphan, begin+1 and
-	// last-1, so the best start is at most two seats away from ideal.
+	// The variable ideal is the first seat of the most central choice. Only two first seats, begin+1 and last-1, can
+	// leave a single free seat at an end of the range. The best choice therefore starts at most two seats away from
+	// ideal.
 	for first := max(ideal-2, int64(begin)); first <= min(ideal+2, int64(last)); first++ {
 		run := candidate{found: true, first: uint32(first), offCenter: absDiff(2*uint32(first)+target.count-1, target.doubledMidpoint)}
 		run.leavesOrphan = target.noOrphans && inv.leavesOrphan(r, uint32(first), uint32(first)+target.count)

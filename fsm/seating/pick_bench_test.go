@@ -62,7 +62,7 @@ func bestOf(count uint8, adjacent bool) *Request {
 		Count: count, Adjacent: adjacent}}}
 }
 
-// BenchmarkBest picks the best seats, adjacent or not, in a section of 100,000.
+// BenchmarkBest picks the best seats, adjacent or not, in a section of 100,000 seats.
 func BenchmarkBest(b *testing.B) {
 	for _, house := range []struct {
 		name  string
@@ -88,7 +88,8 @@ func BenchmarkBest(b *testing.B) {
 	}
 }
 
-// BenchmarkBestOfManySections searches the maximum number of sections, of which only the last has free seats.
+// BenchmarkBestOfManySections picks the best seats in a venue with the maximum number of sections. Only the last
+// section has free seats.
 func BenchmarkBestOfManySections(b *testing.B) {
 	inv := newInventory(b, stadium(command.SectionsMax, 2))
 	inv.hold(func(u uint32) bool { return int(u) < inv.Len()-10 })
@@ -99,7 +100,7 @@ func BenchmarkBestOfManySections(b *testing.B) {
 	}
 }
 
-// BenchmarkNear searches alternatives to two taken seats in the first row, when only the last row has free seats.
+// BenchmarkNear searches for alternatives to two taken seats in the first row, when only the last row has free seats.
 func BenchmarkNear(b *testing.B) {
 	inv := newInventory(b, stadium(1, 5000))
 	inv.hold(func(u uint32) bool { return u < 99_990 })
@@ -132,7 +133,8 @@ func BenchmarkNamed(b *testing.B) {
 	}
 }
 
-// BenchmarkSellThrough holds the best pair of free seats until all 1,000,000 are held, and reports the time per pair.
+// BenchmarkSellThrough repeatedly holds the best pair of free seats until all 1,000,000 seats are held. It reports the
+// time per pair.
 func BenchmarkSellThrough(b *testing.B) {
 	inv := newInventory(b, stadium(10, 5000))
 	req := bestOf(2, true)

@@ -79,7 +79,7 @@ func starred(lines ...string) (units []holdfast.SeatIndex) {
 	return units
 }
 
-// with returns the drawing with * at the given units.
+// with returns the lines of the ASCII seat map, with the given units marked by *.
 func (d *drawn) with(units []holdfast.SeatIndex) []string {
 	var lines []string
 	u := holdfast.SeatIndex(0)
@@ -153,8 +153,8 @@ func TestBestSeats(t *testing.T) {
 	}
 }
 
-// TestRefusalsAndAlternatives requests seats that are unavailable. Besides the rows, each case has three drawings, in
-// which * marks the requested, the unavailable and the suggested seats.
+// TestRefusalsAndAlternatives requests seats that are unavailable. Each case has a drawing of the venue (rows), and
+// three more drawings in which * marks the requested, the unavailable and the suggested seats.
 func TestRefusalsAndAlternatives(t *testing.T) {
 	const notForYou, sold, paying, held = holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld
 	for _, c := range []struct {

@@ -61,7 +61,7 @@ func changeRandomStates(t *rapid.T, inv *Inventory, h *referenceInventory) {
 	}
 }
 
-// ownerIn returns the owner to pass to Transition: hold 1 if either state needs an owner, and otherwise 0.
+// ownerIn returns the owner to pass to Transition: hold 1 if either seat state needs an owning hold, and otherwise 0.
 func ownerIn(from, to holdfast.SeatState) uint32 {
 	if pack(from, 1) == pack(from, 0) && pack(to, 1) == pack(to, 0) {
 		return 0
@@ -69,7 +69,7 @@ func ownerIn(from, to holdfast.SeatState) uint32 {
 	return 1
 }
 
-// compare applies the same request to both implementations.
+// compare sends the same seat request to the real inventory and the reference implementation, and compares the results.
 func compare(t *rapid.T, inv *Inventory, h *referenceInventory, p *Picker, req *Request) {
 	o, units, taken, near := h.pick(req)
 	got := p.Pick(inv, req)

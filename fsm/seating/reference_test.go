@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// A reference implementation of the rules in geometry.go, pick.go and orphan.go. It is slow but simple: it has no
-// indexes and checks every seat of every row.
+// This file is a reference implementation of the seat selection rules in geometry.go, pick.go and orphan.go. It is slow
+// but simple: it has no indexes and checks every seat of every row.
 
 // referenceUnit is the location of one unit.
 type referenceUnit struct {
@@ -117,8 +117,8 @@ func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 	return found
 }
 
-// bestRun returns the best n adjacent free seats of the given tier in a row, or nil if there are none. middle is their
-// preferred midpoint, doubled so that it can lie between two seats.
+// bestRun returns the best n adjacent free seats of the given tier in a row, or nil if there are none. The best seats
+// are those centred closest to position middle/2; middle is doubled so that it can name a point between two seats.
 func (h *referenceInventory) bestRun(row []int, req *Request, tier holdfast.TierIndex, n, middle int) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
@@ -139,7 +139,8 @@ func (h *referenceInventory) bestRun(row []int, req *Request, tier holdfast.Tier
 	return best, orphans
 }
 
-// pick decides like Picker.Pick, and returns the unavailable seats and alternatives like Picker.Explain.
+// pick is the reference version of Picker.Pick and Picker.Explain. It returns the outcome and the chosen seats. After a
+// refusal, it returns the unavailable seats and nearby alternatives.
 func (h *referenceInventory) pick(req *Request) (o holdfast.Outcome, units, taken, near []int) {
 	for _, u := range req.CurrentUnits {
 		h.own[u] = true
@@ -236,7 +237,7 @@ func (h *referenceInventory) pickByQuantity(req *Request, sel *command.SeatSelec
 	return got
 }
 
-// firstRowWithRun returns the first row with a run of n free seats that matches the selection.
+// firstRowWithRun returns the first row that has n adjacent free seats matching the selection.
 func (h *referenceInventory) firstRowWithRun(req *Request, sel *command.SeatSelection, n int) []int {
 	for _, section := range h.rows {
 		for _, row := range section {
@@ -277,7 +278,8 @@ func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, 
 	return holdfast.SoldOut
 }
 
-// breaksOrphanRule reports whether the buyer's chosen seats break the NoOrphans rule and, if so, suggests other seats.
+// breaksOrphanRule reports whether the buyer's chosen seats would leave a single free seat isolated, which the
+// NoOrphans rule forbids. If so, it suggests other seats.
 func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near []int, broken bool) {
 	for s := range h.rows {
 		for _, row := range h.rows[s] {

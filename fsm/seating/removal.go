@@ -23,14 +23,15 @@ func (inv *Inventory) IsTaken(u holdfast.SeatIndex) bool { return inv.Owner(u) !
 // PlanRemoval works out which units to block and which to unblock when an event's spec is replaced by next. ok is false
 // if held or sold units prevent a removal.
 func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock []holdfast.SeatIndex, ok bool) {
-	// toRemove counts, per removal key, how many more units must be removed; it is negative if next brings units back.
-	// It starts as the total in next, and the loop below subtracts the units that are already removed.
+	// toRemove will hold the number of units still to be removed, per numbered seat or general-admission section. It
+	// starts as all units that next removes, and the loop below subtracts those already removed. A negative number
+	// means that next brings units back.
 	alreadyRemoved, toRemove := spec.RemovedUnits(), next.RemovedUnits()
 	if inv.Len() == 0 || len(alreadyRemoved) == 0 && len(toRemove) == 0 {
 		return nil, nil, true
 	}
-	// blockedByHand counts the units that are blocked for another reason than removal. They can serve as removed units
-	// if there are not enough free ones.
+	// blockedByHand counts the units that are blocked but not removed. If there are not enough free units to remove,
+	// these are removed instead.
 	blockedByHand := map[command.SeatLocation]int{}
 	for key, units := range alreadyRemoved {
 		toRemove[key] -= units
@@ -61,8 +62,8 @@ func (inv *Inventory) PlanRemoval(spec, next *command.EventSpec) (block, unblock
 	return block, unblock, true
 }
 
-// CanUnblock reports whether the units may be unblocked. Each removal key must keep at least as many blocked units as
-// the spec has removed under it.
+// CanUnblock reports whether the units may be unblocked. Units that the organizer has removed from the event's spec
+// must stay blocked. They are counted per numbered seat or general-admission section: see command.Layout.RemovalKey.
 func (inv *Inventory) CanUnblock(spec *command.EventSpec, units []holdfast.SeatIndex) bool {
 	removed := spec.RemovedUnits()
 	if len(removed) == 0 {

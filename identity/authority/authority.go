@@ -319,8 +319,8 @@ func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
 	}
 }
 
-// writeRevoked writes one revocation list per signing key. All lists can have the same entries, because serial numbers
-// are unique across keys.
+// writeRevoked writes one revocation list per signing key, each with all the given entries. An entry cannot revoke the
+// wrong certificate, because serial numbers are unique across keys.
 func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer

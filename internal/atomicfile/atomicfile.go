@@ -34,7 +34,8 @@ func Write(path string, mode fs.FileMode, content io.Reader) error {
 	return syncFolder(filepath.Dir(path))
 }
 
-// chmod skips the call for the mode that a temporary file already has, because some network shares refuse it.
+// chmod sets the mode of a temporary file. It does nothing for 0600, which the file already has, because some network
+// file systems refuse chmod.
 func chmod(file *os.File, mode fs.FileMode) error {
 	if mode == 0o600 {
 		return nil
@@ -57,8 +58,7 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	return syncFolder(parent)
 }
 
-// syncFolder writes a folder's list of names to disk. Some network shares cannot do that, which is no
-// error.
+// syncFolder makes a folder's entries durable. On network file systems that cannot do this, it returns nil.
 func syncFolder(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {

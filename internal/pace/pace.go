@@ -1,6 +1,6 @@
-// Package pace slows down long computations, such as reports, in processes that also serve buyers. Goroutines have no
-// priorities. A busy one keeps its core for 10 ms, and would delay a request to hold seats by several times its normal
-// duration.
+// Package pace slows down long computations, such as reports, in processes that also serve buyers. Go has no goroutine
+// priorities, and a busy goroutine keeps its CPU core for 10 ms at a time. Without pauses, a report would make a
+// buyer's request take several times as long as usual.
 package pace
 
 import (
@@ -14,7 +14,7 @@ const (
 	pause     = time.Millisecond       // the shortest sleep that Go's timers honour on Linux
 )
 
-// pausedCount counts the computations of this process that are in a pause.
+// pausedCount is the number of computations in this process that a Pacer is pausing right now.
 var pausedCount atomic.Int64
 
 // Pacer limits one computation, on one goroutine, to about a quarter of a core. If several computations run at once,
@@ -28,7 +28,8 @@ type Pacer struct {
 	next  time.Duration // when the next pause is due, measured from began
 }
 
-// Step pauses if a pause is due. Call it after each small piece of work; it costs one read of the clock.
+// Step sleeps if the computation is due for a pause. Call it after each small piece of work; it costs one read of the
+// clock.
 func (p *Pacer) Step() {
 	if p.began.IsZero() {
 		p.began, p.next = time.Now(), headStart

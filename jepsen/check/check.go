@@ -28,11 +28,12 @@ func (v Violation) String() string { return v.Check + ": " + v.Message }
 // return times and explains every answer. A search that times out proves nothing, and is reported as a violation.
 const searchTimeout = 60 * time.Second
 
-// Undecided is the Violation.Check of searches that took longer than searchTimeout.
+// Undecided is the value of Violation.Check when a linearizability check took longer than searchTimeout and so proved
+// nothing.
 const Undecided = "undecided"
 
-// expiringTTLMax separates two kinds of histories. If holds last at most this long, the checks allow for their expiry.
-// Longer holds are assumed to outlast the test run.
+// expiringTTLMax is the longest hold duration for which the checks expect holds to expire. Longer holds are assumed to
+// outlast the test run.
 const expiringTTLMax = 5 * time.Minute
 
 // Check runs every check for which the history has data.
@@ -58,9 +59,9 @@ func Check(h *history.History) []Violation {
 	return found
 }
 
-// Order checks log positions against real time: an operation that began after another was answered must not have a
-// lower index, and no two commands may have the same position. It only needs sorting, so it can check millions of
-// operations.
+// Order checks that log positions agree with real time. An operation that began after another was answered must not
+// have a lower log index, and no two commands may have the same position. The check only sorts, so it is fast enough
+// for millions of operations.
 func Order(operations []history.Operation) (found []Violation) {
 	type place struct {
 		index uint64
@@ -129,7 +130,8 @@ const clockResolution = time.Millisecond
 
 func withMaxDrift(d time.Duration) time.Duration { return d + d/2000 }
 
-// Linearizable checks that the operations on each seat and on each hold have a linearization.
+// Linearizable checks that the operations on each seat, and those on each hold, are linearizable: some order of them
+// agrees with their timing and explains every answer.
 func Linearizable(h *history.History) (found []Violation) {
 	for _, part := range searchParts(h) {
 		found = append(found, checkLinearizable(part.name, part.model, part.operations)...)
@@ -178,8 +180,8 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 		}
 		for j, s := range affected {
 			out := model.SeatOutput{Outcome: o.Outcome, Unavailable: slices.Contains(o.Unavailable, s)}
-			// The answer to a retry lists the seats that are unavailable now, not those that caused the original
-			// refusal. The cause is certain only if a single seat was requested.
+			// When a refused request is retried, the answer lists the seats that are unavailable now, not those that
+			// caused the refusal. So the seat that caused it is known only if a single seat was requested.
 			if o.Repeated {
 				out.Unavailable = len(o.Seats) == 1 && j == 0
 			}

@@ -155,8 +155,8 @@ func TestEveryMutationIsCaught(t *testing.T) {
 	}
 }
 
-// If holds cannot expire, Linearizable must detect a seat that was held twice from the clients' answers alone, without
-// the Raft log.
+// If holds cannot expire, the clients' answers alone prove that a seat was held twice. Linearizable must detect this
+// without the Raft log.
 func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	ops, _ := cleanHistory()
 	ops = ops[:5]
@@ -219,7 +219,8 @@ func TestARichHistoryPasses(t *testing.T) {
 	wantNoViolation(t, richHistory())
 }
 
-// The model knows which seats a committed command got, even if its client never learned them.
+// If the shard chose the seats of a hold, the checker's model must work out which ones they were, even if the client
+// never received that answer.
 func TestChosenSeatsNeedNoAnswer(t *testing.T) {
 	h := richHistory()
 	h.Operations[0].Outcome, h.Operations[0].Seats = 0, nil

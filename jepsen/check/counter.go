@@ -82,7 +82,7 @@ func generalAdmissionParts(h *history.History) (parts []searchPart) {
 		for section, units := range unitsBySection(o, sectionOf) {
 			p := general[section]
 			var refusals []holdfast.Outcome
-			// A refusal proves that this section had too few free places only if the request asked for nothing else.
+			// If the request asked only for this section, a refusal proves that the section had too few free places.
 			if len(o.MoreSelections) == 0 && o.Selection != nil && o.Selection.Section == section {
 				refusals = []holdfast.Outcome{holdfast.NotEnough, holdfast.SoldOut}
 			}
@@ -136,8 +136,8 @@ func unitsBySection(o *history.Operation, sectionOf func(holdfast.SeatIndex) hol
 	return units
 }
 
-// counterOperation translates o into an operation of the counter model. ok is false if o's answer says nothing about
-// the counter, for example if it was refused for another reason.
+// counterOperation translates o into an operation on the model's counter of free places. ok is false if o's answer says
+// nothing about the counter, for example if o was refused with an outcome that is not in refusals.
 func counterOperation(o *history.Operation, takes int, refusals ...holdfast.Outcome) (one porcupine.Operation, ok bool) {
 	switch o.Kind {
 	case history.Hold, history.Release, history.Swap:

@@ -23,8 +23,8 @@ func Feeds(h *history.History) (found []Violation) {
 		f.compare(fmt.Sprintf("a read of client %d (stale: %v)", s.Client, s.Stale), s.Revision, s.States)
 	}
 	for number, w := range f.watchers {
-		// Each watcher must reach the final revision. It may be beyond it, because holds can expire after the final
-		// state was read.
+		// Each watcher must reach the revision of the final state. A later revision is allowed too, because holds can
+		// expire after the final state was read.
 		if w.revision < h.Final.Revision {
 			f.found = append(f.found, Violation{"feed", fmt.Sprintf("watcher %d reached revision %d, the final one is %d", number, w.revision, h.Final.Revision)})
 		}
@@ -59,7 +59,8 @@ func (f *feedChecker) apply(c *history.Change) {
 		w = &watcherState{}
 		f.watchers[c.Watcher] = w
 	}
-	// A new watch starts from scratch, because it may be served by a member that is further behind.
+	// Forget the watcher's earlier state when it starts a new subscription. The new subscription may be served by a
+	// member that is further behind, and so start at a lower revision.
 	if c.First {
 		*w = watcherState{}
 	}
@@ -91,7 +92,8 @@ func (f *feedChecker) apply(c *history.Change) {
 	f.compare(who, c.Revision, w.states)
 }
 
-// compare checks seat states against those that other watchers and reads saw at the same revision.
+// compare checks that the given seat states equal the states that other watchers and other read requests saw at the
+// same revision.
 func (f *feedChecker) compare(who string, at holdfast.Revision, states []holdfast.SeatState) {
 	if at == 0 {
 		return // revision 0 means that no state was recorded, so there is nothing to compare

@@ -57,8 +57,8 @@ func organizerHistory() *history.History {
 		with(op(6, history.Hold, 7, 6, nil, 86*ms, 27, holdfast.NotEnough), func(o *history.Operation) {
 			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{8}}, []history.Selection{pit(2)}
 		}),
-		// Buyer 5 swaps to all three general-admission places. That succeeds because the two already in the hold count
-		// as free.
+		// Buyer 5 swaps to all three general-admission places. That succeeds because the two places that the hold
+		// already has count as free.
 		told(with(swap(6, seats{3, 4, 5}, seats{4, 5, 6}, 91*ms, 28, holdfast.OK), func(o *history.Operation) {
 			b := pit(3)
 			o.Selection, o.Buyer = &b, buyer(5)

@@ -12,8 +12,8 @@ import (
 // feedDelayMax bounds how far a frontend's view of the queue may be behind during faults.
 const feedDelayMax = 15 * time.Second
 
-// checkOvertaking finds visitors who were told to wait long after a visitor behind them was admitted. It ignores exempt
-// visitors, who missed a turn: their position may have changed.
+// checkOvertaking finds visitors who were still told to wait long after a visitor behind them was admitted. It ignores
+// the visitors in exempt: they missed their turn, so their position may have changed.
 func checkOvertaking(polls []history.Poll, exempt map[int]bool) (found []Violation) {
 	var admissions []history.Poll // polls that reported admission, in order of response time
 	for _, p := range polls {

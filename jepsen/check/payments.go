@@ -70,8 +70,8 @@ func Money(h *history.History) (found []Violation) {
 	return found
 }
 
-// QueueFairness checks the queue: each entry belongs to one visitor and does not change, positions follow from the
-// draw's public record, and no visitor is overtaken. It allows a frontend's view of the queue to lag by up to
+// QueueFairness checks that each queue entry belongs to one visitor and does not change, that positions match the
+// draw's public record, and that no visitor is overtaken. It allows a frontend's view of the queue to lag by up to
 // feedDelayMax.
 func QueueFairness(h *history.History) (found []Violation) {
 	violation := func(format string, args ...any) {
@@ -88,7 +88,7 @@ func QueueFairness(h *history.History) (found []Violation) {
 		}
 		owner[p.QueueNumber], entryOf[p.Visit] = p.Visit, p.QueueNumber
 		if p.State != stateWaiting && p.State != stateAdmitted {
-			// This visitor may have missed a turn and been moved, so exempt them from the position checks.
+			// This visitor may have missed a turn and been moved back in the queue, so do not check their position.
 			exempt[p.Visit] = true
 		}
 	}
@@ -101,9 +101,9 @@ const (
 	stateAdmitted = "admitted"
 )
 
-// stillPayable returns the payments of attempts that were neither captured nor cancelled. After an error at the
-// provider, an attempt can have a second payment that no buyer can pay (see package payment). An attempt therefore
-// counts as ended as soon as one of its payments is captured or cancelled.
+// stillPayable returns the payments of checkout attempts that were neither captured nor cancelled. After an error at
+// the provider, an attempt can have a duplicate payment, which no buyer can complete (see package payment). An attempt
+// therefore counts as ended as soon as one of its payments is captured or cancelled.
 func stillPayable(charges []history.Charge) (open []history.Charge) {
 	type attempt struct {
 		hold   holdfast.HoldID

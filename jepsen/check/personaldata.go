@@ -17,7 +17,8 @@ import (
 // the last write. A key that a majority of the members has stored must be readable until its erasure is requested.
 //
 // A member that has confirmed an erasure must never return the key again. Once a majority has confirmed, clients must
-// be unable to read or store the key. The exception is a member losing its disk before all members have confirmed.
+// be unable to read or store the key. This last rule does not apply if a member loses its disk before all members have
+// confirmed.
 func PersonalData(h *history.History) (found []Violation) {
 	ps := personalDataChecker{erasures: map[holdfast.HoldID][]*history.PersonalDataOp{}, puts: map[personKey][]*history.PersonalDataOp{}, firstDataLoss: math.MaxInt64}
 	for _, f := range h.Faults {
@@ -68,13 +69,14 @@ type personalDataChecker struct {
 	firstDataLoss time.Duration // when a member first lost its data
 }
 
-// checkKey returns why an answer about a key is wrong, or "" if the answer is valid.
+// checkKey examines the answer to an operation on an encryption key. It returns why the answer is wrong, or "" if it is
+// valid.
 func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	if p.Return == 0 {
 		return ""
 	}
-	// Find out how far the key's erasure had got at the time of p. It counts as erased once all members have confirmed,
-	// or a majority has and no disk was lost.
+	// Determine how far the erasure of the key had progressed at the time of the operation p. The key counts as erased
+	// once all members have confirmed the erasure, or once a majority has confirmed it and no disk has been lost.
 	requested, erased, erasedOnMember := false, false, false
 	for _, f := range ps.erasures[p.Hold] {
 		requested = requested || f.Call <= p.Return

@@ -64,8 +64,8 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 	}
 }
 
-// A member that loses its disk may have been part of the majority that stored a key. The checker must therefore accept
-// "not found" after a disk loss.
+// A member that loses its disk may have been part of the majority that stored an encryption key. After a disk loss, the
+// checker must therefore accept that a read does not find the key.
 func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	h := personalDataHistory()
 	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""
@@ -73,8 +73,8 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	wantNoViolation(t, h)
 }
 
-// One member has confirmed the erasure and then lost its disk. Another does not know of the erasure. These two are a
-// majority, so the key may be found again.
+// Two of three members have erased an encryption key, and one of them then loses its disk. That member and the one that
+// missed the erasure form a majority, so the checker must accept that a read finds the key again.
 func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h := personalDataHistory()
 	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"

@@ -11,8 +11,8 @@ import (
 // refunds maps each order to the refunds that were requested for it.
 type refunds map[holdfast.OrderID]*expectedRefund
 
-// expectedRefund summarizes the refund requests for one order. A confirmed request must have taken effect; a request
-// with an unknown outcome may have.
+// expectedRefund summarizes the refund requests for one order. A request that the shard confirmed must have taken
+// effect. A request with an unknown outcome may or may not have taken effect.
 type expectedRefund struct {
 	mayBeRefunded, mustBeRefunded map[holdfast.SeatIndex]bool // tickets whose price is paid back
 	mayBeReturned, mustBeReturned map[holdfast.SeatIndex]bool // seats that go back on sale
@@ -38,7 +38,8 @@ func refundsByOrder(all []history.Refund) refunds {
 	return orders
 }
 
-// explains reports whether the order's seats are those that were sold, except for seats that may have been returned.
+// explains reports whether the requested refunds account for the seats that the order has now. The order must have
+// exactly the seats in sold, except those that a refund may have put back on sale.
 func (r refunds) explains(o *history.Order, sold []holdfast.SeatIndex) bool {
 	expected := r[o.ID]
 	if expected == nil {

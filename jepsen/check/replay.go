@@ -11,10 +11,10 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Replay runs the committed commands through the reference model in log order, each at its hold-clock time. Every
-// answer that a client received must match the model's (outcome, seats, deadline, amount) and name the position at
-// which the command was committed. Unlike Linearizable, Replay checks that each hold gets all of its seats, that chosen
-// seats are the best available, and that holds expire exactly at their deadlines.
+// Replay runs the committed commands through the reference model in log order, each at its time on the hold clock.
+// Every answer that a client received must match the model's answer (outcome, seats, deadline, amount), and must name
+// the log position at which the command was committed. Unlike Linearizable, Replay checks that each hold gets all of
+// its seats, that chosen seats are the best available, and that holds expire exactly at their deadlines.
 func Replay(h *history.History) (found []Violation) {
 	var ordered []*history.Operation
 	for i := range h.Operations {
@@ -106,12 +106,13 @@ func replayCommand(event *model.Replayer, o *history.Operation) (found []Violati
 	if o.Outcome != want.Outcome {
 		differs("outcome", o.Outcome, want.Outcome)
 	}
-	// The answer to a retry has the chosen seats too, unless the hold has ended since.
+	// The answer to a retry also lists the seats that the shard chose, unless the hold has ended in the meantime.
 	chosen := o.Selection != nil && o.Outcome == holdfast.OK && (o.Seats != nil || !o.Repeated)
 	if chosen && !slices.Equal(o.Seats, want.Seats) {
 		differs("seats", o.Seats, want.Seats)
 	}
-	// For a retry, nothing else can be compared. The other fields describe the state at the time of the retry.
+	// If this is the answer to a retry, stop comparing. Its other fields describe the state at the time of the retry,
+	// not of the first execution.
 	if o.Repeated {
 		return found
 	}

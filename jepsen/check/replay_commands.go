@@ -28,7 +28,8 @@ func specOf(h *history.History) command.EventSpec {
 	return withUnits(spec, layout, h.Price)
 }
 
-// withUnits returns a copy of spec with more rows and places, and with the given price in every tier.
+// withUnits returns a copy of spec that also has the rows and standing places in added. It sets every tier to the given
+// price.
 func withUnits(spec command.EventSpec, added history.Layout, price int64) command.EventSpec {
 	spec.Sections = slices.Clone(spec.Sections)
 	for i := range spec.Sections {
@@ -52,8 +53,9 @@ func withUnits(spec command.EventSpec, added history.Layout, price int64) comman
 
 func milliseconds(d time.Duration) uint32 { return uint32(d.Milliseconds()) }
 
-// commandOf returns the command that an operation sent. Histories do not record the amounts in commands, or the ids of
-// payments. Both can be derived, because clients always offer the hold's price, and never use a payment for two holds.
+// commandOf reconstructs the command that an operation in a test history sent. Histories record neither the command's
+// amount nor its payment id. Both can be derived, because the test clients always offer the hold's price, and never use
+// one payment for two holds.
 func commandOf(event *model.Replayer, o *history.Operation) command.Command {
 	h := command.Header{ID: o.Command}
 	switch o.Kind {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// holdTimeMax is how long a hold request may take while hostile clients attack the frontends. On a slow machine,
-// Responsive raises the limit to twice the slowest request outside any fault.
+// holdTimeMax is how long a hold request may take while hostile clients attack the frontends. On a slow machine, the
+// Responsive check raises this limit to twice the duration of the slowest request made while no fault was active.
 const holdTimeMax = time.Second
 
 // recoveryTime is how long a fault, such as a crash or a partition, may still delay visitors after it has been healed.
@@ -35,9 +35,9 @@ func Responsive(h *history.History) (found []Violation) {
 	return found
 }
 
-// attackDuring looks for an attack by hostile clients that lasted from the start of the given request until its time
-// limit, and returns the attack's fault names. It returns nil if there was no such attack, or if another fault may have
-// delayed the request.
+// attackDuring returns the names of the attacks by hostile clients that were active for the whole time allowed to the
+// request, from its start until limit later. It returns nil if there were none, or if a different kind of fault may
+// have delayed the request.
 func attackDuring(faults []history.Fault, request *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
 		other := slices.ContainsFunc(f.Names, func(name string) bool { return !strings.HasPrefix(name, history.HostileFaultPrefix) })

@@ -57,9 +57,9 @@ func salePart(h *history.History) (p searchPart, ok bool) {
 	return p, ok
 }
 
-// withoutImplied drops redundant requests, to keep the linearizability search feasible. All given requests saw the same
-// sale state. If request A began before request B and returned after it, A is redundant: it can be linearized at the
-// same instant as B.
+// withoutImplied drops redundant requests, to keep the linearizability search feasible. All given requests must have
+// seen the same state of the sale. If request A began before request B and returned after B, then A is redundant: it
+// can be linearized at the same instant as B.
 func withoutImplied(requests []porcupine.Operation) (kept []porcupine.Operation) {
 	slices.SortFunc(requests, func(a, b porcupine.Operation) int {
 		return cmp.Or(cmp.Compare(b.Call, a.Call), cmp.Compare(a.Return, b.Return))

@@ -15,8 +15,8 @@ import (
 )
 
 // SmallestFailure renders the smallest linearizability violation in h as an HTML page. Among the seats, holds and
-// counters that fail the check, it picks the one with the fewest operations, and shows those up to the first impossible
-// answer.
+// counters that fail the check, it picks the one with the fewest operations. The page shows these operations up to the
+// first impossible answer.
 func SmallestFailure(h *history.History) (page []byte, ok bool) {
 	parts := []searchPart{}
 	if h.HoldTTL > expiringTTLMax {

@@ -45,8 +45,8 @@ func (c *Cluster) Await(timeout time.Duration) error {
 	}
 }
 
-// Recover is like Await, but also restarts members that exit because of an injected fault. This is needed because a
-// member whose disk failed may exit some time after the fault was healed.
+// Recover waits until the cluster is healthy, and meanwhile restarts members that exit because of an injected fault.
+// The restarts are needed because a member whose disk failed may exit some time after the fault was healed.
 func (c *Cluster) Recover(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; {
 		err := errors.Join(c.restartExited(), c.Await(time.Second))
@@ -167,8 +167,8 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 				sums = append(sums, sum)
 				break
 			}
-			// NotFound means that the member skipped this entry by restoring a later snapshot. Give up, so that Digests
-			// can retry with a new entry.
+			// NotFound means that the member never applied the log entry to be hashed, because it restored a later
+			// snapshot. Give up, so that Digests can retry with a new entry.
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
 				return nil, fmt.Errorf("%s: %w", Name(i), err)
 			}
@@ -178,8 +178,8 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 	return sums, nil
 }
 
-// VerifyArchive runs holdfast archive verify on a member's archive, with low priority, and returns the command's output
-// as an error if it fails.
+// VerifyArchive runs "holdfast archive verify" on a member's archive, at low CPU priority. If the command fails, the
+// error contains its output.
 func (c *Cluster) VerifyArchive(i int) error {
 	command := []string{c.cfg.Binary, "archive", "verify", c.DataDir(i)}
 	if nice, err := exec.LookPath("nice"); err == nil {

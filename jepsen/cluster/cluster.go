@@ -189,7 +189,7 @@ func (c *Cluster) createNetwork() (err error) {
 	return nil
 }
 
-// Close ends all processes and removes network namespaces and mounts.
+// Close stops all processes, and removes the network namespaces and mounted file systems.
 func (c *Cluster) Close() (err error) {
 	close(c.closed)
 	if c.client != nil {
@@ -217,10 +217,11 @@ func (c *Cluster) Close() (err error) {
 // Name returns the name of member i: "n1" for member 0, and so on.
 func Name(i int) string { return "n" + strconv.Itoa(i+1) }
 
-// Members is the number of members, without the spare machine.
+// Members returns the number of cluster members. The spare machine is not counted.
 func (c *Cluster) Members() int { return c.cfg.Members }
 
-// machines returns the number of members plus one spare machine: see operate.go.
+// machines returns the number of machines: one per member, and a spare for tests of membership changes (see
+// operate.go).
 func (cfg Config) machines() int { return cfg.Members + 1 }
 
 // Client is a client that reaches the members through the proxies.

@@ -13,8 +13,8 @@ import (
 // CrashFS configures file systems whose power can be cut. See package crashfs.
 type CrashFS struct {
 	Server []string // command that runs the crashfs server (see crashfs.Config); nil uses normal disks
-	// LoseSyncs makes the file systems confirm syncs of Raft logs without doing them. A power failure then loses the
-	// last 300 ms of writes. This tests that the checks notice lost data.
+	// LoseSyncs makes the file systems report success for an fsync of a Raft log without performing it. A power failure
+	// then loses the last 300 ms of writes. This tests that the checks notice lost data.
 	LoseSyncs bool
 }
 
@@ -26,7 +26,8 @@ const (
 	loseSyncsFiles     = `(/raft\.db|\.wal)$`
 )
 
-// mountCrashFS mounts a file system for every member. If crashfs is not available, CheckPowerCuts reports the reason.
+// mountCrashFS mounts a file system for every member. If this machine does not support crashfs, it returns nil, and
+// saves the reason for CheckPowerCuts to report.
 func (d *disks) mountCrashFS(cfg Config) error {
 	for i := range cfg.machines() {
 		c := crashfs.Config{Dir: d.folder(i) + ".lossy", Mount: d.folder(i), Command: cfg.CrashFS.Server, WriteBack: defaultWriteBack}
@@ -70,8 +71,8 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	for _, i := range members[1:] {
 		err = errors.Join(err, c.disks.crashfs[i].Freeze())
 	}
-	// Send SIGKILL now, but wait for the exits only after the cut: a process that is blocked on a frozen disk cannot
-	// exit.
+	// Send SIGKILL now, but wait for the processes to exit only after the simulated power cut. Until then their disks
+	// are frozen, and a process that is blocked on a disk cannot exit.
 	var ending []*process
 	for _, i := range members {
 		if p := c.expectExit(i); p != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/crashfs"
 )
 
-// CheckPowerCuts must explain why power cuts are unavailable, so that a skipped fault is not mistaken for one that the
-// cluster survived.
+// CheckPowerCuts must say why power cuts cannot be simulated. Otherwise a reader of the results could mistake a skipped
+// fault for one that the cluster survived.
 func TestCheckPowerCuts(t *testing.T) {
 	if err := (&Cluster{disks: &disks{}}).CheckPowerCuts(); err == nil || err.Error() != "needs --disk crashfs" {
 		t.Errorf("on other disks: %v", err)

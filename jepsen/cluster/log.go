@@ -24,8 +24,8 @@ type LogReader struct {
 func (c *Cluster) NewLogReader() *LogReader { return &LogReader{cluster: c} }
 
 // Positions continues reading the log up to the given position, and returns where each command first appears. It
-// combines all members' archives, because a snapshot restore or a disk loss leaves gaps. ok is false if an entry is
-// missing from all of them.
+// combines all members' archives, because a snapshot restore or a disk loss leaves gaps in a single archive. The result
+// ok is false if an entry is missing from every archive.
 func (l *LogReader) Positions(to holdfast.LogPosition) (at map[holdfast.CommandID]holdfast.LogPosition, ok bool, err error) {
 	// Poll, because members write their archives asynchronously.
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {

@@ -72,7 +72,7 @@ func removeStale() {
 }
 
 // clusters counts the clusters that this process has created. Consecutive clusters alternate between two sets of names
-// and addresses, so that two can exist at once.
+// and addresses, so that two clusters can exist at once.
 var clusters atomic.Int32
 
 func newNamespaces(memberCount int) (_ *namespaces, err error) {

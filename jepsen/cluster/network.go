@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/testhooks"
 )
 
-// network has a proxy for each ordered pair of members, and one for the clients of each member. On loopback the proxies
-// simulate all faults. With namespaces they simulate delay, bandwidth and resets, and the kernel drops packets.
+// A network connects the test cluster through proxies: one for each ordered pair of members, and one for the clients of
+// each member. On loopback, the proxies simulate all faults. With Linux network namespaces, they simulate only delay,
+// limited bandwidth and resets, and the kernel drops packets.
 type network struct {
 	memberCount   int
 	directions    map[[2]int]*direction
@@ -99,8 +100,8 @@ func (n *network) listenFor(member int) (net.Listener, error) {
 	return net.Listen("tcp", n.namespaces.proxyAddress(member)+":0")
 }
 
-// dialAs returns a function that dials address on behalf of member. With namespaces it uses that member's proxy address
-// as the source.
+// dialAs returns a function that dials address on behalf of a member. With network namespaces, the connection's source
+// address is that of the member's proxy.
 func (n *network) dialAs(member int, address string) func(context.Context) (net.Conn, error) {
 	var d net.Dialer
 	if n.namespaces != nil {

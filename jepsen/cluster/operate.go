@@ -20,7 +20,7 @@ import (
 // This file runs operator tasks through the CLI: membership changes, backups and restores. For these tasks, a cluster
 // has a spare machine that is not initially a member.
 
-// spare is the number of the spare machine.
+// spare returns the index of the spare machine, which tests can add to the cluster.
 func (c *Cluster) spare() int { return c.Members() }
 
 // cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.

@@ -28,8 +28,8 @@ const (
 	chunkQueue = 256 // chunks in flight per connection before the sender blocks
 )
 
-// direction holds the faults that currently affect traffic from one machine to another. All connections between the two
-// machines share it.
+// A direction describes the traffic from one machine to another, with the faults that currently affect it. All
+// connections between the two machines share it.
 type direction struct {
 	mu      sync.Mutex
 	link    Link
@@ -114,7 +114,7 @@ func (p *proxy) accept() {
 	}
 }
 
-// serve forwards one connection. While a direction is cut, a new connection gets no answer.
+// The serve method forwards one connection. While the link is cut in either direction, a new connection gets no answer.
 func (p *proxy) serve(accepted net.Conn) {
 	defer accepted.Close()
 	ctx, end := context.WithCancel(p.ctx)

@@ -47,9 +47,9 @@ const (
 	ShopAccount = "acct_sandbox"
 )
 
-// shopSettings configures the frontends' limits. The per-session rate is high, so that simulated visitors are not
-// throttled. The connection and request limits are low, so that hostile clients would exhaust them if the per-address
-// limits failed.
+// shopSettings configures the frontends' limits. The rate limit per session is high, so that simulated visitors are not
+// throttled. The total limits on connections and requests are low, so that hostile clients would exhaust them if the
+// limits per IP address did not work.
 const shopSettings = `limits: {frontends: 2, connections: 600, in_flight: 300, session_per_second: 100, session_burst: 200}
 `
 
@@ -94,7 +94,7 @@ func randomHex(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// Addresses and Provider return the base URLs of frontends and provider.
+// Addresses returns the base URLs of the frontends. Provider returns the base URL of the payment provider.
 func (s *Shop) Addresses() []string { return s.addresses }
 func (s *Shop) Provider() string    { return s.provider }
 

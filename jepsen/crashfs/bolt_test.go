@@ -247,7 +247,7 @@ func TestAMissingSyncUnderBoltIsSeen(t *testing.T) {
 		{"a disk that loses syncs of the folder", `/$`, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			// Allow up to 100 power failures, although the first one usually reveals the loss.
+			// Allow up to 100 power failures, although the first one usually reveals the data loss.
 			err := boltUnderCuts(t, c.forget, c.plant, 100)
 			if err == nil {
 				t.Error("not detected in a hundred power failures")

@@ -20,8 +20,8 @@ func (s *Store) Freeze() {
 	}
 }
 
-// FreezeAt freezes the store before its nth change from now (a write, a truncation, a sync, a directory operation), or
-// after the timeout. It returns when the store is frozen.
+// FreezeAt blocks all operations on the store (see Freeze) just before its nth change from now, or after the timeout. A
+// change is a write, a truncation, a sync or a directory operation. FreezeAt returns when the store is frozen.
 func (s *Store) FreezeAt(nth int, timeout time.Duration) {
 	timer := time.AfterFunc(timeout, s.Freeze)
 	defer timer.Stop()
@@ -93,8 +93,8 @@ func (s *Store) crashFile(inode *Inode, sectorBytes int64, r *rand.Rand) error {
 	if inode.syncLost {
 		outcome = nothingKept
 	}
-	// drawSurvivors randomly picks how many of the changes survive. It is called once for the size of the file and once
-	// for each sector.
+	// drawSurvivors randomly picks how many of the unsynced changes survive the power failure. It is called once for
+	// the size of the file and once for each sector.
 	drawSurvivors := func() int {
 		switch outcome {
 		case nothingKept:

@@ -128,7 +128,7 @@ func (d *Disk) FreezeAt(nth int, timeout time.Duration) error {
 
 func (d *Disk) FailOperations() error { return d.do(request{Action: "deny"}) }
 
-// Cut calls Store.Cut and returns the current counters.
+// Cut simulates a power failure (see Store.Cut), and returns the file system's current counters.
 func (d *Disk) Cut(seed uint64) (Counts, error) { return d.ask(request{Action: "cut", Seed: seed}) }
 
 func (d *Disk) Resume() error { return d.do(request{Action: "resume"}) }

@@ -83,7 +83,8 @@ func (s *Store) Truncate(inode *Inode, size int64) error {
 	return s.recordChange(inode, change{when: time.Now(), offset: size})
 }
 
-// recordChange records an unsynced change. If there is too much unsynced data, it flushes the file that has the most.
+// recordChange remembers a change to a file that has not been synced yet. If the store then has too much unsynced data,
+// the file with the most such data is flushed.
 func (s *Store) recordChange(inode *Inode, c change) error {
 	inode.changes = append(inode.changes, c)
 	s.unsyncedBytes += changeBytes + int64(len(c.data))
@@ -116,7 +117,8 @@ func (s *Store) Sync(inode *Inode) error {
 	return s.persist(inode, len(inode.changes))
 }
 
-// SyncAll makes everything durable, even the paths that match Options.LoseSyncs.
+// SyncAll makes all changes durable. This includes the paths for which Options.LoseSyncs makes ordinary syncs do
+// nothing.
 func (s *Store) SyncAll() error {
 	if err := s.lock(); err != nil {
 		return err
@@ -176,7 +178,7 @@ func (s *Store) dropChanges(inode *Inode, n int) {
 	}
 }
 
-// apply writes a change to the durable file.
+// apply writes a change to the durable copy of the file, which is what survives a simulated crash.
 func (inode *Inode) apply(c change) error {
 	if c.data == nil {
 		inode.sizeOnDisk = c.offset

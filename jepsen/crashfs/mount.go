@@ -16,8 +16,8 @@ import (
 const (
 	// fileSystem is the name of the file system type. /proc/self/mounts shows it with the prefix "fuse.".
 	fileSystem = "holdfast-lossy"
-	// attributeTTL is how long the kernel may cache attributes. They change only through this mount, and after a
-	// power failure all inodes are new.
+	// attributeTTL is how long the kernel may cache file attributes. A long time is safe: attributes change only
+	// through this mount, and after a simulated power failure all inodes are new.
 	attributeTTL = time.Hour
 	requestBytes = 1 << 20
 )
@@ -76,7 +76,8 @@ func fill(out *fuse.Attr, st Stat) {
 	out.SetTimes(&st.Created, &st.Created, &st.Created)
 }
 
-// child returns the FUSE library's inode for an Inode. The same inode number always yields the same result.
+// child returns the FUSE library's inode object for one of this package's Inodes. The same inode number always yields
+// the same object.
 func (n *node) child(ctx context.Context, inode *Inode, out *fuse.EntryOut) (*fs.Inode, syscall.Errno) {
 	st, err := n.store.Stat(inode)
 	if err != nil {

@@ -51,7 +51,7 @@ func startDisk(t testing.TB, loseSyncs string) *Disk {
 	return d
 }
 
-// fail simulates a power failure of a disk that no process uses.
+// fail simulates a power failure of the disk d. No process may be using the disk.
 func fail(t testing.TB, d *Disk, seed uint64) Counts {
 	t.Helper()
 	must(t, d.Freeze())
@@ -154,7 +154,7 @@ func TestAMapThatIsWrittenToIsDurableAfterMsync(t *testing.T) {
 	}
 }
 
-// The kernel caches names, sizes and pages, and must not use them after a power failure.
+// The kernel caches file names, sizes and pages. After a simulated power failure, it must not use this cached data.
 func TestAfterACutTheKernelSeesWhatIsLeft(t *testing.T) {
 	d := startDisk(t, `^f$`)
 	path := filepath.Join(d.Path(), "f")

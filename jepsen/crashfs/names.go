@@ -6,13 +6,15 @@ import (
 	"time"
 )
 
-// nameChange is an unsynced creation, removal or renaming. All its parts survive a power failure, or none.
+// A nameChange is the creation, removal or renaming of a file or folder that has not been synced yet. A power failure
+// either keeps the whole change or loses all of it.
 type nameChange struct {
 	when     time.Time
 	bindings []nameBinding
 }
 
-// nameBinding says which inode a name refers to after a change. If inode is nil, the name is removed.
+// A nameBinding is one directory entry after a change: the name in dir refers to inode. If inode is nil, the name is
+// removed.
 type nameBinding struct {
 	dir   *Inode
 	name  string
@@ -69,7 +71,8 @@ func (s *Store) remove(dir *Inode, name string, folder bool) error {
 	return nil
 }
 
-// replaceable returns an error if an inode cannot be removed. folder says whether the caller expects a folder.
+// replaceable returns an error if an inode cannot be removed. The boolean argument says whether the caller expects it
+// to be a folder.
 func replaceable(inode *Inode, folder bool) error {
 	switch {
 	case inode == nil:
@@ -116,7 +119,8 @@ func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, noRe
 	return nil
 }
 
-// changeNames applies the name changes to the visible state immediately, and records them as one unsynced change.
+// changeNames updates directory entries. The update is visible immediately, and is recorded as one change that is not
+// yet synced.
 func (s *Store) changeNames(bindings ...nameBinding) {
 	for _, b := range bindings {
 		if old := b.dir.entries[b.name]; old != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// A Disk and its server process exchange these messages, each as one line of JSON. Only the first request sets Serve.
+// These types are the messages between a Disk and its server process. Each message is one line of JSON. The field Serve
+// is set only in the first request.
 type (
 	request struct {
 		Serve   *Config       `json:"serve,omitempty"`

@@ -33,11 +33,12 @@ const (
 	// unsyncedNamesMax limits the number of unsynced directory operations. Reaching it makes all of them durable.
 	unsyncedNamesMax = 10_000
 	nameBytesMax     = 255
-	// changeBytes is the memory overhead of one change, excluding its data.
+	// changeBytes is the memory that one unsynced change takes, excluding its data.
 	changeBytes = 128
 )
 
-// Store is the file system. It is safe for concurrent use; every error is a syscall.Errno.
+// Store is a simulated file system that can lose unsynced changes in a power failure. It is safe for concurrent use;
+// every error is a syscall.Errno.
 type Store struct {
 	options Options
 
@@ -53,7 +54,7 @@ type Store struct {
 	counts          Counts
 }
 
-// power is the simulated power state, which determines whether operations run, block or fail.
+// The power type is the state of the simulated power supply. It determines whether operations run, block or fail.
 type power int
 
 const (
@@ -75,7 +76,7 @@ type Counts struct {
 	NamesLost  int `json:"names_lost"`
 }
 
-// Inode is a file or a folder. It is valid until it is unreachable or the power fails.
+// Inode is a file or a folder. It stays valid until it becomes unreachable, or until a simulated power failure.
 type Inode struct {
 	number   uint64
 	isFolder bool
@@ -133,8 +134,8 @@ func (s *Store) lock(inodes ...*Inode) error {
 	return s.checkUsable(inodes...)
 }
 
-// lockForChange is like lock, but also counts down to the freeze that FreezeAt scheduled. Operations that modify or
-// sync data use it.
+// lockForChange is like lock, but for operations that modify or sync data. It counts these operations, and freezes the
+// store when the count given to FreezeAt is reached.
 func (s *Store) lockForChange(inodes ...*Inode) error {
 	s.mu.Lock()
 	if s.freezeCountdown > 0 && s.power == powered {

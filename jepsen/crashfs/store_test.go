@@ -51,7 +51,7 @@ func writeAt(t testing.TB, s *Store, inode *Inode, data []byte, off int64) {
 	must(t, err)
 }
 
-// write writes to the beginning of a file in the root folder, and creates it if necessary.
+// write writes data at the beginning of a file in the root folder, creating the file if necessary.
 func write(t testing.TB, s *Store, name, data string) *Inode {
 	t.Helper()
 	inode, err := s.Lookup(s.Root(), name)
@@ -69,7 +69,7 @@ func cut(t testing.TB, s *Store, seed uint64) {
 	s.Resume()
 }
 
-// image returns all files with their content, and all folders.
+// image returns the contents of every file in the store, by path. Folders are included, with a trailing slash.
 func image(t testing.TB, s *Store) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -95,8 +95,8 @@ func image(t testing.TB, s *Store) map[string]string {
 	return all
 }
 
-// outcomes runs the do function on 40 new stores and cuts the power of each with a different seed. It returns how often
-// each set of surviving files occurred.
+// outcomes runs the do function on 40 new stores, and then simulates a power failure in each, with a different random
+// seed. It returns how often each set of surviving files occurred.
 func outcomes(t *testing.T, o Options, do func(s *Store)) map[string]int {
 	t.Helper()
 	found := map[string]int{}
@@ -199,7 +199,7 @@ func TestARenameBetweenFoldersHappensInBothOrInNone(t *testing.T) {
 		a, b := folders(s)
 		must(t, s.Rename(a, "f", b, "f", false))
 	}), "a/= a/f= b/=", "a/= b/= b/f=")
-	// Syncing only the target folder b makes the move durable, along with the earlier rename in a.
+	// A file is renamed within folder a and then moved to folder b. Syncing b alone must make both steps durable.
 	wantOutcomes(t, outcomes(t, Options{}, func(s *Store) {
 		a, b := folders(s)
 		must(t, s.Rename(a, "f", a, "g", false))
@@ -356,7 +356,7 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 		if len(s.inodes) > inodesMax {
 			t.Fatal("there is no end of files")
 		}
-		// Each real file needs a file descriptor, so fill the store up to its limit with fake inodes.
+		// Reach the store's limit on inodes by adding fake ones, because each real file would use up a file descriptor.
 		if i > 200 && err == nil {
 			for j := len(s.inodes); j < inodesMax; j++ {
 				s.inodes[uint64(1_000_000+j)] = &Inode{}
@@ -373,7 +373,8 @@ func TestUnsyncedDataIsBounded(t *testing.T) {
 	}
 }
 
-// A sync that starts while the store is frozen has no effect: it blocks until Cut and then fails.
+// Freeze blocks all operations on the store, and Cut then simulates a power failure. A sync that starts between the two
+// must block until Cut, and then fail without any effect.
 func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t, Options{LoseSyncs: regexp.MustCompile("never")})

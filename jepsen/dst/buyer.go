@@ -40,8 +40,8 @@ const triesMax = 4
 
 // submit sends a command and repeats it after a failure. It reports whether the outcome was OK.
 func (b *buyer) submit(cmd command.Command) (command.Result, bool) {
-	// unknownID is the id of the last try whose outcome is unknown. The next try must use the same id to learn that
-	// outcome.
+	// unknownID is the command id of the last try whose outcome is unknown. The next try must reuse this id to learn
+	// the outcome.
 	r, unknownID := request{}, holdfast.CommandID{}
 	for range triesMax {
 		result, failure := b.frontend.submit(b.co, &r, cmd)
@@ -106,7 +106,7 @@ func (b *buyer) drawSelections() []command.SeatSelection {
 }
 
 // sendInvalid occasionally sends a command that the shard must refuse. Either another buyer tries to release or pay for
-// this buyer's hold, or a different command reuses the hold's id.
+// this buyer's hold, or a new command reuses the id of the command that created the hold.
 func (b *buyer) sendInvalid() {
 	other := holdfast.BuyerID{99}
 	switch b.random.IntN(12) {

@@ -14,21 +14,21 @@ import (
 const (
 	CheckMachine = "machine"  // fsm.Machine.Check finds no violation of I1, I2, I4, I7 or I8
 	CheckTime    = "I4 clock" // the hold clock counts no time twice, and omits none while there is a leader
-	// CheckHolds verifies that no hold ends before the deadline that its buyer was told, and that each hold has all
-	// requested seats and respects the buyer's ticket limit.
+	// CheckHolds names the check that no hold ends before the deadline that its buyer was told, and that each hold has
+	// all requested seats and respects the buyer's ticket limit.
 	CheckHolds   = "I4 holds"
 	CheckOwner   = "owner"      // only the buyer who owns a hold can change, release or pay for it
 	CheckRepeats = "I7 repeats" // a repeated command returns its first outcome, or is refused once its id has expired
 	CheckAnswers = "I7 answers" // every answer to a caller agrees with the log, and no request succeeds twice
-	// CheckMoney verifies that every capture, void and refund was first decided by the shard, and that the provider's
-	// final records agree with the shard's.
+	// CheckMoney names the check that the shard decided every capture, void and refund before it was made, and that the
+	// provider's final records agree with the shard's.
 	CheckMoney    = "I8 money"
 	CheckLiveness = "liveness"    // some time after the last fault no hold, effect or payment is pending
 	CheckSnapshot = "I10 restore" // a restored machine has the same state as one that was never restored
 	CheckBounds   = "I11 bounds"  // leases and other state stay within their limits
 )
 
-// checker compares the entries of the log, the state of the machine, and the answers that callers received.
+// A checker verifies that the log entries, the state machine and the answers that callers received all agree.
 type checker struct {
 	firstOutcomes      map[holdfast.CommandID]firstOutcome
 	reportedNotDone    map[holdfast.CommandID]bool // commands that their callers were told had not been executed
@@ -49,7 +49,7 @@ type firstOutcome struct {
 	fingerprint uint32
 }
 
-// confirmedHold is a hold with the deadline that its buyer was told.
+// confirmedHold is a hold that the cluster confirmed to a buyer, together with the deadline that it promised.
 type confirmedHold struct {
 	id          holdfast.HoldID
 	buyer       holdfast.BuyerID
@@ -95,9 +95,9 @@ func (ch *checker) onApplied(e *entry, s *shard) {
 	}
 }
 
-// checkClock checks the amount by which an entry advances the hold clock (its clockStep) against the simulation time.
-// No interval may be counted twice. A leader may not skip any time either, unless the step has reached the maximum
-// size.
+// checkClock compares e.clockStep, the amount by which a log entry advances the hold clock, with the simulated time. No
+// interval may be counted twice. A leader must also count all the time that has passed, up to holdfast.ClockDeltaMax
+// per entry.
 func (ch *checker) checkClock(e *entry, s *shard) {
 	if e.barrier || e.clockStep == 0 && e.leaderLost {
 		return
@@ -117,7 +117,7 @@ func (ch *checker) checkClock(e *entry, s *shard) {
 	}
 }
 
-// checkCommands checks the outcomes of an entry's commands.
+// checkCommands decodes the commands of a log entry and checks the outcome of each.
 func (ch *checker) checkCommands(e *entry, s *shard) {
 	rest, results := e.encoded, s.output.Results
 	for range e.count {
@@ -226,7 +226,7 @@ func (ch *checker) recordHold(sim *simulation, cmd []byte, r *command.Result) {
 	ch.openHolds = append(ch.openHolds, confirmedHold{id: r.Hold, buyer: c.Buyer, units: asked, deadline: r.Deadline})
 }
 
-// parseHoldAndBuyer returns the hold that a command is about, and its sender.
+// parseHoldAndBuyer returns the hold that a command refers to, and the buyer who sent the command.
 func parseHoldAndBuyer(cmd []byte) (holdfast.HoldID, holdfast.BuyerID) {
 	var d command.Decoder
 	switch command.KindOf(cmd) {
@@ -246,7 +246,7 @@ func parseHoldAndBuyer(cmd []byte) (holdfast.HoldID, holdfast.BuyerID) {
 	return holdfast.HoldID{}, holdfast.BuyerID{}
 }
 
-// checkHolds checks that every hold that has ended had reached its deadline.
+// checkHolds checks that no unsold hold has ended before its deadline, unless it was allowed to end early.
 func (ch *checker) checkHolds(s *shard) {
 	kept := ch.openHolds[:0]
 	for _, hold := range ch.openHolds {
@@ -276,7 +276,7 @@ func (ch *checker) checkHolds(s *shard) {
 }
 
 // onAnswer checks that the answer a caller received agrees with the log. An answer that says "not executed" is checked
-// only if this was the first try. After a retry, an earlier try may still take effect.
+// only if the command was sent once: if it was retried, an earlier copy may still take effect.
 func (ch *checker) onAnswer(sim *simulation, r *request, id holdfast.CommandID, first bool, outcome holdfast.Outcome, failure *holdfast.Error) {
 	var kind holdfast.Kind
 	if failure != nil {
@@ -325,8 +325,7 @@ func (ch *checker) onRefund(sim *simulation, stored *storedPayment) {
 	}
 }
 
-// checkLeases checks that the number of outbox tasks that a member has handed out to workers stays within the limits.
-
+// checkLeases checks that a member has not handed out more outbox tasks to workers than the limits allow.
 func (ch *checker) checkLeases(sim *simulation, m *member) {
 	if m.leases.Count() > outbox.LeasesMax || m.leases.Count() > len(sim.provider.payments)*4+16 {
 		sim.fail(CheckBounds, "%d effects are leased", m.leases.Count())
@@ -336,8 +335,8 @@ func (ch *checker) checkLeases(sim *simulation, m *member) {
 // onPermit checks that the workers together stay within the provider's rate limit.
 func (ch *checker) onPermit(sim *simulation) {
 	ch.permits++
-	// Allow 4 extra requests per second, because each worker has a small spareBudget that it uses while there is no
-	// leader.
+	// Allow 4 extra requests per second. While there is no leader to grant permits, each worker may still send a few
+	// requests (its spareBudget).
 	rate := float64(providerLimits.ReadsPerSecond + providerLimits.WritesPerSecond + 4)
 	if most := rate*(sim.now.Seconds()+2) + float64(ch.leaderChanges)*rate; float64(ch.permits) > most {
 		sim.fail(CheckBounds, "%d permits for provider requests were granted in %v", ch.permits, sim.now)
@@ -369,7 +368,7 @@ func (sim *simulation) allSettled() bool {
 	return true
 }
 
-// checkFinalState compares the provider's records with the shard's.
+// checkFinalState compares the payment provider's records with the shard's at the end of the simulation.
 func (sim *simulation) checkFinalState() {
 	m := sim.shard.machine
 	for _, stored := range sim.provider.payments {

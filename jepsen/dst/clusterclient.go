@@ -52,7 +52,7 @@ type try struct {
 
 func (t *try) isWaiting() bool { return t.client != nil && !t.ended && !t.abandoned }
 
-// end finishes the try: it reports the result to the caller after a delay.
+// end finishes this transmission of a command: after the given delay, the caller gets the results or the failure.
 func (t *try) end(after time.Duration, failure *holdfast.Error, results []byte) {
 	if !t.isWaiting() {
 		return
@@ -89,8 +89,8 @@ func (t *try) breakConnection() {
 	t.end(t.client.sim.networkDelay(t.random), retry.ConnectionLost(shardID, t.to, errStreamEnded), nil)
 }
 
-// onLeaderLost is called when the leader that received the try has lost its leadership. proposed means that the command
-// was already in a log entry.
+// onLeaderLost ends this transmission because the member that received it is no longer the leader. dead means that the
+// member is down; proposed means that it had already put the command into a log entry.
 func (t *try) onLeaderLost(dead, proposed bool) {
 	switch {
 	case !t.isWaiting():
@@ -103,7 +103,7 @@ func (t *try) onLeaderLost(dead, proposed bool) {
 	}
 }
 
-// receive handles a try that arrives at a member.
+// receive simulates the arrival of one transmission of a command (a try) at the member named `to`.
 func (s *shard) receive(t *try, to string) {
 	switch m := s.sim.member(to); {
 	case !m.down && s.leader >= 0 && m == s.members[s.leader]:
@@ -184,8 +184,8 @@ func newID(random *rand.Rand, until holdfast.Clock) holdfast.CommandID {
 	return holdfast.NewCommandID(until, suffix)
 }
 
-// request is one logical command. It may be sent under several ids. The checker maps each of these ids to the request,
-// to detect if it is executed twice.
+// A request is one logical command, which may be sent under several command ids. The checker maps each id back to its
+// request, to detect a request that is executed twice.
 type request struct{ kind command.Kind }
 
 // submit sends a command until there is an outcome, as client.Client does. If the command already has an id, the call
@@ -307,7 +307,7 @@ func (c *clusterClient) runTry(co *coroutine, t *try, deadline time.Duration) (g
 	}
 }
 
-// send passes a try to the simulated network, which may lose it.
+// send passes one transmission of a command (a try) to the simulated network, which may lose it.
 func (c *clusterClient) send(t *try) {
 	sim := c.sim
 	to, lost := t.to, sim.faultHits(LostRequests, t.random)

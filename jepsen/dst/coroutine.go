@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// coroutine runs a function that can block on an answer or on virtual time. Only one coroutine runs at a time, until it
-// calls park. Switching uses iter.Pull, so the Go scheduler cannot affect the order.
+// A coroutine runs a function that can wait for an answer or for virtual time to pass. Only one coroutine runs at a
+// time, until it calls park. Switching between coroutines uses iter.Pull, so the Go scheduler cannot affect their
+// order.
 type coroutine struct {
 	sim        *simulation
 	random     *rand.Rand    // source of all the coroutine's randomness
@@ -75,8 +76,8 @@ func (co *coroutine) sleep(d time.Duration) {
 	co.park()
 }
 
-// kill ends a suspended coroutine, to simulate a crash of its process. It does nothing to the running coroutine, which
-// must call die instead.
+// kill ends a suspended coroutine, to simulate a crash of its process. It has no effect on the coroutine that is
+// currently running; that one must call die instead.
 func (co *coroutine) kill() {
 	if co.finished || co.running {
 		return

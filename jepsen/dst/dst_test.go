@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The tests use the same plan size as the "jepsen dst" command does by default.
+// The tests simulate plans of the same size as the default of the "jepsen dst" command.
 const (
 	testSteps = 24
 	testSpan  = 45 * time.Second

@@ -27,7 +27,7 @@ func (sim *simulation) injectFault(s Step) {
 	}
 }
 
-// isolateLeader cuts the leader off from its followers; after a while it steps down.
+// isolateLeader cuts the leader off from its followers. The leader steps down after the given duration.
 func (s *shard) isolateLeader(lasts time.Duration) {
 	if s.leader < 0 {
 		return
@@ -41,8 +41,8 @@ func (s *shard) isolateLeader(lasts time.Duration) {
 	})
 }
 
-// killWorker makes the payment worker at the given index crash at its s.Size-th call of maybeDie from now, or after
-// s.For at the latest. A replacement starts after s.For.
+// killWorker crashes the payment worker at the given index when the worker has reached s.Size more crash points (calls
+// of maybeDie), or after the duration s.For at the latest. A replacement worker starts after s.For.
 func (sim *simulation) killWorker(index int, s Step) {
 	wk := sim.workers[index]
 	wk.dieIn = s.Size

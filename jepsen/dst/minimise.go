@@ -5,11 +5,12 @@ import (
 	"time"
 )
 
-// playsMax bounds the number of runs for minimising one plan.
+// playsMax limits how often the simulation is rerun to shrink one failing plan.
 const playsMax = 3000
 
-// Minimise shrinks a failing plan for as long as it still fails the same check. It removes steps (delta debugging) and
-// simplifies the rest. It returns the smallest plan, its result, and the number of runs.
+// Minimise makes a failing simulation plan as small as possible, keeping only changes after which the same check still
+// fails. It removes steps (delta debugging) and simplifies the rest. It returns the smallest plan, its result, and the
+// number of runs.
 func Minimise(p Plan, o Options) (Plan, Result, int) {
 	m := minimiser{options: o, best: Play(p, o), plan: p}
 	if m.best.Violation == nil {
@@ -30,8 +31,8 @@ type minimiser struct {
 	plays   int
 }
 
-// try runs plan p. If p fails the same check as the original plan, it becomes the new smallest plan and try returns
-// true.
+// try runs plan p. If p fails the same check as the original plan, the method keeps p as the smallest plan so far and
+// returns true.
 func (m *minimiser) try(p Plan) bool {
 	if m.plays >= playsMax {
 		return false
@@ -84,7 +85,7 @@ func (m *minimiser) simplifySteps() (smaller bool) {
 	return smaller
 }
 
-// simplerSteps returns variants of a step that are simpler in one respect.
+// simplerSteps returns variants of a plan's step, each with one detail simplified.
 func simplerSteps(s Step) (all []Step) {
 	add := func(change func(*Step)) {
 		simpler := s

@@ -33,7 +33,7 @@ type Step struct {
 	Seed             uint64        `json:"seed"`                        // per-step seed, so that removing other steps does not affect this one
 }
 
-// Kind is the kind of a step: a buyer, or one of the faults. Step.Describe explains each.
+// Kind says what a step of the plan does: it starts a buyer or injects a fault. Step.Describe explains each kind.
 type Kind uint8
 
 const (

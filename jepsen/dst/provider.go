@@ -167,7 +167,7 @@ func (pp *paymentProvider) authorise(stored *storedPayment) {
 	pp.sendWebhook(stored, payment.WebhookPayment)
 }
 
-// dispute opens a dispute, which is decided later.
+// dispute opens a chargeback on a captured payment. It is decided after the given delay, as won or lost.
 func (pp *paymentProvider) dispute(stored *storedPayment, won bool, after time.Duration) {
 	left := stored.CapturedMinor - stored.RefundedMinor
 	if stored.Status != payment.StatusCaptured || left <= 0 || stored.Dispute.State != 0 {

@@ -56,7 +56,7 @@ func (pc *providerClient) request(op string, apply func() error) (err error) {
 	return err
 }
 
-// requestPayment is like request, for a call that answers with a payment.
+// requestPayment simulates a call to the provider that answers with a payment, and waits for the answer. See request.
 func (pc *providerClient) requestPayment(op string, apply func() (*storedPayment, error)) (p payment.Payment, err error) {
 	err = pc.request(op, func() error {
 		stored, err := apply()
@@ -111,7 +111,8 @@ func (pc *providerClient) Void(_ context.Context, op payment.Operation) (payment
 func (pc *providerClient) Refund(_ context.Context, op payment.Operation) (r payment.Refund, err error) {
 	if pc.provider.sim.bug == RefundRepeated {
 		pc.provider.sim.lastID++
-		// Inject the bug: the effect id is the refund's idempotency key, so a new id makes the provider refund again.
+		// Inject the bug RefundRepeated: give each try a new effect id. The id serves as the refund's idempotency key,
+		// so the provider refunds again.
 		op.Effect = holdfast.EffectID(1<<40 + pc.provider.sim.lastID)
 	}
 	err = pc.request("refund", func() (err error) {
@@ -132,7 +133,7 @@ func (pc *providerClient) Refunds(_ context.Context, ref payment.Ref) (all []pay
 	return all, err
 }
 
-// List is needed only for reconciliation, which is not simulated.
+// List always fails. Only reconciliation would call it, and the simulation does not run reconciliation.
 func (pc *providerClient) List(context.Context, payment.TimeRange, payment.Cursor) (payment.Page, error) {
 	return payment.Page{}, &payment.Error{Kind: payment.Invalid, Op: "list"}
 }

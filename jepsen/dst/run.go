@@ -23,8 +23,8 @@ type Options struct {
 	Trace bool // whether to fill in Result.Trace
 }
 
-// settleTimeout is how long after the last fault all holds and payments must be finished. It allows for the longest
-// hold deadline and the longest retry delay.
+// settleTimeout is the time that holds and payments get to finish after the last fault. It covers the longest hold
+// deadline and the longest retry delay.
 const settleTimeout = 5 * time.Minute
 
 // Play runs a plan. The same plan always gives the same result.

@@ -136,7 +136,8 @@ func (s *shard) elect(after time.Duration) {
 	})
 }
 
-// proposeLateEntries lets a new leader commit entries that it proposed in an earlier term.
+// proposeLateEntries simulates a re-elected leader that still has uncommitted entries from its earlier term. It
+// randomly proposes some of them again.
 func (s *shard) proposeLateEntries(leader int, random *rand.Rand) {
 	later := s.lateEntries[:0]
 	for _, e := range s.lateEntries {
@@ -200,7 +201,8 @@ func (s *shard) proposeBatch() {
 	s.propose(e)
 }
 
-// tick calls proposeBatch periodically until the leader changes, so that the hold clock advances without traffic.
+// tick calls proposeBatch periodically until the leader changes, so that the hold clock advances even when no commands
+// arrive.
 func (s *shard) tick(epoch uint64) {
 	if s.leaderEpoch != epoch || s.leader < 0 {
 		return
@@ -213,7 +215,7 @@ func (s *shard) tick(epoch uint64) {
 	s.sim.after(wait, func() { s.tick(epoch) })
 }
 
-// commit applies an entry and answers its callers.
+// The commit method applies a log entry to the state machine, and answers the clients that sent its commands.
 func (s *shard) commit(e *entry) {
 	e.committed = true
 	s.inFlight = slices.DeleteFunc(s.inFlight, func(f *entry) bool { return f == e })
@@ -322,8 +324,8 @@ func (s *shard) restore() {
 	s.machine = restored
 }
 
-// loseLeader ends the current leadership. Each entry in flight is committed now, later or never; its callers do not
-// learn which.
+// loseLeader makes the current leader lose its leadership. Each log entry in flight is committed now, later or never.
+// The clients that sent its commands do not learn which.
 func (s *shard) loseLeader(dies bool, after time.Duration) {
 	if s.leader < 0 {
 		return

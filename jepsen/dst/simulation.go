@@ -65,7 +65,7 @@ func (v Violation) String() string {
 	return fmt.Sprintf("%s after %.3fs: %s", v.Check, v.At.Seconds(), v.Detail)
 }
 
-// fail records the first violation; the run ends with it.
+// fail records a failed check, which ends the run. Only the first failure is kept.
 func (sim *simulation) fail(check, format string, args ...any) {
 	if sim.violation == nil {
 		sim.violation = &Violation{Check: check, Detail: fmt.Sprintf(format, args...), At: sim.now}
@@ -133,7 +133,8 @@ func (sim *simulation) trace(what, who string, a, b uint64) {
 // get independent random numbers from the same seed.
 func newRandom(seed, stream uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, stream)) }
 
-// randomPart returns the random part of a hold's id. It does not change when other steps are removed from the plan.
+// randomPart returns the random part of a hold's id. This part stays the same when a failing plan is shrunk by removing
+// other steps.
 func randomPart(id holdfast.HoldID) uint64 { return binary.LittleEndian.Uint64(id[6:]) }
 
 // randomFor returns a new random source for a subject, such as one payment. The source depends only on the plan's seed,

@@ -49,8 +49,8 @@ const (
 // providerLimits are deliberately low, so that the simulation exercises rate limiting.
 var providerLimits = payment.RateLimits{ReadsPerSecond: 8, WritesPerSecond: 8, Burst: time.Second}
 
-// startWorker starts a worker process. A restarted worker keeps its name. incarnation differs for each restart, so that
-// the new process gets different random numbers.
+// startWorker starts a simulated payment worker. A restarted worker keeps its name. Pass a different incarnation for
+// each restart, so that the new worker gets different random numbers.
 func (sim *simulation) startWorker(index int, incarnation uint64) {
 	wk := &worker{sim: sim, name: "settle" + string(rune('a'+index)), random: newRandom(sim.plan.Seed, 1<<33+uint64(index)<<16+incarnation),
 		spareBudget: payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 1, WritesPerSecond: 1}), spareBudgetAt: sim.now}
@@ -59,7 +59,8 @@ func (sim *simulation) startWorker(index int, incarnation uint64) {
 	sim.after(time.Duration(wk.random.IntN(200))*time.Millisecond, wk.poll)
 }
 
-// maybeDie marks a point at which the worker can crash. It counts dieIn down, and kills the worker at zero.
+// maybeDie marks a point at which the worker can crash. It decrements the counter dieIn, and kills the worker when the
+// counter reaches zero.
 func (wk *worker) maybeDie(co *coroutine) {
 	if wk.dieIn == 0 {
 		return
@@ -70,7 +71,7 @@ func (wk *worker) maybeDie(co *coroutine) {
 	}
 }
 
-// die ends the process and everything that it was doing.
+// die simulates a crash of the worker, which ends everything that it was doing.
 func (wk *worker) die() {
 	if wk.dead {
 		return
@@ -130,8 +131,8 @@ func (wk *worker) execute(co *coroutine, e fsm.EffectView) {
 	wk.inFlightEffects = slices.DeleteFunc(wk.inFlightEffects, func(id holdfast.EffectID) bool { return id == e.ID })
 }
 
-// onWebhook processes a webhook in a new coroutine. When that ends, it calls answer with true if the webhook is
-// acknowledged, or with false if the provider must resend it.
+// onWebhook processes a webhook in a new coroutine. When the coroutine ends, it calls answer: with true to acknowledge
+// the webhook, or with false if the provider must resend it.
 func (wk *worker) onWebhook(stored *storedPayment, webhook payment.WebhookEvent, answer func(acknowledged bool)) {
 	acknowledged := wk.sim.bug == WebhookAcknowledgedEarly
 	wk.spawn(wk.sim.randomFor(randomPart(stored.Key.Hold)+uint64(stored.Key.Attempt)<<8), func(co *coroutine) {
@@ -176,8 +177,8 @@ var (
 	clusterIdentity = client.ClusterIdentity{Cluster: clusterName}
 )
 
-// awaitPermit waits until the leader's rate limiter allows one call to the provider. After spareBudgetAfter without a
-// leader, it falls back to the worker's own small spareBudget.
+// awaitPermit waits until the leader's rate limiter allows one call to the provider. If there is no leader for
+// spareBudgetAfter, it uses the worker's own small rate limit, spareBudget, instead.
 func (wk *worker) awaitPermit(co *coroutine, class payment.PriorityClass) error {
 	sim := wk.sim
 	began := sim.now
@@ -213,7 +214,7 @@ func clientEffect(e fsm.EffectView) client.Effect {
 	return x
 }
 
-// settlementClient is a settlement.Cluster that sends a coroutine's commands to the simulated shard.
+// settlementClient implements settlement.Cluster. It sends the commands of one coroutine to the simulated shard.
 type settlementClient struct {
 	co     *coroutine
 	client *clusterClient
@@ -221,7 +222,7 @@ type settlementClient struct {
 
 var _ settlement.Cluster = (*settlementClient)(nil)
 
-// submit sends a command, and returns a refusal as an error, as the client does.
+// submit sends a command. Like the real client, it returns an error if the shard refuses the command.
 func (sc *settlementClient) submit(cmd command.Command) (command.Result, error) {
 	r := request{}
 	result, failure := sc.client.submit(sc.co, &r, cmd)

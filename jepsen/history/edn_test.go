@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// Jepsen and Elle expect one map on each line with :index, :time, :process, :type, :f and :value. Indices start at 0,
-// times do not decrease, and for each process an :invoke is followed by one :ok, :fail or :info.
+// The exported history must be in the format that the tools Jepsen and Elle read: one EDN map per line, with the keys
+// :index, :time, :process, :type, :f and :value. Indices start at 0, times do not decrease, and for each process an
+// :invoke is followed by one :ok, :fail or :info.
 func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 	var out strings.Builder
 	h := fullHistory()

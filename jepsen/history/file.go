@@ -111,7 +111,7 @@ type orderLine struct {
 	Refunded int64                `json:"refunded,omitempty"`
 }
 
-// id is 16 bytes in hex. The empty string stands for the zero id.
+// An id is 16 bytes, written to the file in hex. The zero id is written as the empty string.
 type id [16]byte
 
 func (b id) String() string {
@@ -132,7 +132,7 @@ func (b *id) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// states marshals seat states as JSON numbers. A plain byte slice would be encoded as base64.
+// The states type marshals seat states as JSON numbers. A plain byte slice would be encoded as base64.
 type states []holdfast.SeatState
 
 func (s states) MarshalJSON() ([]byte, error) {

@@ -48,10 +48,10 @@ type Operation struct {
 	Selection      *Selection
 	MoreSelections []Selection
 	PreviousSeats  []holdfast.SeatIndex // for a swap: the hold's previous seats, as known to the client
-	// Sale is the state that SetSale requests, EventChange the change that PutEvent requests.
+	// Sale is the new sale state in a SetSale operation. EventChange is the edit in a PutEvent operation.
 	Sale        holdfast.SaleState
 	EventChange *EventChange
-	// Attempt is the payment attempt number for Pay and Sell. Zero means a sale by invoice.
+	// Attempt is the number of the payment attempt in a Pay or Sell operation. Zero means a sale by invoice.
 	Attempt holdfast.Attempt
 	// Call and Return are the times of the request and the answer, relative to Head.Began. An operation with an unknown
 	// outcome has no Return: it may take effect at any time after Call, or never.
@@ -168,7 +168,7 @@ type History struct {
 	Differences []string
 }
 
-// Head describes the event and the run.
+// Head is the header of a History. It describes the event and the test run.
 type Head struct {
 	Workload string
 	Seed     uint64
@@ -222,7 +222,7 @@ type FullRead struct {
 	States       []holdfast.SeatState
 }
 
-// Visit is what one visitor of a shop did, and what the frontends answered.
+// Visit records what one visitor of the shop did, and what the frontends answered.
 type Visit struct {
 	Number      int
 	QueueNumber int64  `json:"Place"` // number of the queue entry; -1 if the visitor never joined
@@ -286,7 +286,7 @@ type Fault struct {
 	Healed time.Duration // when it ended
 	Until  time.Duration // start of the next fault, or the time at which the clients stopped
 	Single bool          // the fault affected only one member
-	// Destroys is true if a member may have lost its data.
+	// Destroys is true if the fault may have destroyed the data of a cluster member.
 	Destroys bool `json:",omitempty"`
 }
 

@@ -19,7 +19,7 @@ func AnswerTimesOf(operations []Operation) (a AnswerTimes) {
 	return a
 }
 
-// LongestGap returns the longest time without an answer between two instants.
+// LongestGap returns the longest interval in [from, until] during which no command was answered.
 func (a AnswerTimes) LongestGap(from, until time.Duration) (longest time.Duration) {
 	at, _ := slices.BinarySearch(a, from)
 	before := from

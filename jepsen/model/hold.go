@@ -61,7 +61,8 @@ func HoldModel(mayExpire bool) porcupine.Model {
 	return m.ToModel()
 }
 
-// withExpiry returns the given state plus any states that expiry could have led to.
+// withExpiry returns the possible states of a hold: h itself and, if mayExpire is true, the states that it reaches when
+// its time runs out.
 func withExpiry(h holdState, mayExpire bool) []holdState {
 	all := []holdState{h}
 	if !mayExpire || h.absent() || h.endReason != 0 {

@@ -1,7 +1,7 @@
 // Package model has the sequential specifications for linearizability checks with the Porcupine library: a seat, a
 // hold, a counter, a register, and the state of a sale. They use neither log positions nor the hold clock. The
-// specifications are independent of package fsm and small enough to be verified by reading. The model of the whole
-// state machine is package fsm/model.
+// specifications are independent of package fsm and small enough to be verified by reading. Package fsm/model has the
+// model of the whole state machine.
 package model
 
 import (
@@ -130,7 +130,8 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	case holdfast.HoldNotExtendable:
 		return in.Kind == history.Extend && ownedByHold && s.state == holdfast.Held
 	case holdfast.HoldInPayment:
-		// Either the hold owns this seat and is being paid for, or a swap asked for a seat outside the hold.
+		// This refusal is valid if the hold owns this seat and is being paid for. It is also valid for a swap to a seat
+		// that the hold does not own.
 		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Paying)
 	case holdfast.HoldAlreadySold:
 		return needsHold && (in.Kind == history.Swap && !ownedByHold || ownedByHold && s.state == holdfast.Sold)

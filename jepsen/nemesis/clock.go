@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/testhooks"
 )
 
-// clockFaults are faults of members' clocks, injected through package testhooks.
+// clockFaults are faults that disturb the members' clocks. They are injected through package testhooks.
 var clockFaults = []Fault{
 	{Name: "clock-jump", Description: "the leader's wall clock jumps by up to an hour in either direction", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 		return skew(target, target.leader(r), testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()})

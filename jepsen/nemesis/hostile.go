@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// attackFaults are denial-of-service attacks on the frontends. They come from one IP address that no regular visitor
-// uses. Visitors must still be able to hold seats during an attack: see check.Responsive.
+// attackFaults are denial-of-service attacks on the frontends. Hostile requests come from one IP address that no
+// regular visitor uses. Visitors must still be able to hold seats during an attack: see check.Responsive.
 var attackFaults = []Fault{
 	{Name: history.HostileFaultPrefix + "connections", Description: "one address opens as many connections as it can, and sends nothing", Unavailable: needsShop,
 		Inject: attack("")},

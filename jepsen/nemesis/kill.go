@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 )
 
-// killFaults are faults that kill processes. Everything that was acknowledged must survive.
+// killFaults are faults that kill processes. Every command that the cluster has acknowledged must survive them.
 var killFaults = []Fault{
 	{Name: "kill-leader", Description: "the leader's process is killed and restarted", SingleMember: true, Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 		return kill(target, target.leader(r))

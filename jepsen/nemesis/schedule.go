@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// Schedule uses a seed to decide which faults are injected and when. It first injects each fault once, in random order,
-// and then one or two random faults at a time.
+// A Schedule decides, from a random seed, which faults are injected and when. It first injects each fault once, in
+// random order, and then one or two random faults at a time.
 type Schedule struct {
 	Target *Target
 	Faults []Fault // the faults that can be injected on this machine
@@ -27,7 +27,8 @@ type Schedule struct {
 	Scale float64
 	// RecoveryTimeout bounds the time until the cluster is healthy after a fault.
 	RecoveryTimeout time.Duration
-	// OnStuck is called if faults have not ended after stuckMax.
+	// OnStuck is called with the names of the current faults if they, or the recovery from them, take longer than
+	// stuckMax.
 	OnStuck func(names []string)
 
 	random    *rand.Rand
@@ -114,8 +115,8 @@ func (s *Schedule) inject(ctx context.Context, now func() time.Duration, faults 
 	if err == nil {
 		timing.Sleep(ctx, time.Duration(float64(duration)*s.Scale*(0.5+s.random.Float64()/2)))
 	}
-	// Heal the faults that destroy data last. Their heal functions wipe a member's disk if it does not recover, which
-	// must not happen merely because another fault is still active.
+	// Faults that destroy data are healed after all others. Healing such a fault wipes the member's disk if the member
+	// does not recover, and another fault that is still active could prevent that recovery.
 	for _, last := range []bool{false, true} {
 		for i, heal := range heals {
 			if faults[i].LosesData == last {

@@ -37,7 +37,7 @@ func transfer(target *Target, shard holdfast.ShardID, to int) error {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil
 	case holdfast.NotFound, holdfast.Invalid:
-		// These errors are expected if the target lost its disk and has not become a voter again.
+		// These errors are expected if the intended leader is down, or has lost its disk and is not yet a voter again.
 		if !target.Cluster.Running(to) || !target.Cluster.AllVoters() {
 			return nil
 		}

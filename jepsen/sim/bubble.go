@@ -41,7 +41,8 @@ var bubbleNumber = regexp.MustCompile(`synctest bubble \d+\]`)
 // knownLeaks matches the two goroutines that runBubble tolerates.
 var knownLeaks = regexp.MustCompile(`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`)
 
-// leakedGoroutines returns the stacks of a bubble's goroutines that are not in knownLeaks.
+// leakedGoroutines returns the stacks of the goroutines that remain in a testing/synctest bubble, except those that
+// match knownLeaks.
 func leakedGoroutines(bubble string) (left []string) {
 	stacks := make([]byte, 64<<20)
 	for _, stack := range strings.Split(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {

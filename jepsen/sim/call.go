@@ -17,7 +17,7 @@ import (
 var (
 	// errRefused means that the node was not reached.
 	errRefused = errors.New("sim: connection refused")
-	// errLost means that there was no answer. The node may have carried out the request.
+	// errLost means that a request got no answer. The node may have carried it out anyway.
 	errLost = errors.New("sim: the connection was lost, or it took too long")
 )
 
@@ -29,9 +29,9 @@ const (
 
 func sleepNetworkDelay() { time.Sleep(rand.N(networkDelayMax)) }
 
-// request simulates a remote call by running the do function on node i. A paused node runs it after resuming, even if
-// the caller has given up, so commands can arrive late or twice. The function must return when ctx ends or the node is
-// closed.
+// request simulates a remote call by running the callback on node i. A paused node runs the callback after resuming,
+// even if the caller has given up, so commands can arrive late or twice. The callback must return when ctx ends or the
+// node is closed.
 func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node) T) (answer T, err error) {
 	proc := c.process(i)
 	sleepNetworkDelay()

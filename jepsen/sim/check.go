@@ -214,7 +214,8 @@ func (sim *simulation) compareReplicas(r *Report) {
 		clock := r.Final.Clock
 		err := sim.await("all replicas have a hash at one entry", func() bool {
 			sums, at, last = sim.hashes(shard, clock)
-			// Command ids expire relative to the hold clock, so base the next try's id on the latest value.
+			// A command id's expiry time is computed from the hold clock. Keep the latest reading of that clock, so
+			// that the next try does not use an id that has already expired.
 			clock = max(clock, at.Clock)
 			return last == nil
 		})

@@ -83,7 +83,8 @@ func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
 
 const diskBytes = 4 << 30
 
-// defaultDiskFaults returns how a disk behaves while no fault of the plan affects it.
+// defaultDiskFaults returns the baseline behaviour of a simulated disk, which applies while no planned fault affects
+// it.
 func (c *Cluster) defaultDiskFaults() memory.Faults {
 	return memory.Faults{TearTails: true, LoseSyncs: c.sabotage.LoseSyncs && c.underLoad}
 }
@@ -92,7 +93,8 @@ func (c *Cluster) defaultDiskFaults() memory.Faults {
 // is wiped and the node is started again.
 func (c *Cluster) startNode(i int) {
 	m := c.members[i]
-	// Allow one start at a time. An earlier call may still be running even though its process has crashed.
+	// Allow only one call of startNode at a time for this member. An earlier call may still be running, even if the
+	// process that it was starting has crashed.
 	m.starting <- struct{}{}
 	defer func() { <-m.starting }()
 	c.mu.Lock()
@@ -123,7 +125,8 @@ func (c *Cluster) startNode(i int) {
 	proc := &nodeProcess{node: n, server: s, stopRequested: make(chan struct{}), ended: make(chan struct{})}
 	switch {
 	case m.stopCount > 0 && opened:
-		// The node opened, but a fault crashed or stopped the member in the meantime. End the new process.
+		// The node started successfully, but an injected fault crashed or stopped this member in the meantime. End the
+		// new process.
 		proc.crashed.Store(true)
 		c.endProcess(m, proc)
 		// After a graceful stop, wait for the process to release its address and disk. A crash has released them
@@ -196,7 +199,7 @@ func (c *Cluster) crashLocked(i int) {
 	m.stopCount++
 	m.crashes++
 	c.network.Crash(m.name)
-	// Mark lastProcess rather than process, to include a process that is still shutting down.
+	// Use m.lastProcess, because m.process does not include a process that is still shutting down.
 	if m.lastProcess != nil {
 		m.lastProcess.crashed.Store(true)
 	}
@@ -273,7 +276,8 @@ type linkFault struct {
 	link    memory.Link
 }
 
-// impair applies a fault to the links between members that the predicate selects. The returned function removes it.
+// impair degrades the network links between members for which the predicate returns true. The returned function removes
+// the fault.
 func (c *Cluster) impair(link memory.Link, affects func(from, to int) bool) (undo func()) {
 	return c.impairHosts(link, func(from, to int) bool { return from < Members && to < Members && affects(from, to) })
 }

@@ -11,8 +11,9 @@ import (
 	memory "github.com/holdfast-db/holdfast/node/sim"
 )
 
-// playFaults starts each fault at its time, and returns when the last has ended. The start callback may set the fault's
-// Node. It returns a function that ends the fault, or nil if it has skipped the fault.
+// playFaults starts each fault at its scheduled time, and returns when all have ended. The start callback injects one
+// fault, and may set its Node field. The callback returns a function that ends the fault, or nil if it skipped the
+// fault.
 func (sim *simulation) playFaults(faults []Fault, start func(*Fault) (end func())) (played []FaultRecord) {
 	began := time.Now()
 	var playing sync.WaitGroup

@@ -101,8 +101,9 @@ func (c *Cluster) handleExit(i int, proc *nodeProcess, err error) {
 	}
 }
 
-// handleDamagedEntry ends a process that has read a damaged log entry, and replaces its disk. The crashes argument is
-// the member's crash count when the process started; if the count has changed since, the report is ignored.
+// handleDamagedEntry ends the process of member i, which has read a damaged log entry, and replaces its disk. crashes
+// is the member's crash count when that process started. If the count has changed, the process is already gone and
+// nothing is done.
 func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	m := c.members[i]
 	c.mu.Lock()
@@ -119,7 +120,7 @@ func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	c.endingProcesses.Go(func() { c.replaceDisk(i) })
 }
 
-// exitDelayMax bounds how long a failed node's process keeps running.
+// exitDelayMax is the longest delay between a node's fatal error and the exit of its simulated process.
 const exitDelayMax = 100 * time.Millisecond
 
 // corruptDisk crashes a node and flips a bit of a log entry or a snapshot on its disk.

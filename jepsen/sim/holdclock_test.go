@@ -53,7 +53,7 @@ func (s *scenario) mustAwait(what string, condition func() bool) {
 	}
 }
 
-// watch measures leader changes and the time without a leader, until the returned function is called.
+// watch counts leader changes and adds up the time without a leader, until the returned function is called.
 func (s *scenario) watch() (stop func()) {
 	every := min(max(s.plan.Rules.HoldTTL/2000, 5*time.Millisecond), 100*time.Millisecond)
 	last := s.cluster.leader()
@@ -154,8 +154,8 @@ func TestHoldExpiresAcrossLeaders(t *testing.T) {
 	}
 }
 
-// A leader that resumes after a pause must not add the pause to the hold clock, because its successor has already
-// counted that time.
+// A leader whose process resumes after a pause must not add the length of the pause to the hold clock. The new leader
+// elected meanwhile has already counted that time.
 func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 	runScenario(t, 40*time.Second, [Members]bool{preferred: true}, func(s *scenario) {
 		h := s.hold(1)
@@ -232,7 +232,7 @@ func TestHoldExpiresAfterIdleTime(t *testing.T) {
 	})
 }
 
-// Neither a minority nor a leader that cannot commit may advance the hold clock.
+// The hold clock must stand still while no majority of the nodes can communicate, even if a node still acts as leader.
 func TestHoldClockStopsWithoutMajority(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		h := s.hold(1)

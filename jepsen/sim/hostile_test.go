@@ -18,7 +18,7 @@ func TestHostileClientsDelayNobody(t *testing.T) {
 		for _, f := range r.Faults {
 			if one.Call >= f.Began && one.Return <= f.Began+f.For {
 				holds++
-				// Time is virtual here, so the limit is not relaxed for slow machines.
+				// The test runs in virtual time, so the one-second limit applies even on slow machines.
 				if took := one.Return - one.Call; took > time.Second || one.Error != "" {
 					t.Errorf("a hold during an attack took %v: %s", took, one.Error)
 				}

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/node"
 )
 
-// planKind is a named recipe for generating plans. The kinds differ mainly in their Raft timeouts. Shorter timeouts
-// mean more heartbeats (20 a second with LAN timing), so the plan takes more CPU time to simulate.
+// A planKind is a named recipe for generating simulation plans. The kinds differ mainly in their Raft timeouts. Shorter
+// timeouts mean more heartbeats (20 a second with LAN timing), so the plan takes more CPU time to simulate.
 
 type planKind struct {
 	name         string
@@ -72,7 +72,7 @@ func (pb *planBuilder) between(least, most time.Duration) time.Duration {
 	return randomDuration(pb.random, least, most)
 }
 
-// lan builds a plan with LAN timing, many clients and two faults at a time.
+// lan builds a simulation plan with the timeouts of a local network, many clients and two faults at a time.
 func lan(pb *planBuilder) {
 	r := pb.random
 	pb.Load = Load{
@@ -150,15 +150,16 @@ func (pb *planBuilder) drawRules(scale time.Duration) {
 	}
 }
 
-// drawDrift picks a random drift for each monotonic clock.
+// drawDrift picks a random rate error, of up to 200 parts per million, for each member's monotonic clock.
 func (pb *planBuilder) drawDrift() {
 	for i := range pb.Drift {
 		pb.Drift[i] = pb.random.IntN(401) - 200
 	}
 }
 
-// addFaults schedules two independent sequences of faults, one from processFaults and one from otherFaults, so that
-// they can overlap. scale multiplies their duration, and pauseScale the pauses between them.
+// addFaults schedules two sequences of faults, one from processFaults and one from otherFaults. The sequences are
+// independent, so their faults can overlap. The duration of each fault is multiplied by scale, and each pause between
+// faults by pauseScale.
 func (pb *planBuilder) addFaults(scale, pauseScale time.Duration) {
 	for _, kinds := range [][]Kind{processFaults, otherFaults} {
 		for at := pb.between(time.Second, 8*time.Second); at < pb.Length-time.Second; {
@@ -169,8 +170,9 @@ func (pb *planBuilder) addFaults(scale, pauseScale time.Duration) {
 	}
 }
 
-// addDataLoss adds a Wipe or Corrupt fault to 40% of the plans. Half of those plans also set AutoReplace, so that the
-// affected member regains its vote, and get several such faults. See also mayLoseDisk.
+// addDataLoss gives 40% of the test plans a fault that wipes or corrupts a member's disk. Half of those plans get
+// several such faults; they also set AutoReplace, so that the affected member becomes a voter again. See also
+// mayLoseDisk.
 func (pb *planBuilder) addDataLoss(scale time.Duration) {
 	kind := map[int]Kind{0: Wipe, 1: Corrupt}[pb.random.IntN(5)]
 	if kind == "" || pb.Length <= 10*time.Second {

@@ -33,15 +33,16 @@ func TestPlanIsDeterminedBySeed(t *testing.T) {
 	}
 }
 
-// Some faults take effect only when the node performs a certain disk operation. Check that this really happens, so that
-// the simulation does not count faults that did nothing.
+// Some faults take effect only when the node performs a certain disk operation. This test checks that each of them does
+// take effect, so that the simulation does not count faults that did nothing.
 func TestTriggeredFaultsTrigger(t *testing.T) {
 	for _, kind := range []Kind{CrashSync, CrashSnapshot, FailDisk, Corrupt} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			p := newLANPlan(3, 40*time.Second)
 			p.Load.Clients, p.Load.BatchMax, p.Snapshot, p.Faults, p.Timing.RebalanceInterval = 4, 3, 30, nil, 0
-			// Avoid frequent snapshots: a node might never read a corrupted entry that a snapshot covers.
+			// Avoid frequent snapshots. Once a snapshot includes the corrupted log entry, the node might never read
+			// that entry and notice the damage.
 			if kind == Corrupt {
 				p.Snapshot = 0
 			}
@@ -80,8 +81,8 @@ func TestCrashPointsAreIndependent(t *testing.T) {
 	})
 }
 
-// A process that has detected corruption keeps running for a while, and may report it again after the disk has been
-// replaced. That second report must be ignored.
+// A process that has detected disk corruption keeps running for a while, and may report the corruption again after the
+// disk has been replaced. The simulator must ignore that late report.
 func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		end := s.cluster.corruptDisk(Fault{Node: preferred})
@@ -118,7 +119,8 @@ func TestUnexpectedExitIsAnError(t *testing.T) {
 	})
 }
 
-// A new process waits until the previous one has released its address, however long that takes.
+// When a member restarts, its new process must wait until the old one has released the network address, however long
+// that takes.
 func TestStartWaitsForStop(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		heal := s.cluster.impairDisk(preferred, func(f *memory.Faults) { f.SyncTime = 20 * time.Second })

@@ -31,7 +31,7 @@ func newLogRecorder() *logRecorder {
 	return &logRecorder{entries: map[holdfast.ShardID]map[uint64][]recordedEntry{}}
 }
 
-// store records consecutive log entries. previousTerm is the term of the entry that precedes them.
+// The store method records consecutive log entries. previousTerm is the term of the entry that precedes them.
 func (rec *logRecorder) store(shard holdfast.ShardID, previousTerm uint64, logs []*raft.Log) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
@@ -57,8 +57,9 @@ func (rec *logRecorder) committedEntries(shard holdfast.ShardID, until uint64) (
 	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
-		// Several entries may have been stored at this index. Pick the one whose term the entry at index+1 recorded as
-		// its previousTerm. If that is unknown, pick the highest term that does not exceed the term at index+1.
+		// Nodes may have stored several entries at this index. The committed one has the term that the entry at index+1
+		// recorded as previousTerm. If previousTerm is unknown, pick the highest term that does not exceed the term at
+		// index+1.
 		for _, one := range rec.entries[shard][index] {
 			if one.Term <= term && (at.Log == nil || at.Term < one.Term) {
 				at = one
@@ -145,8 +146,8 @@ func (rec *logRecorder) restoreOriginal(shard holdfast.ShardID, l *raft.Log) err
 	return raft.ErrLogNotFound
 }
 
-// count returns two statistics: how many entries in the log of Shard contain commands, and how often the leader changed
-// in any shard. Each change of term between entries counts as a leader change.
+// count returns two statistics. commits is the number of log entries with commands in the shard under test (Shard), up
+// to index until. leaders is the number of leader changes in all shards, counted as changes of term in their logs.
 func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
@@ -177,7 +178,8 @@ func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 	return commits, leaders
 }
 
-// positions returns the first position of each command in the log, up to an index.
+// positions returns the log position at which each command first appears in a shard's log. It reads the log up to index
+// until.
 func (rec *logRecorder) positions(shard holdfast.ShardID, until uint64) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()

@@ -17,7 +17,8 @@ func TestLogRecorderFollowsTerms(t *testing.T) {
 	tape.store(shard, 0, []*raft.Log{entry(1, 1), entry(2, 2), entry(3, 2)})
 	tape.store(shard, 2, []*raft.Log{entry(3, 3)})
 	tape.store(shard, 2, []*raft.Log{entry(4, 4)})
-	// A node that was restored from a snapshot stores the same entries without knowing the previous term.
+	// A node that was restored from a snapshot stores the same entries, but does not know the term of the entry before
+	// them.
 	tape.store(shard, 0, []*raft.Log{entry(3, 2), entry(4, 4)})
 	entries, err := tape.committedEntries(shard, 4)
 	must(t, err)

@@ -17,7 +17,8 @@ import (
 // Nodes, frontends and clients share one simulated network, so that all of them are subject to the same crashes, pauses
 // and bad links.
 
-// frontendCount is the number of frontends. Their host numbers follow those of the members.
+// frontendCount is the number of frontends. On the simulated network, hosts are numbered with the cluster members first
+// and the frontends next.
 const frontendCount = 2
 
 const clientsHost = Members + frontendCount
@@ -68,7 +69,8 @@ func (s *server) close() {
 	}
 }
 
-// dialOption makes gRPC dial from a host over the simulated network, until that host crashes.
+// dialOption makes gRPC connect from the given host over the simulated network. The option stops working once that host
+// crashes.
 func (c *Cluster) dialOption(host string) grpc.DialOption {
 	network := c.network.Host(host)
 	return grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
@@ -99,7 +101,8 @@ const (
 	callTimeout = 5 * time.Second // timeout for calls without a deadline
 )
 
-// impairHosts is like impair but covers all links, including those of frontends and clients.
+// impairHosts applies a fault to the network links that the predicate selects. Unlike impair, it also covers the links
+// of frontends and clients. The returned function removes the fault.
 func (c *Cluster) impairHosts(link memory.Link, affects func(from, to int) bool) (undo func()) {
 	fault := &linkFault{affects, link}
 	c.updateLinks(func() { c.linkFaults = append(c.linkFaults, fault) })

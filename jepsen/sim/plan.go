@@ -19,8 +19,8 @@ type Plan struct {
 	Load   Load
 	Rules  Rules
 	Timing node.Timing // shared by all members
-	// Sluggish marks members that have long Raft timeouts. If such a member is isolated while it leads, it keeps acting
-	// as leader for several seconds.
+	// Sluggish marks members that have long Raft timeouts. If such a member is the leader and is cut off from the
+	// others, it keeps acting as leader for several seconds.
 	Sluggish    [Members]bool
 	Drift       [Members]int // rate error of each member's monotonic clock, in parts per million
 	Snapshot    int          // log entries between snapshots; 0 uses the production default
@@ -30,14 +30,15 @@ type Plan struct {
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 }
 
-// Rules are the sales rules of the raw clients' event.
+// Rules are the sales rules of the event that is used by the clients that call the nodes directly (see rawClient).
 type Rules struct {
 	HoldTTL   time.Duration
 	PayWindow time.Duration
 	CoolDown  time.Duration // how long a buyer must wait for a new hold after one has expired
 }
 
-// Load configures the raw clients, which send commands to the nodes directly: see rawClient.
+// Load configures the simulated clients that bypass the frontends and send commands directly to the nodes: see
+// rawClient.
 type Load struct {
 	Clients    int
 	BatchMax   int // maximum number of buyers per batch
@@ -88,7 +89,7 @@ var otherFaults = []Kind{
 	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossyLinks, Reset, SlowDisk, StuckDisk, FailDisk, FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
 }
 
-// Leader, as the value of Fault.Node, targets the node that leads when the fault starts.
+// Leader is a special value for Fault.Node. It selects the node that is the leader when the fault starts.
 const Leader = -1
 
 // Fault is one fault of a plan.

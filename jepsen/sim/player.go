@@ -16,15 +16,15 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/check"
 )
 
-// Player runs plans in a worker process, which it replaces after plansMax plans or a crash. It is not safe for
-// concurrent use.
+// Player runs simulations (plans) in a worker process. It replaces the process after plansMax plans or a crash. A
+// Player is not safe for concurrent use.
 type Player struct {
 	// Command starts a worker: a program that calls RunWorker with its standard input and file descriptor 3.
 	Command []string
 	// OutputDir is the folder for the histories of failed runs and the output of crashed workers. If it is empty,
 	// nothing is saved.
 	OutputDir string
-	// Timeout is how much real time one plan may take before the worker is considered hung.
+	// Timeout is how much real time one simulation may take before the worker process is considered hung.
 	Timeout time.Duration
 
 	worker         *worker
@@ -32,16 +32,17 @@ type Player struct {
 }
 
 const (
-	// plansMax is the number of plans after which a worker is replaced, because each plan may leak goroutines: see
-	// runBubble.
+	// plansMax is the number of simulation runs (plans) after which a worker process is replaced, because each run may
+	// leak goroutines: see runBubble.
 	plansMax = 200
-	// outputMax limits the bytes of output kept from a worker. It leaves room for the stack dump of a hung simulation.
+	// outputMax limits how many bytes of a worker's output are kept. It is large enough for the stack dump of a hung
+	// simulation.
 	outputMax = 1 << 20
 	// stackDumpTimeout is how long a worker has for printing its stacks.
 	stackDumpTimeout = 10 * time.Second
 )
 
-// Play runs one plan in the worker process. If the worker crashes or times out, the summary reports a violation.
+// Play runs one simulation in the worker process. If the worker crashes or times out, the summary reports a violation.
 func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 	if p.worker != nil && p.worker.plans >= plansMax {
 		if err := p.Close(); err != nil {
@@ -110,7 +111,7 @@ type worker struct {
 	plans   int
 }
 
-// startWorker starts a player's n-th worker.
+// startWorker starts a worker process. n is its sequence number among the workers of one Player.
 func startWorker(command []string, n int) (*worker, error) {
 	from, to, err := os.Pipe()
 	if err != nil {

@@ -60,7 +60,7 @@ func (cl *rawClient) header() command.Header {
 	return command.Header{ID: cl.newID(), Event: cl.sim.event}
 }
 
-// buyer usually returns a new buyer id. One time in eight, it reuses one of the last five.
+// buyer returns a buyer id. Usually the id is new, but one time in eight it is one of the last five ids.
 func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 	n := cl.buyerCount
 	if n == 0 || cl.random.IntN(8) != 0 {
@@ -133,7 +133,8 @@ func (cl *rawClient) do(claims ...*pendingCommand) {
 	}
 }
 
-// send is like do, but does not record the outcomes.
+// send sends the commands in one batch, and retries until it gets an answer or retryTimeout has passed. It does not add
+// them to the history.
 func (cl *rawClient) send(claims []*pendingCommand) {
 	b := node.Batch{Shard: Shard, Count: len(claims), Priority: true}
 	for _, c := range claims {
@@ -193,7 +194,7 @@ func (cl *rawClient) sendDuplicate(b node.Batch) {
 	}
 }
 
-// resolve repeats the commands with unknown outcomes, one by one.
+// resolve resends, one by one, the commands whose outcome is still unknown.
 func (cl *rawClient) resolve() {
 	open := cl.unresolved
 	cl.unresolved = nil

@@ -46,7 +46,7 @@ func (cl *rawClient) think() {
 	time.Sleep(time.Duration(cl.random.ExpFloat64() * float64(cl.sim.plan.Load.Think)))
 }
 
-// drawSeats randomly picks at most the given number of seats, adjacent or not.
+// drawSeats picks a few random seats, up to the given maximum. They may or may not be adjacent.
 func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
 	const width = 40 // size of the contended range of seats
 	load := cl.sim.plan.Load
@@ -113,7 +113,7 @@ func (cl *rawClient) holdAndBuy(buyers int) {
 	}
 }
 
-// sleepUntilDeadline waits until about the deadline of a hold.
+// sleepUntilDeadline sleeps until a random time within 50 ms of a hold's deadline.
 func (cl *rawClient) sleepUntilDeadline(h *pendingCommand) {
 	left := h.LogPosition.Clock.Until(h.Deadline) - (cl.sim.now() - h.Return)
 	time.Sleep(left - 50*time.Millisecond + time.Duration(cl.random.Int64N(int64(100*time.Millisecond))))

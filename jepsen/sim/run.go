@@ -117,7 +117,7 @@ func Run(p Plan, sabotage Sabotage, logger *slog.Logger) *Report {
 	return r
 }
 
-// measureGaps computes for each fault how long no command was answered.
+// measureGaps computes, for each fault, the longest time during which no command was answered.
 func (r *Report) measureGaps() {
 	answers := history.AnswerTimesOf(r.Operations)
 	for i := range r.Faults {

@@ -7,17 +7,20 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Sabotage replaces parts of the system with broken ones, to test the checks. The zero value breaks nothing.
+// Sabotage replaces parts of the system with deliberately broken ones, to prove that the checkers detect the bugs. The
+// zero value breaks nothing.
 type Sabotage struct {
-	// Submit replaces Cluster.Submit for raw clients.
+	// Submit is called instead of Cluster.Submit when a rawClient sends a batch of commands to a node.
 	Submit func(c *Cluster, i int, b node.Batch) node.Reply
 	// StaleReads, if it returns true, makes a node answer linearizable reads without confirming that it is the leader.
 	StaleReads func(n *node.Node) bool
-	// FreshIDs makes raw clients retry unanswered commands with new ids, so that they may be executed twice.
+	// FreshIDs makes the simulator's raw clients retry an unanswered command with a new id, so that the command may be
+	// executed twice.
 	FreshIDs bool
 	// Clock replaces a node's clock.
 	Clock func(node.Clock) node.Clock
-	// LoseSyncs makes disks confirm syncs without doing them, once the sale is open.
+	// LoseSyncs makes disks report a successful sync without making the data durable. It takes effect once the sale is
+	// open.
 	LoseSyncs bool
 	// AlterEntry changes an entry that a node reads from its log.
 	AlterEntry func(node string, l *raft.Log)

@@ -48,7 +48,7 @@ func TestSabotageIsDetected(t *testing.T) {
 	}
 }
 
-// wantDetected plays one seed after another, until the named check detects the sabotage.
+// wantDetected runs the sabotaged simulation with one seed after another, until the named check detects the sabotage.
 func wantDetected(t *testing.T, broken Sabotage, by string, seedsMax uint64, plan func(seed uint64) Plan) {
 	others := map[string]bool{}
 	for seed := uint64(1); seed <= seedsMax; seed++ {
@@ -63,7 +63,8 @@ func wantDetected(t *testing.T, broken Sabotage, by string, seedsMax uint64, pla
 	t.Errorf("%d seeds, and no violation of %s; other checks: %v", seedsMax, by, slices.Sorted(maps.Keys(others)))
 }
 
-// onlyFaults replaces the plan's faults by the given kinds, one after the other.
+// onlyFaults returns a function that replaces a plan's faults with a series of faults on the leader. The series uses
+// the given kinds in rotation.
 func onlyFaults(kinds ...Kind) func(*Plan) {
 	return func(p *Plan) { p.Faults = cycleFaults(2*time.Second, p.Length-time.Second, Leader, kinds...) }
 }
@@ -79,10 +80,12 @@ func isolatePreferred(p *Plan) {
 
 func readAnyNode(*node.Node) bool { return true }
 
-// readLeader lets a node answer linearizable reads while it believes that it leads, without asking the other members.
+// readLeader is a deliberate bug. It lets a node answer linearizable reads whenever the node believes that it is the
+// leader, without confirming that with the other members.
 func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 
-// acknowledgeEarly acknowledges commands that a leader has accepted but not committed.
+// acknowledgeEarly is a deliberate bug: it reports success for commands that a leader has accepted but not yet
+// committed.
 func acknowledgeEarly(c *Cluster, i int, b node.Batch) node.Reply {
 	proc := c.process(i)
 	if proc == nil || !proc.node.IsLeader(Shard) {
@@ -93,7 +96,7 @@ func acknowledgeEarly(c *Cluster, i int, b node.Batch) node.Reply {
 	return successReply(proc, b)
 }
 
-// reportUnknownAsDone reports unknown outcomes as successes.
+// reportUnknownAsDone is a deliberate bug: it reports success for commands whose outcome is unknown.
 func reportUnknownAsDone(c *Cluster, i int, b node.Batch) node.Reply {
 	proc := c.process(i)
 	r := c.Submit(i, b)
@@ -145,7 +148,8 @@ func alterHold(name string, l *raft.Log) {
 	})
 }
 
-// replaceFirstCommand replaces the first command of an entry if it is of the given kind.
+// replaceFirstCommand replaces the first command of a log entry with a forged one, if that command is of the given
+// kind.
 func replaceFirstCommand(l *raft.Log, kind command.Kind, another func(d *command.Decoder, cmd []byte) (command.Command, error)) {
 	e, err := command.OpenEntry(l.Data)
 	if l.Type != raft.LogCommand || err != nil || e.Count == 0 {

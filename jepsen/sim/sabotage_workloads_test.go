@@ -87,8 +87,8 @@ func (p brokenProvider) Capture(ctx context.Context, act payment.Operation) (pay
 	return p.Provider.Capture(ctx, act)
 }
 
-// replaceQueueSecret changes the secret that seeds the waiting room's lottery when a member reads it from its log. This
-// simulates an attacker who knows the participants and picks a secret that favours one of them.
+// replaceQueueSecret alters a log entry as a member reads it: it replaces the secret that seeds the waiting room's
+// lottery. This simulates an attacker who knows the participants and picks a secret that favours one of them.
 func replaceQueueSecret(_ string, l *raft.Log) {
 	replaceFirstCommand(l, command.KindOpenQueue, func(d *command.Decoder, cmd []byte) (command.Command, error) {
 		open, err := d.OpenQueue(cmd)

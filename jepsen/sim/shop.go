@@ -187,8 +187,8 @@ func (s *shop) webhook() string {
 	return fmt.Sprintf("POST /webhooks/stripe HTTP/1.1\r\nHost: shop\r\nStripe-Signature: t=%d,v1=%x\r\nContent-Length: %d\r\n\r\n%s", at, code.Sum(nil), len(body), body)
 }
 
-// attack keeps many connections to a frontend open. On each it sends a request, which may be incomplete. Closed
-// connections are opened again.
+// attack simulates a denial-of-service attack by keeping many connections to a frontend open. On each connection it
+// sends a request, which may be incomplete. It reopens the connections that the frontend closes.
 func (s *shop) attack(host int, request func() string) (end func()) {
 	network := s.sim.cluster.network.Host(hostName(clientsHost))
 	ctx, cancel := context.WithCancel(context.Background())

@@ -33,7 +33,8 @@ func logger() *slog.Logger {
 // Add -artifacts to save the history. A failed plan is repeated a few times to see how often it fails.
 func TestSimulation(t *testing.T) {
 	for _, k := range planKinds() {
-		// Run the kind named by -plan. Without that flag, run every kind that has a nonzero weight.
+		// Run the kind of plan named by the flag -plan. Without that flag, run every kind whose weight (its share of
+		// random runs) is not zero.
 		wanted := k.weight > 0 && *planFlag == "" || k.name == *planFlag
 		for seed := *seedFlag; wanted && seed < *seedFlag+*seedsFlag; seed++ {
 			t.Run(fmt.Sprintf("%s/seed=%d", k.name, seed), func(t *testing.T) { play(t, k.plan(seed, *loadFlag)) })
@@ -52,7 +53,7 @@ func play(t *testing.T, p Plan) *Report {
 	return r
 }
 
-// reportFailure fails the test, and logs the violations, the plan and the injected faults.
+// reportFailure marks the test as failed, and logs the run's violations, its plan and the faults that were injected.
 func reportFailure(t *testing.T, r *Report) {
 	for _, v := range r.Violations {
 		t.Error(v)

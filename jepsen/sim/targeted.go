@@ -30,8 +30,8 @@ func repeatFaults(kinds ...Kind) func(*planBuilder) {
 
 const cycledFaultLength = 1500 * time.Millisecond
 
-// cycleFaults returns faults of one host that start every three seconds between from and until. Their kinds cycle
-// through the given list.
+// cycleFaults returns a series of faults on one host, one every three seconds in the period [from, until). It uses the
+// given kinds of fault in rotation.
 func cycleFaults(from, until time.Duration, host int, kinds ...Kind) (faults []Fault) {
 	for at := from; at < until; at += 3 * time.Second {
 		f := Fault{At: at, For: cycledFaultLength, Kind: kinds[len(faults)%len(kinds)], Node: host}

@@ -97,7 +97,7 @@ func outputPath(dir string, seed uint64) string {
 	return filepath.Join(dir, fmt.Sprintf("seed-%d", seed))
 }
 
-// PlanFile returns the path at which a seed's plan is saved if its simulation fails.
+// PlanFile returns the path at which the plan generated from seed is saved if its simulation fails.
 func PlanFile(dir string, seed uint64) string { return outputPath(dir, seed) + planSuffix }
 
 func savePlan(dir string, seed uint64, found string, p Plan) error {

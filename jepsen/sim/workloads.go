@@ -18,7 +18,7 @@ import (
 // This file runs the workloads of package workload inside a simulation. Each workload has its own event, and uses the
 // real client library and frontends.
 
-// WorkloadPlan selects a workload for a plan.
+// WorkloadPlan names a workload that a simulation runs, and says how intensely.
 type WorkloadPlan struct {
 	Name      string
 	Intensity float64 // relative request rate; 1 is the workload's default
@@ -74,7 +74,8 @@ func (p *Plan) drawWorkloads() {
 	p.drawFrontendFaults()
 }
 
-// runOnly makes the plan run one workload at its maximum intensity, with few raw clients.
+// runOnly makes the plan run only the named workload, at its maximum intensity. It keeps at most three raw clients,
+// which send commands directly to the nodes.
 func (p *Plan) runOnly(name string) {
 	p.Load.Clients = min(p.Load.Clients, 3)
 	for _, o := range workloadWeights {
@@ -85,7 +86,7 @@ func (p *Plan) runOnly(name string) {
 	p.drawFrontendFaults()
 }
 
-// drawFrontendFaults randomly picks the faults of frontends and provider.
+// drawFrontendFaults adds random faults of the frontends and of the payment provider to the plan.
 func (p *Plan) drawFrontendFaults() {
 	r := rand.New(rand.NewPCG(p.Seed, 14))
 	p.FrontFaults = nil
@@ -113,8 +114,8 @@ func (p *Plan) drawFrontendFaults() {
 	slices.SortStableFunc(p.FrontFaults, func(a, b Fault) int { return int(a.At - b.At) })
 }
 
-// drawAttacks adds random attacks on the frontends to the plan. It does so only if the plan runs the "direct-sale"
-// workload, which measures their effect.
+// drawAttacks adds to the plan random attacks against the frontends. It does so only if the plan runs the "direct-sale"
+// workload, which measures the effect of the attacks.
 func (p *Plan) drawAttacks() {
 	if !slices.ContainsFunc(p.Workloads, func(w WorkloadPlan) bool { return w.Name == "direct-sale" }) {
 		return
@@ -226,8 +227,8 @@ func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 	return sim.shop.failProvider(*f)
 }
 
-// checkWorkloads reads the final state of every workload, adds each command's log position to its history, and checks
-// the history.
+// checkWorkloads reads the final state of every workload, adds the log position of each command to the workload's
+// history, and checks that history.
 func (sim *simulation) checkWorkloads(r *Report) {
 	r.Faults = append(r.Faults, sim.frontendFaults...)
 	slices.SortStableFunc(r.Faults, func(a, b FaultRecord) int { return int(a.Began - b.Began) })

@@ -23,7 +23,7 @@ func TestWorkloads(t *testing.T) {
 	}
 }
 
-// onlyWorkload generates a plan with one workload and few raw clients.
+// onlyWorkload generates a simulation plan that runs only the named workload, with little other client traffic.
 func onlyWorkload(t *testing.T, kind, name string, seed uint64, length time.Duration) Plan {
 	p, err := NewPlan(kind, seed, length)
 	must(t, err)

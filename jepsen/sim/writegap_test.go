@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// This test measures how long no command is answered after a fault that hits the leader. Time is virtual, so the load
-// of the machine does not matter: the result depends on timeouts, elections, and how soon clients switch nodes.
+// This test measures how long the cluster answers no commands after a fault hits the leader. Time is virtual, so the
+// test machine's load does not matter: the result depends on timeouts, elections, and how soon clients switch nodes.
 func TestWriteGapAfterFault(t *testing.T) {
 	const every, lasts = 15 * time.Second, 4 * time.Second
 	for _, c := range []struct {

@@ -29,15 +29,15 @@ const FolderEnvVar = "HOLDFAST_TEST_HOOKS"
 const (
 	clockFile  = "clock.json"
 	routesFile = "routes.json"
-	// clockReadInterval is the interval at which the clock's file is read.
+	// clockReadInterval is how often a node rereads the file that sets its clock skew.
 	clockReadInterval = 5 * time.Millisecond
 )
 
 // Skew describes how a process's clocks differ from the machine's.
 type Skew struct {
 	OffsetMs int64 `json:"offset_ms"` // offset of the wall clock
-	// RatePPM is how much faster both clocks run, in parts per million. Changing the rate keeps the drift accumulated
-	// so far.
+	// RatePPM is how much faster the wall clock and the monotonic clock run, in parts per million. Changing the rate
+	// keeps the drift accumulated so far.
 	RatePPM int64 `json:"rate_ppm"`
 }
 
@@ -140,8 +140,8 @@ func (c *clock) Monotonic() time.Duration {
 	return now.Sub(c.start) + drift
 }
 
-// read returns the real time, the drift accumulated so far, and the current skew. If the clock file cannot be read, the
-// previous skew stays in effect.
+// read returns the real time, how far this clock has drifted from it so far, and the skew that the test has set in the
+// clock file. If that file cannot be read, the previous skew stays in effect.
 func (c *clock) read() (now time.Time, drift time.Duration, skew Skew) {
 	now = time.Now()
 	c.mu.Lock()

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/jepsen/history"
 )
 
-// bestAvailable is a workload in which buyers ask for the best available seats, adjacent or not. The event sells out,
-// and seats come back as holds are released.
+// bestAvailable is a workload in which buyers ask for the best available seats, with or without requiring adjacent
+// ones. The event sells out, and seats become free again as holds are released.
 var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -55,7 +55,7 @@ var generalAdmission = Workload{
 	},
 }
 
-// holdBest holds seats for several buyers, and releases most of them. The shard chooses the seats.
+// holdBest holds seats for several buyers, and then releases most of the holds. The shard chooses the seats.
 func (lc *loadClient) holdBest(draw func() history.Selection) {
 	var next []request
 	for _, h := range lc.hold(4, func() request { return holdSelected(lc.newBuyer(), draw()) }) {

@@ -36,7 +36,7 @@ var boxOffice = Workload{
 	},
 }
 
-// buyOrWait buys seats, or joins the waitlist for a moment if there are none.
+// buyOrWait tries to buy seats. If there are none, it joins the waitlist for a moment.
 func (v *visit) buyOrWait() {
 	if v.buy() {
 		return
@@ -137,7 +137,8 @@ func (load *visitLoad) dispute(random *rand.Rand) {
 	}
 }
 
-// runDispute does the remaining steps of a dispute.
+// runDispute plays the remaining steps of a chargeback: it performs each step at the payment provider, and then reports
+// the step to the cluster.
 func (load *visitLoad) runDispute(ctx context.Context, script *disputeScript) error {
 	for ; len(script.steps) > 0; script.steps, script.doneAtProvider = script.steps[1:], false {
 		step := script.steps[0]

@@ -52,8 +52,8 @@ func (v *visit) buy() bool {
 	return true
 }
 
-// repeatHold tests idempotency: at the end of the visit, it resends the hold request with the same key through the
-// other frontend. The answer must be the same hold, or the same refusal, as the first time.
+// repeatHold tests idempotency: at the end of the visit, it resends the hold request with the same idempotency key
+// through a different frontend. The answer must be the same hold, or the same refusal, as the first time.
 func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, refused error) {
 	record := v.record
 	defer func() { v.record = record }()
@@ -92,7 +92,7 @@ const (
 	slowCard         = "pm_sandbox_late" // authorised after a while
 )
 
-// pay begins the checkout, pays at the provider, and returns to the frontend.
+// pay begins the checkout, submits a card to the payment provider, and then asks the frontend for the result.
 func (v *visit) pay(hold visitor.Hold) {
 	if v.head.Workload == "checkout" && v.random.IntN(3) == 0 {
 		priceKey := visitor.NewKey()
@@ -147,7 +147,8 @@ func (v *visit) pay(hold visitor.Hold) {
 	}
 }
 
-// confirm polls until the payment has succeeded or failed. It returns false if the buyer may try another card.
+// confirm polls until the payment has succeeded or failed. It returns false only if the card was declined, in which
+// case the buyer may try another card.
 func (v *visit) confirm(hold visitor.Hold) bool {
 	for {
 		var c visitor.Confirmation

@@ -47,8 +47,8 @@ var SentBy = map[command.Kind]string{
 	command.KindPutUser:     "organizer",
 
 	command.KindSetRestoreEpoch: "", // not sent: it only affects a shard restored from a backup
-	// No workload sends the next two, because simulated refunds never fail after the provider has accepted them.
-	// Package frontend/settlement tests them.
+	// No workload sends the next two commands. They deal with refunds that fail after the provider has accepted them,
+	// which never happens in a simulation. Package frontend/settlement tests them.
 	command.KindReportRefunds: "",
 	command.KindMarkRefunded:  "",
 	// The next three are not sent, because the workloads use only one shard.

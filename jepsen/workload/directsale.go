@@ -23,7 +23,8 @@ var directSale = Workload{
 		}
 		load := &directSaleLoad{eventLoad: l, http: &http.Client{Transport: e.Shop.Transport}}
 		if load.http.Transport == nil {
-			// Disable keep-alives so that visitors never share a connection, just as separate browsers would not.
+			// Disable keep-alives, so that visitors never share a connection. Separate browsers would not share one
+			// either.
 			load.http.Transport = &http.Transport{DisableKeepAlives: true}
 		}
 		l.startClients(directVisitors, load.visit)

@@ -109,7 +109,8 @@ func (lc *loadClient) setSale(to holdfast.SaleState) {
 	lc.do(request{history.Operation{Kind: history.SetSale, Sale: to}, &command.SetSale{State: to}})
 }
 
-// block takes some of the tickets that buyers are competing for off sale, and usually unblocks them later.
+// block makes the organizer withdraw from sale some of the seats that buyers are competing for. It usually unblocks
+// them later.
 func (c *organizerLoad) block(lc *loadClient) {
 	units := c.drawSeats(lc)
 	if lc.random.IntN(3) == 0 {
@@ -131,7 +132,7 @@ func (c *organizerLoad) block(lc *loadClient) {
 var prices = []int64{price, price + 500, price + 1000}
 
 // putEvent reads the event and writes it back with changed prices, rules and sections. If two organizers do so at once,
-// the version check refuses one of them.
+// one of the writes is refused because its version of the event is out of date.
 func (c *organizerLoad) putEvent(lc *loadClient) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -20,8 +20,8 @@ import (
 )
 
 // personalData is a workload that stores, reads and erases the encryption keys of buyers' personal data. It also tries
-// to store some keys again after their erasure. At the end, no member may have an erased key, and no other key may be
-// lost.
+// to store some keys again after their erasure. At the end, erased keys must be gone from every member, and all other
+// keys must still exist.
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -139,10 +139,10 @@ func (load *personalDataLoad) record(client int, p *person, op history.PersonalD
 	load.records = append(load.records, op)
 }
 
-// keyPrefix returns the first eight bytes of an encrypted key in hex, which identify the key in the history.
+// keyPrefix returns the first eight bytes of an encrypted key in hex. The test history uses them to identify the key.
 func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(len(wrapped), 8)]) }
 
-// applyKeyResult records the result of a client's key request.
+// applyKeyResult stores in op the result of a request for a buyer's encryption key.
 func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
 	switch {
 	case err == nil:
@@ -228,7 +228,8 @@ func (load *personalDataLoad) read(lc *loadClient, p *person) {
 	})
 }
 
-// Finish completes all erasures, and reads every key through the client and from every member.
+// Finish waits for all erasures to complete. It then reads every buyer's encryption key, both through the client and
+// directly from every member.
 func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, error) {
 	h, err := load.eventLoad.Finish(ctx)
 	if err != nil {
@@ -252,7 +253,8 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 		}
 		for _, p := range load.persons {
 			if p.erasureRequested {
-				// Repeat the completed erasure, so that the history records which members have confirmed it.
+				// The erasure is complete. Request it again, so that the test history records which members have
+				// confirmed it.
 				load.eraseKey(0, p)
 			}
 		}
@@ -271,7 +273,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 	return h, errors.Join(err, load.close())
 }
 
-// awaitSameKeys waits until all members have the same keys and erasures.
+// awaitSameKeys waits until all members agree on which encryption keys for personal data exist and which are erased.
 func (load *personalDataLoad) awaitSameKeys(ctx context.Context) error {
 	for {
 		all, err := load.Client.PersonsSummaries(ctx)

@@ -14,13 +14,13 @@ type request struct {
 	cmd command.Command
 }
 
-// holdSeats asks for specific seats.
+// holdSeats returns a request to hold specific seats.
 func holdSeats(buyer holdfast.BuyerID, seats []holdfast.SeatIndex) request {
 	o := history.Operation{Kind: history.Hold, Buyer: buyer, Seats: seats}
 	return request{o, &command.Hold{Buyer: buyer, Selections: o.SeatSelections()}}
 }
 
-// holdSelected asks for seats that the shard chooses.
+// holdSelected returns a request to hold seats that the shard chooses according to the selections.
 func holdSelected(buyer holdfast.BuyerID, first history.Selection, more ...history.Selection) request {
 	o := history.Operation{Kind: history.Hold, Buyer: buyer, Selection: &first, MoreSelections: more}
 	return request{o, &command.Hold{Buyer: buyer, Selections: o.SeatSelections()}}
@@ -48,7 +48,7 @@ func (lc *loadClient) endHolds(held []history.Operation) (next []request) {
 		case n < 7:
 			begin := &command.BeginPayment{Buyer: h.Buyer, Hold: h.Hold, Attempt: 1, Amount: amount(&h)}
 			next = append(next, onHold(h, history.Pay, 1, begin))
-			// Two in three buyers complete the payment that they began. The third abandons it.
+			// Two in three buyers complete the payment that they began. The others abandon it.
 			if n < 6 {
 				next = append(next, onHold(h, history.Sell, 1, &command.Sell{Hold: h.Hold, Attempt: 1,
 					SaleKind: command.SoldByPayment, Amount: amount(&h), Payment: fmt.Sprintf("pay_%x", h.Hold[:])}))

@@ -17,8 +17,8 @@ var seats = Workload{
 	},
 }
 
-// expiry is like the seats workload, but holds last only 1.5 s and many are abandoned. It checks that seats become free
-// when their hold expires, and never earlier.
+// expiry is a workload in which clients compete for seats with holds that last only 1.5 s, and abandon many of them. It
+// checks that seats become free when their hold expires, and never earlier.
 var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -37,7 +37,7 @@ type seatLoadOptions struct {
 
 const contendedSeats = 300 // at any moment, all buyers choose from a range of this many seats
 
-// seatLoad is an event whose buyers contend for the same seats.
+// seatLoad is a workload in which buyers compete for the same seats of one event.
 type seatLoad struct {
 	*eventLoad
 	options seatLoadOptions
@@ -80,8 +80,8 @@ func (s *seatLoad) drawSeats(lc *loadClient) (wanted []holdfast.SeatIndex) {
 func (s *seatLoad) holdAndBuy(lc *loadClient) {
 	held := lc.hold(s.options.batchSize, func() request {
 		buyer, wanted := lc.newBuyer(), s.drawSeats(lc)
-		// Sometimes rewind the buyer counter to reuse earlier buyers. This exercises the cool-down after an expired
-		// hold.
+		// Sometimes decrease the counter that generates buyer ids, so that earlier buyers return. This exercises the
+		// cool-down: the time that a buyer must wait after their hold has expired.
 		if s.options.holdsExpire && lc.random.IntN(4) == 0 {
 			lc.buyerCount -= min(lc.buyerCount, 1+lc.random.Uint64N(20))
 		}

@@ -48,8 +48,8 @@ func (lc *loadClient) sharedBuyer() (buyer holdfast.BuyerID) {
 // the shard chooses.
 type swapDrawer func(*loadClient) (seats []holdfast.SeatIndex, best *history.Selection)
 
-// changeAndBuy swaps or extends holds, and buys the resulting seats. It abandons a hold if a command for it gets no
-// answer.
+// changeAndBuy swaps the seats of the holds or extends the holds, and then buys the seats. It abandons a hold if a
+// command for that hold gets no answer.
 func (lc *loadClient) changeAndBuy(held []history.Operation, drawTarget swapDrawer) {
 	for range 2 {
 		if held = lc.swapOrExtend(held, drawTarget); len(held) == 0 {
@@ -60,7 +60,8 @@ func (lc *loadClient) changeAndBuy(held []history.Operation, drawTarget swapDraw
 	lc.do(lc.endHolds(held)...)
 }
 
-// swapOrExtend changes some holds. It returns the holds that still exist, as far as the client knows.
+// swapOrExtend sends a swap or an extension for some of the holds. It returns the holds that still exist, as far as the
+// client knows.
 func (lc *loadClient) swapOrExtend(held []history.Operation, drawTarget swapDrawer) (remaining []history.Operation) {
 	var next []request
 	var asked []history.Operation // the hold that each request is about

@@ -26,9 +26,9 @@ type Shop struct {
 	Provider  string            // base URL
 	Account   string            // id of the merchant's account at the provider
 	Transport http.RoundTripper // if nil, the workload creates its own
-	// Beacon supplies public randomness for the waiting room's lottery, which is then drawn at a set time. To cover
-	// both kinds of draw, only runs with an even seed use it. In other runs, or if Beacon is nil, the workload requests
-	// the draw itself.
+	// Beacon supplies public randomness for the waiting room's lottery, which is then drawn at a set time. So that
+	// draws without a beacon are tested too, only runs with an even seed use Beacon. In other runs, or if Beacon is
+	// nil, the workload requests the draw itself.
 	Beacon *Beacon
 	// Act triggers a bank-side action on a payment at the provider, such as "dispute".
 	Act func(payment, act string) error
@@ -59,7 +59,7 @@ const (
 	// settleTimeout is how long to wait, after the last visit, for all holds to end and all payments to settle. It
 	// allows for slowCard, which takes 20 s to authorise.
 	settleTimeout = payWindow + holdfast.PaymentGracePeriod + 40*time.Second
-	// admitTimeout bounds the wait of a visitor who joins after all faults were healed.
+	// admitTimeout is how long a visitor who joins after all faults were healed may have to wait for admission.
 	admitTimeout = 2 * time.Minute
 	// visitorsMax is the number of concurrent visitors when Env.Intensity is 1.
 	visitorsMax = 40
@@ -81,8 +81,8 @@ type visitLoad struct {
 	openDisputes []*disputeScript
 }
 
-// startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. The given function
-// is called for each visitor who is admitted.
+// startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. It calls
+// onAdmitted for each visitor who is admitted to the shop.
 func startVisits(ctx context.Context, e *Env, name string, seatRows []command.Row, onAdmitted func(*visit)) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := command.QueueRules{Enabled: true, Ceiling: 40, SessionMs: 20_000, IdleMs: 5000, CallMs: 4000, OfferMs: 3000}
@@ -326,7 +326,7 @@ func (load *visitLoad) checkEntries(ctx context.Context) error {
 func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, admitTimeout)
 	defer cancel()
-	// An organizer may have paused the queue, and have failed to resume it because of a fault.
+	// The queue may still be paused, if a fault kept the simulated organizer from resuming it.
 	var refusal *client.Refusal
 	if err := load.Client.SetQueue(ctx, load.event, command.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)

@@ -135,7 +135,8 @@ func (lc *loadClient) churn() {
 	lc.pause(15 * time.Millisecond)
 }
 
-// sometimesReadAll reads all seats on one call in three, using either a linearizable or a stale read.
+// sometimesReadAll reads the state of all seats with a probability of one in three. The read is either linearizable or
+// stale.
 func (lc *loadClient) sometimesReadAll() {
 	switch lc.random.IntN(6) {
 	case 0:

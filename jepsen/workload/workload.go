@@ -73,7 +73,7 @@ func (e *Env) shouldStop() bool {
 
 func (e *Env) now() time.Duration { return time.Since(e.Began) }
 
-// AnswerTimes collects the instants at which batches were answered. It is safe for concurrent use.
+// AnswerTimes collects the times at which the cluster answered batches of commands. It is safe for concurrent use.
 type AnswerTimes struct {
 	mu      sync.Mutex
 	answers history.AnswerTimes
@@ -178,7 +178,7 @@ func rulesWithoutExpiry() command.Rules {
 	return command.Rules{HoldTTLMs: command.DurationMsMax, PayWindowMs: command.DurationMsMax, SkipCoolDown: true}
 }
 
-// loadClient is one client of an eventLoad.
+// A loadClient is one of the simulated clients that send a workload's commands.
 type loadClient struct {
 	*eventLoad
 	number     int
@@ -225,7 +225,8 @@ func amount(h *history.Operation) holdfast.Money {
 	return holdfast.Money{AmountMinor: h.Amount, Currency: currency}
 }
 
-// hold calls draw for n random hold requests and sends them in one batch. It returns those that succeeded.
+// The hold method sends n hold requests in one batch, and returns those that succeeded. The draw callback generates
+// each request.
 func (lc *loadClient) hold(n int, draw func() request) []history.Operation {
 	requests := make([]request, n)
 	for i := range requests {
@@ -234,9 +235,9 @@ func (lc *loadClient) hold(n int, draw func() request) []history.Operation {
 	return slices.DeleteFunc(lc.do(requests...), func(h history.Operation) bool { return h.Outcome != holdfast.OK })
 }
 
-// do sends requests in one batch and records their outcomes. Requests that were not attempted are not recorded. Those
-// with unknown outcomes are retried under the same ids. Occasionally it resends an answered batch, to check
-// deduplication.
+// The do method sends requests in one batch and records their outcomes. It retries requests with unknown outcomes under
+// the same ids, and does not record requests that were never attempted. Occasionally it resends an answered batch, to
+// check deduplication.
 func (lc *loadClient) do(requests ...request) []history.Operation {
 	if len(requests) == 0 {
 		return nil
@@ -252,7 +253,8 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 		cancel()
 		switch {
 		case err == nil && maybeExecuted && results[0].Outcome == holdfast.CommandExpired:
-			// This does not say whether the earlier try took effect, so the outcome stays unknown.
+			// The command's id has expired. That answer does not say whether an earlier try took effect, so the outcome
+			// stays unknown.
 		case err == nil:
 			lc.results = results
 			for i := range operations {
@@ -406,9 +408,11 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 	return h, c.resolveSeats(ctx, h)
 }
 
-// resolveSeats completes the holds and swaps whose seats the shard chose, if the client never learned which seats it
-// got. It reads each hold's current seats from the shard. That is valid because a client stops using a hold once a
-// command for it goes unanswered. If a hold still has its old seats, the swap did not take effect.
+// resolveSeats fills in missing seats in the history. They are missing if the shard chose the seats for a hold or swap
+// and the client never learned which ones it got.
+//
+// It reads each hold's current seats from the shard. No later command can have changed them, because a client stops
+// using a hold once a command for it goes unanswered. If a hold still has its old seats, the swap did not take effect.
 func (c *eventLoad) resolveSeats(ctx context.Context, h *history.History) error {
 	for i := range h.Operations {
 		o := &h.Operations[i]

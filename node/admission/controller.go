@@ -41,16 +41,16 @@ type Inputs struct {
 	Paused bool // the organizer paused the queue, or the event is not on sale
 }
 
-// RecentCallDivisor defines "recently" for Inputs.CalledRecently: within the last eighth of Inputs.CallWindow.
+// RecentCallDivisor sets the period that Inputs.CalledRecently covers: the last eighth of Inputs.CallWindow.
 const RecentCallDivisor = 8
 
-// Tuning constants of the controller. "The target" is the desired number of browsing visitors (Controller.Target).
-// "The ceiling" is the organizer's limit on open sessions. See also docs/admission.md.
+// Tuning constants of the admission controller. "The target" is the desired number of visitors who are browsing for
+// seats (Controller.Target). "The ceiling" is the organizer's limit on open sessions. See also docs/admission.md.
 const (
 	utilizationGoal      = 0.5  // desired utilization of the shard
 	utilizationSaturated = 0.95 // at or above this utilization, no visitor is admitted
 	growMax              = 1.15 // the target grows by at most a factor of √growMax per second
-	// The target shrinks by at most a factor of √shrinkMax per second, or shrinkMax if requests are slow.
+	// Each second, the target is multiplied by no less than √shrinkMax, or no less than shrinkMax if requests are slow.
 	shrinkMax           = 0.7
 	growAboveShare      = 0.8 // the target grows only if the number of browsing visitors reaches this share of it
 	predictionFactorMax = 2   // the predicted utilization is at most this multiple of the current one
@@ -84,7 +84,7 @@ const (
 	unitsPrior, unitsWeight   = 2.0, 5
 	holdsPrior, holdsWeight   = 0.9, 20
 	ordersPrior, ordersWeight = 0.8, 100
-	// Time that a visitor takes to open a session, as a share of Inputs.CallWindow.
+	// Initial estimate of the time that a called visitor takes to open a session, as a share of Inputs.CallWindow.
 	arrivalPrior, arrivalWeight = 1. / 24, 20
 )
 
@@ -103,11 +103,12 @@ type Controller struct {
 	WorkRate        float64 // the rate of commands, divided by the commands of an average session
 
 	HoldLatency, CheckoutLatency LatencyTracker
-	// Slowness is the latency of holds or checkouts, whichever is worse, divided by its goal. Above 1 is too slow.
+	// Slowness is the measured latency divided by its goal, for holds or checkouts, whichever is worse. A value above 1
+	// means too slow.
 	Slowness float64
 
-	// These are running sums in which older observations gradually lose weight. Estimates divides the first of each
-	// pair by the second: for example, UnitsSum/HoldsSum estimates the tickets per hold.
+	// These are running sums in which older observations gradually lose weight. The Estimates method divides the first
+	// field of each pair by the second: for example, UnitsSum/HoldsSum estimates the tickets per hold.
 	ArrivedSum, DueSum                       float64 // DueSum counts called visitors who have had time to react
 	UnitsSum, HoldsSum                       float64
 	SessionsWithHoldSum, FinishedBrowsingSum float64
@@ -142,7 +143,8 @@ func (c *Controller) Estimates() Estimates {
 	return est
 }
 
-// estimateRatio returns part/whole, blended with a prior of the given weight, and clamped to the range [low, high].
+// estimateRatio returns part/whole, clamped to the range [low, high]. It mixes in an initial guess, prior, which counts
+// as much as `weight` observations.
 func estimateRatio(part, whole, prior, weight, low, high float64) float64 {
 	return min(max((part+prior*weight)/(whole+weight), low), high)
 }
@@ -170,14 +172,15 @@ func Resume(inputs Inputs, handover Handover) Controller {
 	c.SessionsWithHoldSum, c.FinishedBrowsingSum = float64(inputs.HeldTotal)*scale, arrived*scale
 	c.OrdersSum, c.EndedSessionsSum = float64(inputs.SoldTotal)*scale, max(arrived-float64(inputs.Sessions), float64(inputs.SoldTotal))*scale
 
-	// PendingCalls is not replicated, so estimate it with Little's law (population = rate × mean stay). meanStay is how
-	// long a called visitor counts toward CalledRecently: until they arrive, or until recentPeriod ends. Dividing by it
-	// gives the rate of calls. That rate times the mean time until arrival gives the pending calls.
+	// PendingCalls, the number of called visitors who have yet to arrive, is not replicated. Estimate it with Little's
+	// law (population = rate × mean stay). meanStay is how long a called visitor counts toward CalledRecently: until
+	// they arrive, or until recentPeriod ends. CalledRecently / meanStay is therefore the rate of calls. That rate
+	// times the mean time until arrival gives PendingCalls.
 	est := c.Estimates()
 	recentPeriod := max(inputs.CallWindow.Seconds(), 1) / RecentCallDivisor
 	meanStay := est.ShowUpRate*est.ArrivalSeconds*(1-math.Exp(-recentPeriod/est.ArrivalSeconds)) + (1-est.ShowUpRate)*recentPeriod
 	c.PendingCalls = float64(inputs.CalledRecently) / max(meanStay, 1e-3) * est.ArrivalSeconds
-	// By Little's law, sessions end at a rate of the open sessions divided by their mean duration.
+	// By Little's law, the rate at which sessions end is the number of open sessions divided by their mean duration.
 	if handover.MeanSessionTime > 0 {
 		c.SessionEndRate = float64(inputs.Sessions) / max(handover.MeanSessionTime.Seconds(), 1)
 		c.BrowsingEndRate, c.ArrivalRate, c.WorkRate = c.SessionEndRate, c.SessionEndRate, c.SessionEndRate
@@ -257,8 +260,9 @@ func growth(now, before uint64) float64 {
 	return float64(now - before)
 }
 
-// PredictedUtilization returns the shard's utilization, scaled up by the load that new visitors have yet to cause. If
-// sessions open faster than their commands arrive (ArrivalRate > WorkRate), the remaining commands will follow.
+// PredictedUtilization returns the shard's utilization, scaled up to include the load that newly admitted visitors will
+// soon cause. It expects such load if ArrivalRate exceeds WorkRate: sessions have then opened whose commands have not
+// arrived yet.
 func (c *Controller) PredictedUtilization() float64 {
 	if c.Utilization <= 0 || c.WorkRate <= 0 {
 		return c.Utilization
@@ -266,23 +270,23 @@ func (c *Controller) PredictedUtilization() float64 {
 	return c.Utilization * min(max(1, c.ArrivalRate/c.WorkRate), predictionFactorMax)
 }
 
-// adjustTarget updates c.Target. It lowers the target if requests are slow or the shard is predicted to be too busy.
-// Otherwise it raises the target, but only if nearly that many visitors are browsing: an unused target says nothing
-// about how much load the shard can take.
+// adjustTarget updates c.Target, the desired number of browsing visitors. It lowers the target if requests are slow or
+// the shard is predicted to be too busy. Otherwise it raises the target, but only if nearly that many visitors are
+// browsing. With fewer visitors, the measurements do not show whether the shard could handle the target.
 func (c *Controller) adjustTarget(inputs *Inputs, est Estimates, dt float64) {
 	ceiling, browsing, load := max(1, float64(inputs.Ceiling)), float64(inputs.Browsing)+est.ExpectedArrivals, 0.
 	if c.Target > floorShare*ceiling {
 		load = c.PredictedUtilization() / utilizationGoal // above 1 is too busy
 	}
-	// Ramp up quickly, like TCP slow start: each new hold raises the target. The increase shrinks as latency or
-	// utilization approaches its goal. The worst recent latency counts as well as the median, because a new leader has
-	// too few reports for a median.
+	// Raise the target number of browsing visitors quickly at first, like TCP slow start: each new hold adds to it. The
+	// increase gets smaller as latency or utilization approaches its goal. Check both the median latency (Slowness) and
+	// the worst recent latency, because a new leader has too few latency reports to compute a median.
 	headroom := math.Pow(max(1-max(c.Slowness, c.HoldLatency.worst(holdLatencyGoal(inputs.FastestHold)), load), 0), 2)
 	rampedUp := c.Target + rampUpGain*headroom*growth(inputs.HeldTotal, c.LastInputs.HeldTotal)
 	c.Target = max(c.Target, min(rampedUp, rampUpShare*ceiling, browsing*(1+rampUpLead*headroom)))
 
-	// Apart from the ramp-up, the target changes by this factor per second. The exponent -0.25 makes it react gently:
-	// at twice the utilization goal, the target shrinks by 16% per second.
+	// Apart from the initial ramp-up, the target number of browsing visitors is multiplied by this factor each second.
+	// The exponent -0.25 keeps changes gentle: if utilization is twice its goal, the target shrinks by 16% per second.
 	factor := min(max(math.Pow(max(load, 1e-3), -0.25), math.Sqrt(shrinkMax)), math.Sqrt(growMax))
 	if c.Slowness > 1 {
 		factor = min(factor, max(math.Pow(c.Slowness, -0.25), shrinkMax))
@@ -317,9 +321,10 @@ func (c *Controller) limitCalls(inputs *Inputs, est Estimates, dt float64) (int,
 			allowed, limitedBy = visitors, by
 		}
 	}
-	// Each limit below is a number of arrivals. Dividing it by the show-up rate converts it to a number of calls.
+	// Each limit below is a number of visitors who arrive in the shop. Not everyone who is called shows up, so dividing
+	// a limit by the show-up rate gives the number of visitors to call.
 	//
-	// Replace each visitor who finishes browsing, but only some of them while requests are slow.
+	// Admit a new visitor for each one who finishes browsing, or fewer while requests are slow.
 	replaced := c.BrowsingEndRate / max(c.Slowness, 1)
 	applyLimit((replaced+(c.Target-browsing)/fillSeconds)*dt/est.ShowUpRate, holdfast.LimitedByTarget)
 	// Limit how fast the number of browsing visitors grows. The limit is higher if visitors finish browsing quickly.
@@ -346,8 +351,8 @@ func (c *Controller) limitCalls(inputs *Inputs, est Estimates, dt float64) (int,
 	return count, limitedBy
 }
 
-// stockLimit returns how many visitors may browse at once without too many of them finding nothing. It divides the
-// available tickets by the average size of a hold, and multiplies the result by an overcommit factor.
+// stockLimit returns how many visitors may browse at once, so that few of them find the tickets sold out. It divides
+// the available tickets by the average size of a hold, and multiplies the result by an overcommit factor.
 func stockLimit(inputs *Inputs, est Estimates) float64 {
 	factor := overcommit
 	if float64(inputs.FreeUnits) <= nearSellOutShare*float64(inputs.Capacity) {

@@ -43,8 +43,8 @@ func settled(f Inputs) (Controller, Inputs) {
 	return m, f
 }
 
-// If no visitor is browsing, each step must start roughly one new session, even though the target is tiny and 70% of
-// the admitted visitors never show up.
+// If no visitor is browsing, each step of the controller must start roughly one new session. This holds even though its
+// target number of browsing visitors is tiny, and 70% of the visitors who get a turn never show up.
 func TestShopIsNotIdleWhileSeatsAreFree(t *testing.T) {
 	f := Inputs{Waiting: 10000, FreeUnits: 1000, Capacity: 1000, Utilization: 0.9, Ceiling: 40, CallWindow: 4 * time.Second}
 	m := Resume(f, Handover{Target: 1, Utilization: 0.9})

@@ -15,16 +15,18 @@ import (
 //   - Commands per second times b. This detects rising load early.
 //   - 1 - a/T, using the measured latency T. This detects a shard that is slower than expected.
 type Gauge struct {
-	// CommandCost is the time that each additional command adds to a log entry's latency (b in the formula above).
+	// CommandCost is the time that each additional command adds to a log entry's latency. It is b in Gauge's formula T
+	// = a + b·k.
 	CommandCost time.Duration
-	// BaseLatency is the latency without load (a in the formula above). It tracks the lowest mean latency seen, and
-	// drifts up by 1% every ten seconds so that it adapts if the disks or the network become slower.
+	// BaseLatency is the latency of a log entry without load, the term a in Gauge's formula T = a + b·k. It tracks the
+	// lowest mean latency seen, and drifts up by 1% every ten seconds so that it adapts if the disks or the network
+	// become slower.
 	BaseLatency time.Duration
 }
 
-// Gauge.BaseLatency, the latency that counts as "no load", is kept between baseMin and baseMax. Latency below 6 ms is
-// too small for buyers to notice. Latency above 16 ms always counts as load, because it uses up a third of the 50 ms
-// latency goal for a hold request.
+// Gauge.BaseLatency is the latency that the gauge treats as "no load". It is kept between baseMin and baseMax. Latency
+// below 6 ms is too small for buyers to notice. Latency above 16 ms always counts as load, because 16 ms is already a
+// third of the 50 ms within which a hold request should be answered.
 const (
 	baseMin  = 6 * time.Millisecond
 	baseMax  = 16 * time.Millisecond

@@ -69,11 +69,11 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 func LowerLimit(a, b float64) float64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 
 // holdLatencyGoal returns the goal for the 90th-percentile latency of hold requests, in seconds. The goal is four times
-// the fastest hold seen, so that a slow network or disk is not mistaken for overload.
+// the latency of the fastest hold seen, so that a slow network or disk is not mistaken for overload.
 //
-// It is kept between holdGoalMin and holdGoalMax. These are well below the 50 ms that buyers should see, because
-// frontends cannot measure how long a request waited for the CPU. Under load, the buyers' 99th percentile is about five
-// times the measured value.
+// The goal is kept between holdGoalMin and holdGoalMax. Both are well below the 50 ms that buyers should see, because
+// the frontends' measurements miss the time that a request waits for the CPU. Under load, the 99th percentile that
+// buyers see is about five times the measured value.
 func holdLatencyGoal(fastest time.Duration) float64 {
 	if fastest == 0 {
 		return holdGoalMax
@@ -115,7 +115,8 @@ func (l *LatencyTracker) slowness(report time.Duration, goal float64, saleJustSt
 	return median / max(goal, 2*l.Base)
 }
 
-// worst returns the highest of the last three reported latencies, divided by the latency goal.
+// worst returns the highest of the last three reported latencies, divided by the latency goal. If twice l.Base is
+// larger than goal, it is used as the goal instead.
 func (l *LatencyTracker) worst(goal float64) float64 {
 	return slices.Max(l.Recent[:]) / max(goal, 2*l.Base)
 }

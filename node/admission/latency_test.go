@@ -34,15 +34,17 @@ func TestSlowRequestsLowerAdmissionToAFew(t *testing.T) {
 		if called := runSeconds(&m, &f, 18); m.Target > 8 || called > 0 {
 			t.Errorf("%s: the target is %.0f, and %d were called", name, m.Target, called)
 		}
-		// If requests stay slow even with few visitors, load is not the cause, so admission must resume.
+		// If requests stay slow even with few visitors in the shop, load is not the cause. The waiting room must then
+		// admit visitors again.
 		if called := runSeconds(&m, &f, 240); called < 50 {
 			t.Errorf("%s: %d were called in ten seconds, with a target of %.0f", name, called, m.Target)
 		}
 	}
 }
 
-// A hold latency of 20 ms must lower the target if the cluster's fastest hold took 2 ms. It must not if the fastest
-// took 8 ms, because such a cluster is slow even without load.
+// The controller's target is the number of visitors who may browse at once. Holds that take 20 ms must lower it if the
+// cluster's fastest hold took 2 ms. They must not if the fastest took 8 ms, because such a cluster is slow even without
+// load.
 func TestNewLeaderComparesHoldsWithTheFastest(t *testing.T) {
 	for fastest, lowered := range map[time.Duration]bool{2 * time.Millisecond: true, 8 * time.Millisecond: false, 0: false} {
 		old, f := settled(busyQueue())

@@ -132,7 +132,8 @@ func TestReplayReachesTheSameState(t *testing.T) {
 		for part := range 3 {
 			disk := c.Mount(t)
 			a, _ := openArchive(t, disk, limits)
-			// Start from entry 0 each time: like a restarted node, this appends entries that the archive already has.
+			// Append from entry 0 after every reopening. A restarted node also appends entries that the archive already
+			// has.
 			s.append(t, a, 0, 300*part+100)
 			s.base(t, a, 300*part+100)
 			s.append(t, a, 300*part+100, 300*part+300)
@@ -411,8 +412,8 @@ func TestVerifyComparesCheckpoints(t *testing.T) {
 	}
 }
 
-// The archive of the directory (shard 0) can be verified like any other. Its replay depends on the number of shards,
-// which the archive must therefore store.
+// The archive of the directory (shard 0) can be verified like any other. Replaying the directory's log requires the
+// number of shards, so the archive must store that number.
 func TestVerifyDirectoryArchive(t *testing.T) {
 	disk := sim.NewDisk(1, 1<<30)
 	dir, err := disk.Mount().Dir("archive")

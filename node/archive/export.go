@@ -22,9 +22,9 @@ type exportedFile struct {
 	disk.File
 }
 
-// Export opens the files for a backup, up to the last entry appended before the call. since is the index of the oldest
-// entry to include, if the archive still has it. If since is 0, the backup starts at the newest checkpoint. Export may
-// run concurrently with Append.
+// Export opens the archive files that a backup needs, up to the last entry appended before the call. The argument since
+// is the index of the oldest entry to include, if the archive still has it. If it is 0, the backup starts at the newest
+// checkpoint. Export may run concurrently with Append.
 func (a *Archive) Export(since uint64) (*Export, error) {
 	last := a.Last()
 	if err := a.Sync(); err != nil {
@@ -36,7 +36,8 @@ func (a *Archive) Export(since uint64) (*Export, error) {
 func (s *segmentStore) export(since, last uint64) (*Export, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Start at the newest checkpoint that is old enough. If there is none, start as early as the archive allows.
+	// Start at the newest checkpoint at or before the index `since`, or at the newest of all if since is 0. If there is
+	// no such checkpoint, start as early as the archive allows.
 	from := uint64(0)
 	for _, c := range s.checkpoints {
 		if since == 0 || c.index <= since || from == 0 && (len(s.segments) == 0 || s.segments[0].index > 0) {
@@ -52,9 +53,9 @@ func (s *segmentStore) export(since, last uint64) (*Export, error) {
 			e.files = append(e.files, exportedFile{name, size, f})
 		}
 	}
-	// When a node installs a snapshot from the leader, its archive skips the entries that the snapshot replaces. To
-	// cross such a gap, a replay needs the checkpoint at its end. A gap always ends at the start of a segment or at the
-	// end of the archive, so include the checkpoints at those indexes.
+	// A node that installs a snapshot from the leader never receives the entries before it, which leaves a gap in its
+	// archive. A replay can continue after the gap only from a checkpoint (a copy of the whole state). A gap always
+	// ends at the start of a segment or at the end of the archive, so export the checkpoints at those indexes.
 	segmentStarts := map[uint64]bool{last: true}
 	for i, segment := range s.segments {
 		segmentStarts[segment.index] = true
@@ -99,8 +100,8 @@ func (e *Export) WriteTar(w io.Writer) error {
 	return out.Close()
 }
 
-// checkSegment checks that a segment is complete, and that it starts where the previous one ended or at a checkpoint.
-// previous is the result of the call for the preceding segment, or nil.
+// checkSegment checks that a segment of the archive is complete, and that it starts where the previous one ended or at
+// a checkpoint. For previous, pass what checkSegment returned for the preceding segment, or nil.
 func (e *Export) checkSegment(content io.Reader, size int64, previous *segmentReader) (*segmentReader, error) {
 	r, err := newSegmentReader(content)
 	for err == nil {

@@ -81,7 +81,8 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 			return nil, err
 		}
 	}
-	// A checkpoint beyond the last record means that the node installed a snapshot. Continue from it in a new segment.
+	// If the newest checkpoint is ahead of the last archived log entry, the node has installed a Raft snapshot. The
+	// archive then continues after that checkpoint, in a new segment file.
 	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.lastIndex {
 		s.lastIndex, s.chain = s.checkpoints[n-1].index, 0
 		if s.file != nil {
@@ -102,9 +103,9 @@ func fileSize(dir disk.Dir, name string) (int64, error) {
 	return size, errors.Join(err, f.Close())
 }
 
-// reopenLast opens the last segment for appending after its last complete record. It syncs the segment first, because
-// the process that wrote it may have died before doing so. If even the segment's header is incomplete, reopenLast
-// removes the file and leaves s.file nil, so that the caller tries the previous segment.
+// reopenLast opens the last segment file, so that new records are appended after its last complete record. It syncs the
+// file first, because the process that wrote it may have died before syncing. If even the segment's header is
+// incomplete, reopenLast removes the file and leaves s.file nil, so that the caller tries the previous segment.
 func (s *segmentStore) reopenLast() error {
 	n := len(s.segments) - 1
 	name := segmentName(s.segments[n].index)
@@ -152,7 +153,8 @@ func (s *segmentStore) write(b recordBatch) error {
 	if len(b.records) == 0 {
 		return nil
 	}
-	// A segment without records never counts as full, because its successor would get the same file name.
+	// A segment without records never counts as full. Segment files are named after the log index at which they start,
+	// so the next segment would get the same name.
 	full := s.size >= s.limits.SegmentBytes && s.size > segmentHeadBytes
 	if s.file == nil || full || b.head.Before != s.lastIndex || b.head.Chain != s.chain {
 		if err := s.startSegment(b.head); err != nil {
@@ -170,7 +172,7 @@ func (s *segmentStore) write(b recordBatch) error {
 	return nil
 }
 
-// addSize counts bytes that were written to the last segment.
+// addSize adds newly written bytes to the size of the last segment file, and to the related counters.
 func (s *segmentStore) addSize(bytes int64) {
 	s.size, s.unsynced = s.size+bytes, s.unsynced+bytes
 	s.mu.Lock()
@@ -213,9 +215,9 @@ func (s *segmentStore) sync() error {
 	return s.file.Sync()
 }
 
-// needsCheckpoint reports whether the records since the newest checkpoint take more than a quarter of the size limit.
-// After each checkpoint, addCheckpoint shrinks the archive to three quarters of the limit, so the total stays near the
-// limit.
+// needsCheckpoint reports whether the records written since the newest checkpoint take up more than a quarter of the
+// archive's size limit. After each checkpoint, addCheckpoint shrinks the archive to three quarters of the limit, so the
+// total stays near the limit.
 func (s *segmentStore) needsCheckpoint() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

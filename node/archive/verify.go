@@ -65,8 +65,8 @@ func damagedError(after uint64, format string, args ...any) error {
 }
 
 // commandsPerCheck is the number of commands between two full checks of the invariants; an empty entry counts as one
-// command. At this interval, a shard with a million seats takes about as long to check as to replay. The entries since
-// the last check stay in memory, so that locateViolation can replay them.
+// command. With this value and a shard of a million seats, the checks take about as much time as the replay itself. The
+// entries since the last check stay in memory, so that locateViolation can replay them.
 const commandsPerCheck = 1 << 18
 
 // Find lists the archives in a node's folder.
@@ -193,7 +193,8 @@ func (v *verifier) run(progress func(Report)) error {
 	return v.finish()
 }
 
-// finish checks the final state, and loads a checkpoint after the last entry if there is one.
+// finish checks the invariants of the final state. If the archive has a checkpoint that is newer than its last entry,
+// finish then loads that checkpoint.
 func (v *verifier) finish() error {
 	if err := v.checkInvariants(); err != nil {
 		return err
@@ -221,7 +222,8 @@ func (v *verifier) summary() Report {
 	return v.report
 }
 
-// replaySegment applies the entries of one segment file, which is identified by the index preceding its first entry.
+// replaySegment applies the entries of one segment file. The argument before identifies the file: it is the log index
+// just before the file's first entry.
 func (v *verifier) replaySegment(before uint64, isLast bool) error {
 	name := segmentName(before)
 	f, err := v.dir.Open(name)
@@ -262,7 +264,8 @@ func (v *verifier) replaySegment(before uint64, isLast bool) error {
 	return nil
 }
 
-// checkContinuity verifies that a segment continues the previous one, or begins at a checkpoint.
+// checkContinuity verifies that a segment (one file of the archive) starts where the previous segment ended, or at a
+// checkpoint.
 func (v *verifier) checkContinuity(head segmentHead) error {
 	first := v.machine == nil
 	if first {
@@ -297,7 +300,7 @@ func (v *verifier) startAtCheckpoint(before uint64) error {
 	return damagedError(before, "the archived entries begin after this one, and there is no checkpoint to start from")
 }
 
-// loadCheckpoint replaces the machine by the state of a checkpoint.
+// loadCheckpoint replaces the verifier's state machine with the state stored in the checkpoint at the given log index.
 func (v *verifier) loadCheckpoint(index uint64) error {
 	snapshot, err := v.readCheckpoint(index)
 	if err != nil {
@@ -419,7 +422,8 @@ func (v *verifier) locateViolation() error {
 	return &VerifyError{Index: rec.Index, CommandIndex: slots - 1, Violations: v.violationsAfter(v.recordsSinceCheck, n)}
 }
 
-// violationsAfter returns the violated invariants after the first n records.
+// violationsAfter replays the first n records, starting from the last valid state, and returns the invariants that are
+// then violated.
 func (v *verifier) violationsAfter(records []Record, n int) []string {
 	m, err := v.newMachine(v.lastGoodState)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/command"
 )
 
-// counter is a state machine that silently corrupts its state at a chosen command.
+// counter is a state machine for tests. It silently corrupts its own state when it reaches the command chosen by
+// breaksAt.
 type counter struct {
 	index, commands, breaksAt uint64
 }

@@ -22,8 +22,8 @@ type Disk interface {
 	// Dir opens a folder, and creates it if it does not exist. "" is the top folder; parts of a name are separated by
 	// "/".
 	Dir(name string) (Dir, error)
-	// Raft opens a shard's Raft log in the named folder. A missing log is created if create is true; otherwise Raft
-	// returns an error that wraps fs.ErrNotExist.
+	// The Raft method opens a shard's Raft log in the named folder. If the log is missing, the method creates it when
+	// create is true, and otherwise returns an error that wraps fs.ErrNotExist.
 	Raft(name string, create bool) (RaftStore, error)
 	// Free returns the number of bytes that can still be written.
 	Free() (uint64, error)

@@ -46,11 +46,11 @@ func (s *FailStop) Run(f func() error) error {
 	return nil
 }
 
-// Guard wraps dir so that any failed write stops the member.
+// Guard returns a wrapper around dir that stops the member if any write fails.
 func (s *FailStop) Guard(dir Dir) Dir { return failStopDir{dir, s} }
 
-// failStopDir stops the member when a change fails. Read errors are only returned: the caller knows whether a missing
-// file is an error.
+// failStopDir is a Dir that stops the member when a write or other change to the disk fails. Read errors do not stop
+// it, because only the caller knows whether a missing file is a problem.
 type failStopDir struct {
 	Dir
 	failStop *FailStop

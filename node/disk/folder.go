@@ -35,8 +35,8 @@ func OpenFolder(path string) (Disk, error) {
 	return OpenFolderWith(path, func() LogStore { return WAL })
 }
 
-// OpenFolderWith is like OpenFolder but lets the caller choose the store for Raft logs. logStore is called whenever a
-// log is opened.
+// OpenFolderWith opens a folder as a Disk, as OpenFolder does, but lets the caller choose the store for Raft logs. It
+// calls logStore whenever a log is opened.
 func OpenFolderWith(path string, logStore func() LogStore) (Disk, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -65,7 +65,7 @@ func flock(f *os.File) error {
 	}
 }
 
-// folder is a Disk in a folder of the operating system.
+// folder implements Disk with a folder in the operating system's file system.
 type folder struct {
 	path     string
 	lock     *os.File // held while the disk is open
@@ -94,8 +94,8 @@ func openBolt(path string, create bool) (boltStore, error) {
 	}
 	opened, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
 		Timeout: lockTimeout,
-		// Writing the freelist on every commit made appends slow after a large truncation. With this option, bbolt
-		// instead rebuilds the list by scanning the file on open.
+		// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
+		// option, bbolt instead rebuilds the list by scanning the file when it opens it.
 		NoFreelistSync:  true,
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: mmapBytes,
@@ -110,8 +110,8 @@ func openBolt(path string, create bool) (boltStore, error) {
 	return boltStore{opened}, nil
 }
 
-// createRaftFile creates an empty store under a temporary name and renames it, because bbolt cannot open a file that a
-// power failure left incomplete.
+// createRaftFile creates an empty bbolt file under a temporary name and then renames it. That way a power failure
+// cannot leave an incomplete file at path, which bbolt could not open.
 func createRaftFile(path string) error {
 	temp := path + TempSuffix
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -156,7 +156,8 @@ func checkPages(path string) (err error) {
 	})
 }
 
-// boltStore is raft-boltdb. Every change is one transaction with two syncs: one for the pages, one for the meta page.
+// boltStore is a log store based on raft-boltdb. Every change is one transaction with two syncs: one for the data
+// pages, one for the meta page.
 type boltStore struct{ *raftboltdb.BoltStore }
 
 func (boltStore) SyncsPerChange() int { return 2 }
@@ -198,7 +199,7 @@ func (d *folder) Reserve(bytes uint64) error {
 
 func (d *folder) Close() error { return d.lock.Close() }
 
-// OSDir is a folder of the operating system.
+// OSDir is the path of a folder in the operating system's file system.
 type OSDir string
 
 func (d OSDir) Names() ([]string, error) {

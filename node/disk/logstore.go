@@ -16,8 +16,9 @@ import (
 // is opened.
 type LogStore string
 
-// The available log stores. Both keep Raft's votes in a bbolt file, but under different names (votesFile and raftFile).
-// The name thus shows which store has the log, and renaming the file completes a conversion atomically.
+// The available storage engines. Both keep Raft's votes in a bbolt file, but each gives the file a different name
+// (votesFile or raftFile). The name thus shows which engine has the log, and renaming the file completes a conversion
+// atomically.
 const (
 	WAL  LogStore = "wal"  // raft-wal: one sync for each append
 	Bolt LogStore = "bolt" // raft-boltdb: two syncs for each append
@@ -84,8 +85,9 @@ func openLog(dir string, bolt boltStore, current, want LogStore) (RaftStore, err
 	return bolt, os.RemoveAll(segments)
 }
 
-// convert copies a Raft log into the empty store of the other engine. It then renames the bbolt file, whose name
-// records which engine is in use. Entries before a gap in the log are not copied, because a snapshot covers them.
+// convert switches a Raft log to the other storage engine. It copies the entries into to, which must be empty. It then
+// renames the bbolt file, whose name records which engine is in use. If the log has a gap, the entries before the gap
+// are not copied, because a snapshot covers them.
 func convert(dir string, from, to raft.LogStore, oldName, newName string) error {
 	last, err := from.LastIndex()
 	if err != nil {

@@ -44,8 +44,8 @@ func wantEntries(t *testing.T, log raft.LogStore, first, last uint64) {
 	}
 }
 
-// The log and the votes must survive conversions between the two stores. Each round also leaves a gap in the log, as an
-// installed snapshot does, and truncates both of its ends.
+// The log and the Raft votes must survive conversions between the two log stores, Bolt and WAL. Each round also
+// truncates both ends of the log, and leaves a gap in it as installing a snapshot does.
 func TestLogAndVotesSurviveChangesOfTheStore(t *testing.T) {
 	dir := t.TempDir()
 	for i, store := range []disk.LogStore{disk.Bolt, disk.WAL, disk.WAL, disk.Bolt, disk.WAL} {

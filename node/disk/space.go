@@ -14,8 +14,8 @@ import (
 const (
 	// HeadroomDefault is the free space, in bytes, below which new holds are refused.
 	HeadroomDefault = 256 << 20
-	// The ballast file takes up 1/ballastDivisor of the headroom. It is deleted when free disk space falls below half
-	// the file's size.
+	// The ballast is a file that only reserves disk space. Its size is the headroom (the free space needed to accept
+	// new holds) divided by ballastDivisor. It is deleted when free disk space falls below half the file's size.
 	ballastDivisor = 4
 
 	spaceCheckInterval = time.Second
@@ -68,8 +68,9 @@ func (m *SpaceMonitor) run() {
 	}
 }
 
-// checkFreeSpace reads the free space, and creates or deletes the ballast. To avoid flapping, the low-space state ends
-// only when free space is 25% above the headroom.
+// checkFreeSpace reads the free disk space, and creates or deletes the ballast file, which reserves space for
+// emergencies. To avoid flapping, the low-space state ends only when free space is 25% above the threshold at which the
+// state began (m.headroom).
 func (m *SpaceMonitor) checkFreeSpace() error {
 	free, err := m.disk.Free()
 	if err != nil {
@@ -93,8 +94,8 @@ func (m *SpaceMonitor) checkFreeSpace() error {
 	return err
 }
 
-// ballastThreshold is the free space above which the ballast is created. It is high enough that creating the file
-// cannot trigger the low-space state.
+// ballastThreshold is the free space, in bytes, above which the ballast file (a reserve of disk space) is created. It
+// is high enough that creating the file cannot make the node refuse holds for lack of space.
 func (m *SpaceMonitor) ballastThreshold() uint64 { return m.headroom + 2*(m.headroom/ballastDivisor) }
 
 // IsLow reports whether the disk is nearly full, so that new holds must be refused.
@@ -103,7 +104,7 @@ func (m *SpaceMonitor) IsLow() bool { return m.low.Load() }
 // FreeBytes returns the free space at the last check.
 func (m *SpaceMonitor) FreeBytes() uint64 { return m.free.Load() }
 
-// Close stops the monitor. The ballast file stays.
+// Close stops the monitor. It does not delete the ballast file, which reserves disk space.
 func (m *SpaceMonitor) Close() {
 	close(m.stop)
 	<-m.done

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// throttle limits background work, such as writing a snapshot or truncating the log, to a fraction of the CPU and disk
-// time. After each chunk of work it sleeps for a multiple of the time that the chunk took, so the pauses are longer on
-// a slow disk.
+// A throttle limits background work, such as writing a snapshot or truncating the log, to a fraction of the CPU and
+// disk time. After each chunk of work it sleeps for a multiple of the time that the chunk took, so the pauses are
+// longer on a slow disk.
 type throttle struct {
 	enabled func() bool // returns false to skip the pauses, such as when a caller is waiting for the work
 	resumed time.Time   // when the last pause ended

@@ -1,7 +1,7 @@
 // Package holdclock computes how far each log entry advances the hold clock.
 //
-// The hold clock is a shard's replicated clock, by which holds on seats expire. Each log entry carries a delta, the
-// time since the leader's previous entry, and the hold clock is the sum of all deltas. See "Time" in
+// The hold clock is a shard's replicated clock; it determines when holds on seats expire. Each log entry carries a
+// delta, the time since the leader's previous entry, and the hold clock is the sum of all deltas. See "Time" in
 // docs/architecture.md. The caller passes in the current time, so that simulations can use the package too.
 package holdclock
 
@@ -17,12 +17,12 @@ type Stopwatch struct {
 	countedUntil time.Duration // the time up to which this leader has advanced the hold clock
 }
 
-// Start begins measuring at now. A new leader calls it after applying all entries of earlier terms, so that it does not
-// count time that another leader has already counted.
+// Start begins measuring at the time now. A new leader calls it after applying all entries of earlier terms, so that
+// the leader does not count time that an earlier leader has already counted.
 func (s *Stopwatch) Start(now time.Duration) { s.countedUntil = now }
 
-// NextDelta returns the delta for the next entry, in microseconds, and counts that time as used. A remainder below a
-// microsecond is left for the following entry.
+// NextDelta returns by how many microseconds the next log entry advances the hold clock, and marks that time as
+// counted. Any fraction of a microsecond is carried over to the following entry.
 func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
 	micros := s.SinceLastEntry(now) / time.Microsecond
 	if micros > holdfast.ClockDeltaMax/time.Microsecond {
@@ -35,13 +35,13 @@ func (s *Stopwatch) NextDelta(now time.Duration) uint32 {
 	return uint32(micros)
 }
 
-// SinceLastEntry returns the time that has passed since the last entry, and is not on the hold clock yet.
+// SinceLastEntry returns the time since the last log entry, which has not been added to the hold clock yet.
 func (s *Stopwatch) SinceLastEntry(now time.Duration) time.Duration {
 	return max(now-s.countedUntil, 0)
 }
 
-// ValidDelta returns delta if its entry is appended to the log in the same Raft term in which it was packed. Otherwise
-// it returns zero, because another leader may have counted the same time in between.
+// ValidDelta returns delta, the time by which a log entry advances the hold clock, if the entry was built and appended
+// in the same Raft term. Otherwise it returns zero, because another leader may have counted the same time in between.
 func ValidDelta(delta uint32, packedInTerm, appendedInTerm uint64) uint32 {
 	if packedInTerm != appendedInTerm {
 		return 0

@@ -8,9 +8,10 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// Budgets divides the rate limit of each account at the payment provider among all workers and frontends. They ask it
-// for permits, and each permit allows one call to the provider. Only the leader of shard 0 keeps budgets, and only in
-// memory. A new leader starts with empty budgets, because the previous leader may just have handed out a full one.
+// Budgets divides the rate limit of each account at the payment provider among all workers and frontends. They request
+// permits, and each permit allows one call to the provider. Only the leader of shard 0 keeps budgets, and only in
+// memory. A new leader starts with no permits to give, because the previous leader may just have handed out all that
+// the limit allows.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type Budgets struct{ accounts map[string]*account }
@@ -18,12 +19,13 @@ type Budgets struct{ accounts map[string]*account }
 const (
 	// AccountsMax is the maximum number of provider accounts with a budget. Requests for further accounts must wait.
 	AccountsMax = 64
-	// PermitTTL is the time within which a permit must be used.
+	// PermitTTL is the time within which a permit to call the payment provider must be used.
 	PermitTTL = 2 * time.Second
-	// grantRetryDelay is the retry delay if nothing was granted.
+	// grantRetryDelay is how long a caller that got no permits should wait before asking again.
 	grantRetryDelay = 50 * time.Millisecond
-	// Every request states its account's rate limits. If callers disagree, the lowest limits apply, until no caller has
-	// stated them for limitsValidFor. An account that is idle for this long may be removed.
+	// Every request for permits includes the rate limits of its provider account. If requests disagree, the lowest
+	// limits apply. Those limits expire when no request has repeated them for limitsValidFor. An account that is idle
+	// for this long may be removed.
 	limitsValidFor = 30 * time.Second
 	// callsPerSecondDefault is the limit if none is set. It matches the default of payment.RateLimits.
 	callsPerSecondDefault = 80
@@ -36,7 +38,7 @@ type account struct {
 	limitsReportedAt time.Duration // when a caller last stated these limits
 }
 
-// PermitRequest requests permits for calls to a payment provider.
+// A PermitRequest asks for permits to call a payment provider within its rate limit.
 type PermitRequest struct {
 	Account     string             // account at the provider
 	Limits      payment.RateLimits // rate limits of the account
@@ -91,7 +93,8 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 			limits.WritesPerSecond = min(limits.WritesPerSecond, a.limits.WritesPerSecond)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
-		// This call empties the new budget, so that it does not start with a burst of permits.
+		// No rate limit was hit here. The call only empties the new budget, so that it does not start with a burst of
+		// permits.
 		a.budget.ReportRateLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}
@@ -103,5 +106,5 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 	return a
 }
 
-// Clear removes all budgets after a loss of leadership.
+// Clear removes all budgets. Call it when this node loses leadership.
 func (b *Budgets) Clear() { *b = Budgets{} }

@@ -44,8 +44,8 @@ type LeaseRequest struct {
 }
 
 const (
-	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. A search for due
-	// effects also visits the leased ones, so this limits how long a search takes. For comparison: workers that start
+	// LeasesMax is the maximum number of effects of one shard that are leased at the same time. It bounds the time
+	// needed to find due effects, because the search has to skip the leased ones. For comparison: workers that start
 	// 100 calls per second, of 10 seconds each, need 1,000 leases.
 	LeasesMax = 2048
 	// LeasesPerCallMax is the maximum number of effects that one request can lease.
@@ -125,9 +125,9 @@ func (l *Leases) sweep(now time.Duration) {
 	maps.DeleteFunc(l.workers, func(_ string, last lastRequest) bool { return now-last.at > 2*LeaseTTL })
 }
 
-// searchMax limits how many pending effects one call of LeaseDueEffects examines, because the shard is blocked
-// meanwhile. Skipped effects count toward the limit. So if an account has no workers and more pending effects than
-// this, it can delay the effects of other accounts.
+// searchMax limits how many pending effects one call of LeaseDueEffects examines, because the search blocks the shard.
+// Effects that are skipped also count toward the limit. A payment account with no workers and more than searchMax
+// pending effects can therefore delay the effects of other accounts.
 const searchMax = 4 * LeasesMax
 
 // LeaseDueEffects leases the most urgent due effects to the requesting worker, and returns them. It first ends that
@@ -143,7 +143,8 @@ func (l *Leases) LeaseDueEffects(m *fsm.Machine, now time.Duration, request Leas
 		return nil
 	}
 	m.DueEffects(searchMax, func(e fsm.EffectView) bool {
-		// An effect without a payment mode is a mail for an event without payments. Any worker may take it.
+		// The only effects without a payment mode (test or live) are mails for events that take no payments. Any worker
+		// may send those, whatever its payment account.
 		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
 		if request.KindsMask&(1<<e.Kind) != 0 && accountMatches && l.Acquire(now, e.ID, request.Worker) {
 			leased = append(leased, e)

@@ -68,8 +68,8 @@ func readKey(b []byte) (k holdfast.PersonKey) {
 	return k
 }
 
-// appendChecksum appends the checksum of the record b[recordStart:] to b. The checksum also covers writeStart, the file
-// offset at which the record's write begins.
+// appendChecksum appends the checksum of the record b[recordStart:] to b. One write to the file can contain several
+// records. The checksum also covers writeStart, the file offset at which that write begins.
 func appendChecksum(b []byte, recordStart, writeStart int) []byte {
 	return binary.LittleEndian.AppendUint32(b, recordChecksum(b[recordStart:], writeStart))
 }
@@ -208,9 +208,9 @@ func openRecords(dir disk.Dir, name, magic string, recordBytes int, visit func(r
 	return file, max(validBytes-magicBytes, 0) / recordBytes, nil
 }
 
-// splitRecords calls visit for each valid record at the start of data, and returns the length of that valid prefix,
-// including the magic. An invalid tail is accepted as an interrupted last write. If a later write follows the invalid
-// part, the file is reported as damaged.
+// splitRecords calls visit for each valid record at the start of data. It returns the length of that valid prefix,
+// including the file's magic bytes. Invalid data at the end counts as a write that a crash interrupted. If a later
+// write follows the invalid data, the file is reported as damaged.
 func splitRecords(name string, data []byte, magic string, recordBytes int, visit func(record []byte)) (validBytes int, err error) {
 	if len(data) < magicBytes {
 		return 0, nil
@@ -288,8 +288,8 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 }
 
 // rewriteSegment atomically replaces a segment file with a copy that omits the keys of erased holds. Each record is
-// checksummed as if it had been written separately, so that splitRecords does not mistake later corruption for one
-// large interrupted write.
+// checksummed as if it had been written separately. Otherwise, if the file were corrupted later, splitRecords would
+// mistake the damage for one large write that a crash had interrupted.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
 	name, kept := segmentFileName(number), []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {

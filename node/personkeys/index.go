@@ -41,7 +41,8 @@ const (
 	// bytes of disk.
 	keysMax   = 1 << 21
 	erasedMax = 1 << 21
-	// keysPerHoldMax limits how often a buyer can enter different personal data for one hold.
+	// keysPerHoldMax limits the number of keys of one hold, and thus how many times a buyer can change their personal
+	// data.
 	keysPerHoldMax = 8
 )
 
@@ -49,7 +50,7 @@ func newKeyIndex() *keyIndex {
 	return &keyIndex{newestSlot: map[holdfast.HoldID]int32{}, erased: map[holdfast.HoldID]struct{}{}}
 }
 
-// digests has one digest per bucket.
+// The digests type holds one digest for each hash bucket of the keyIndex.
 type digests = [bucketCount]uint64
 
 func bucketOf(hold holdfast.HoldID) int {
@@ -139,7 +140,7 @@ func (x *keyIndex) isErased(hold holdfast.HoldID) bool {
 // keyCount returns the number of keys. The caller holds x.mu.
 func (x *keyIndex) keyCount() int { return int(x.used) - len(x.free) }
 
-// add stores a key for which status returned keyUnknown.
+// add stores a new key. The caller must first have checked that the status method returns keyUnknown for it.
 func (x *keyIndex) add(k *holdfast.PersonKey, segment uint32) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -185,14 +186,14 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32) {
 	return segments
 }
 
-// holdsPerCallMax and pagesPerCallMax limit the cost of one call of holdsOfEvent.
+// holdsPerCallMax and pagesPerCallMax limit how much work one call of holdsOfEvent does.
 const (
 	holdsPerCallMax = 4096
 	pagesPerCallMax = 64
 )
 
-// holdsOfEvent returns a batch of the event's holds that have keys, starting at the given slot. next is the starting
-// slot for the following call, or 0 at the end. Concurrent changes may be missed.
+// holdsOfEvent lists the event's holds that have encryption keys, one batch per call. from is the slot at which to
+// start. next is the value of from for the following call, or 0 at the end. Concurrent changes may be missed.
 func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdfast.HoldID, next int32) {
 	from -= from % slotsPerPage
 	for page := int32(0); page < pagesPerCallMax && len(out) < holdsPerCallMax; page++ {
@@ -203,7 +204,8 @@ func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdf
 		}
 		for i := range x.slots[from/slotsPerPage] {
 			s := &x.slots[from/slotsPerPage][i]
-			// A hold may have several keys. List it only once, at its oldest key, which has no next slot.
+			// A hold's keys form a linked list from newest to oldest. To report each hold only once, report it at the
+			// end of that list.
 			if s.segment != 0 && s.key.Event == event && s.next == noSlot {
 				out = append(out, s.key.Hold)
 			}
@@ -214,7 +216,8 @@ func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from int32) (out []holdf
 	return out, from
 }
 
-// updateBucket adds a record to the hold's bucket (count 1) or removes it (count -1). The caller holds x.mu.
+// updateBucket updates the digest and record count of the hash bucket that the hold belongs to. count is 1 for an added
+// record and -1 for a removed one. The caller holds x.mu.
 func (x *keyIndex) updateBucket(hold holdfast.HoldID, digest uint64, count int32) {
 	b := bucketOf(hold)
 	x.digests[b] ^= digest
@@ -244,7 +247,8 @@ func (x *keyIndex) bucketDigests() digests {
 	return x.digests
 }
 
-// syncBatch is the answer to a sync request: all records of some of the buckets that differ.
+// syncBatch is the answer to another member's sync request. It covers some of the hash buckets in which the two members
+// differ, and contains every record in those buckets.
 type syncBatch struct {
 	erased []holdfast.HoldID
 	keys   []holdfast.PersonKey
@@ -252,11 +256,12 @@ type syncBatch struct {
 	more   bool   // true if more buckets differ than fit into this batch
 }
 
-// syncBatchRecords limits a sync batch to about 1 MiB. A batch with only one bucket may be larger.
+// syncBatchRecords is the maximum number of records in a sync batch, about 1 MiB. A hash bucket is never split, so a
+// batch that consists of one large bucket may exceed it.
 const syncBatchRecords = 8192
 
-// diff returns a batch with the records of the buckets whose digests differ from another member's. The comparison
-// starts at the given bucket number.
+// diff compares this member's digest of each hash bucket with another member's, starting at the given bucket number. It
+// returns one batch of records from the buckets that differ.
 func (x *keyIndex) diff(theirs *digests, from uint16) syncBatch {
 	out := syncBatch{next: from % bucketCount}
 	var chosen [bucketCount]bool

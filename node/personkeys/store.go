@@ -121,8 +121,8 @@ func (s *Store) applyBatch(batch []changeRequest) {
 			pending[req.key.Hold]++
 		}
 		for j := range req.mergeKeys {
-			// Keys that another member acknowledged are kept even if they exceed the limit per hold. Otherwise the
-			// members would never agree.
+			// Store a key that another member has acknowledged even if its hold already has the maximum number of keys.
+			// Otherwise the members would never end up with the same keys.
 			if status := s.index.status(&req.mergeKeys[j]); status == keyUnknown || status == holdFull {
 				newKeys = append(newKeys, req.mergeKeys[j])
 			}
@@ -173,7 +173,8 @@ func (s *Store) addKeys(newKeys []holdfast.PersonKey) error {
 	return nil
 }
 
-// eraseAll erases the holds of a batch. When it returns, no file contains their keys.
+// eraseAll destroys the keys of all holds that the requests in batch ask to erase. If it returns nil, no file contains
+// those keys any more.
 func (s *Store) eraseAll(batch []changeRequest) error {
 	var holds []holdfast.HoldID
 	seen := map[holdfast.HoldID]bool{}
@@ -267,7 +268,8 @@ func (s *Store) HoldsOfEvent(event holdfast.EventID, from uint32) (holds []holdf
 
 // All visits all keys and erased holds, in batches of about 1 MiB. It may miss changes that are made at the same time.
 func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error) error {
-	// Reuse the sync algorithm: compare with an imaginary member that starts empty and receives each batch.
+	// Reuse the algorithm that replicates keys between members: pretend to send batches to a member that starts empty.
+	// sent holds the digests of what that member has received so far.
 	var sent digests
 	for more := true; more; {
 		now := s.index.bucketDigests()
@@ -284,7 +286,7 @@ func (s *Store) All(visit func(keys []holdfast.PersonKey, erased []holdfast.Hold
 // Status summarizes the keys of this member.
 func (s *Store) Status() Status { return s.index.summary() }
 
-// errSyncTooLong reports a sync batch that claims more records than allowed.
+// errSyncTooLong is returned if a batch of keys from another member declares more records than allowed.
 var errSyncTooLong = errors.New("the sync batch is too long")
 
 func invalid(field, format string, args ...any) error {

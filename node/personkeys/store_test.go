@@ -22,8 +22,8 @@ func personKey(n int) holdfast.PersonKey {
 	return k
 }
 
-// Corruption in the synced part of a file must not be mistaken for an incomplete last write. Conversely, a hole that a
-// power failure left in the last write must not be mistaken for corruption.
+// Corruption in the synced part of a key file must not be mistaken for an incomplete last write. Conversely, if a power
+// failure leaves a gap in the last write, that gap must not be mistaken for corruption.
 func TestDamagedKeyFileIsRefused(t *testing.T) {
 	const record = 96
 	for name, c := range map[string]struct {
@@ -69,7 +69,7 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 	}
 }
 
-// A store that is too large for one sync batch is still copied completely.
+// A key store that is too large to send to another member in one batch must still be copied completely.
 func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 	const many = 20_000
 	teacher, pupil := newKeyIndex(), newKeyIndex()

@@ -26,8 +26,8 @@ const (
 
 	syncRequestBytes   = 2 + bucketCount*8
 	syncReplyHeadBytes = 2 + 1 + 4 + 4
-	// syncAnswerRecordsMax is the maximum number of records accepted in a sync answer. It is larger than
-	// syncBatchRecords, because buckets are never split, and a single bucket may exceed that limit.
+	// syncAnswerRecordsMax is the maximum number of records accepted in a sync answer. A member aims to send at most
+	// syncBatchRecords, but may send more because it never splits a bucket of records between answers.
 	syncAnswerRecordsMax = 4 * syncBatchRecords
 )
 
@@ -69,7 +69,8 @@ func (s *Store) RunSync(ctx context.Context, interval time.Duration, members fun
 // Synced reports whether this member has copied all keys of the other members since it was started.
 func (s *Store) Synced() bool { return s.synced.Load() }
 
-// syncFrom fetches one batch of records from m and merges it. The boolean result is true if further buckets differ.
+// syncFrom fetches one batch of key records from the member m and merges it into the store. The result more is true if
+// the two members still differ in further buckets of records.
 func (s *Store) syncFrom(ctx context.Context, m Member, from uint16) (next uint16, more bool, err error) {
 	conn, err := m.Dial()
 	if err != nil {

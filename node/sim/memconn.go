@@ -49,7 +49,7 @@ func (c *conn) wake() {
 	}
 }
 
-// wait returns a channel that is closed at the next change. The caller holds the lock.
+// wait returns a channel that is closed when the connection's state next changes. The caller holds the lock.
 func (c *conn) wait() <-chan struct{} {
 	if c.changed == nil {
 		c.changed = make(chan struct{})
@@ -190,8 +190,8 @@ func (c *conn) write(b []byte) (n int, changed <-chan struct{}, deadline time.Ti
 	return n, nil, deadline, nil
 }
 
-// reschedule recomputes the arrival of data in transit after a change of the link. The order stays the same. The caller
-// holds the lock.
+// reschedule recomputes when the data in transit arrives, after the simulated link has changed. The data stays in
+// order. The caller holds the lock.
 func (c *conn) reschedule() {
 	var before time.Time
 	for i := range c.arriving {
@@ -208,7 +208,7 @@ func (c *conn) reschedule() {
 	}
 }
 
-// wakeWaiters is like wake, but takes the lock itself.
+// wakeWaiters takes the lock and wakes the goroutines that wait at either end of the connection.
 func (c *conn) wakeWaiters() {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()

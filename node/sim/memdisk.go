@@ -48,7 +48,7 @@ type Step struct {
 	Done bool // false in the hook's call before the operation, true in the call after it
 }
 
-// Op is the kind of a step.
+// Op is the kind of disk operation that a Step performs, such as a sync or a rename.
 type Op uint8
 
 const (
@@ -100,8 +100,9 @@ func (d *Disk) Crash() {
 	d.dirs, d.raftLogs = d.afterCrash()
 }
 
-// PowerOff returns a copy of the disk with the data that would survive a power failure now. The running node keeps the
-// original, with its faults cleared, so that the test can shut the node down without disk errors.
+// PowerOff returns a copy of the disk with the data that would survive a power failure now. The running node keeps
+// using the original disk. PowerOff clears that disk's faults, so that the test can shut the node down without disk
+// errors.
 func (d *Disk) PowerOff() *Disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -111,7 +112,7 @@ func (d *Disk) PowerOff() *Disk {
 	return survivor
 }
 
-// afterCrash returns what survives a crash, as a copy.
+// afterCrash returns a copy of the folders and Raft logs as they would be after a crash.
 func (d *Disk) afterCrash() (dirs map[string]*dir, rafts map[string]*raftLog) {
 	dirs, rafts = map[string]*dir{}, map[string]*raftLog{}
 	for _, name := range slices.Sorted(maps.Keys(d.dirs)) {
@@ -231,7 +232,7 @@ type mount struct {
 	number int
 }
 
-// locked calls f with the disk unless this process has crashed.
+// locked calls f while holding the disk's lock. If the simulated process has crashed, it returns errCrashed instead.
 func (m *mount) locked(f func(d *Disk) error) error {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
@@ -330,5 +331,5 @@ func (m *mount) Reserve(bytes uint64) error {
 	})
 }
 
-// Close ends the mount. It does not sync, and the next Mount discards unsynced data as a crash would.
+// Close unmounts the disk without syncing it. The next Mount discards unsynced data, as a crash would.
 func (m *mount) Close() error { return m.locked(func(d *Disk) error { d.currentMount++; return nil }) }

@@ -208,8 +208,8 @@ func TestFilesAreListed(t *testing.T) {
 	}
 }
 
-// A hook cuts the power just before or just after a sync; the data must survive only in the second case. The old
-// process sees no errors, but its later writes are lost.
+// A disk hook simulates a power cut just before or just after a sync; the data must survive only in the second case.
+// The code that was using the disk sees no errors, but its later writes are lost.
 func TestAHookCrashesAtAStep(t *testing.T) {
 	for _, done := range []bool{false, true} {
 		d := sim.NewDisk(1, 1<<20)

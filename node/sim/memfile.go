@@ -22,7 +22,7 @@ func (f *dir) change(do func(names map[string]*file)) {
 	f.journal = append(f.journal, do)
 }
 
-// afterCrash returns what survives a crash.
+// afterCrash returns the folder as it would be found after a crash.
 func (f *dir) afterCrash(d *Disk) *dir {
 	names := maps.Clone(f.durable)
 	if len(f.journal) > 0 {

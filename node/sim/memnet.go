@@ -26,7 +26,7 @@ type Network struct {
 	crashes   map[string]int // number of crashes, by host
 }
 
-// Link is one direction between two hosts. The zero value has no delay and no loss.
+// Link describes the network in one direction between two hosts. The zero value has no delay and no loss.
 type Link struct {
 	Cut    bool          // nothing arrives until the link is restored
 	Delay  time.Duration // delay of all data
@@ -57,7 +57,8 @@ func (n *Network) Host(name string) transport.Network {
 	return host{n, name, n.crashes[name]}
 }
 
-// Set changes the link from one host to another. Data in transit arrives no later than if it were sent now.
+// Set changes the properties of the link from one host to another. Data that is already in transit is sped up if the
+// new link would deliver it sooner.
 func (n *Network) Set(from, to string, l Link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -68,14 +68,15 @@ func (s *raftState) drop(index uint64) {
 
 func entryBytes(e raft.Log) uint64 { return uint64(len(e.Data)) + 64 }
 
-// raftHandle is a raftLog opened by a process: a disk.RaftStore.
+// raftHandle is a raftLog that a simulated process has opened. It implements disk.RaftStore.
 type raftHandle struct {
 	mount *mount
 	name  string // name of the log's folder
 	log   *raftLog
 }
 
-// change makes one durable change. Like a transaction of bbolt, it survives a crash completely or not at all.
+// change applies do to the Raft state and makes the result durable. As with a bbolt transaction, the change survives a
+// crash completely or not at all.
 func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	<-h.log.writeLock
 	defer func() { h.log.writeLock <- struct{}{} }()
@@ -90,7 +91,8 @@ func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	if err != nil {
 		return err
 	}
-	// Clear the pending change when the sync ends. locked fails only after a crash, when that no longer matters.
+	// Clear the pending change when the sync ends. Ignore the error: the call fails only after a simulated crash, and
+	// then the pending change no longer matters.
 	defer func() { _ = h.mount.locked(func(*Disk) error { h.log.pending = nil; return nil }) }()
 	return h.mount.sync(Step{Name: h.name, Op: what}, func(*Disk) { do(h.log.durable) })
 }

@@ -12,12 +12,12 @@ type AppendWatchdog struct {
 	OnDone  func(took time.Duration) // called after each append
 }
 
-// Interval is the start and end time of an append.
+// Interval is the start and end time of one append to the Raft log.
 type Interval struct{ Began, Ended time.Time }
 
 func (s Interval) Took() time.Duration { return s.Ended.Sub(s.Began) }
 
-// watchdog times the appends to one log, which run one at a time.
+// A watchdog measures how long each append to a Raft log takes. The appends run one at a time.
 type watchdog struct {
 	AppendWatchdog
 
@@ -26,7 +26,7 @@ type watchdog struct {
 	last  Interval  // the last finished append
 }
 
-// watch calls write, which appends to the log, and calls OnStall if it exceeds the timeout.
+// watch runs write, which appends to the log. If write takes longer than the timeout, watch calls OnStall.
 func (w *watchdog) watch(write func() error) error {
 	if w.Timeout == nil {
 		return write()
@@ -60,7 +60,8 @@ func (w *watchdog) end() (took time.Duration) {
 	return w.last.Took()
 }
 
-// latest returns the last append, or the running one if it has already taken longer.
+// latest returns the start and end of the last completed log append. If the append in progress has already taken longer
+// than that, it returns that append's interval so far.
 func (w *watchdog) latest() Interval {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 // Identity is the content of node.json, in the node's folder.
 type Identity struct {
 	// ID is the node's name plus a random suffix, generated when the data folder is created. A node that loses its
-	// folder thus gets a new ID. It must not vote under the old one, because it no longer has the log entries that it
-	// acknowledged under that ID.
+	// folder thus gets a new ID. This is deliberate: the node no longer has the log entries that it acknowledged under
+	// its old ID, so it must not vote under that ID.
 	ID string `json:"id"`
 	// Cluster is the id of the node's cluster. It is empty until the node has created or joined one.
 	Cluster string `json:"cluster"`
@@ -28,7 +28,8 @@ type Identity struct {
 	// RestoreEpoch is when the cluster was last restored or recovered, in Unix seconds; 0: never. A member with an
 	// earlier epoch has data from before that restore.
 	RestoreEpoch holdfast.RestoreEpoch `json:"restore_epoch,omitempty"`
-	// ClusterVersion says which commands the log may contain: see package upgrade. Zero means upgrade.Unrecorded.
+	// ClusterVersion says which commands the log may contain: see package upgrade. Zero means that no version was
+	// stored, and is treated as the version upgrade.Unrecorded.
 	ClusterVersion uint8 `json:"version,omitempty"`
 	// LeftCluster is true if an operator has removed the node from the cluster.
 	LeftCluster bool `json:"left,omitempty"`

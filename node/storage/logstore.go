@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// logStore wraps the log of a shard. It stops the node at the first error, verifies the checksums of entries that are
-// read, and truncates in small steps.
+// logStore wraps the Raft log of a shard. It stops the node at the first error, verifies each entry's checksum on
+// reading, and deletes entries in small steps.
 type logStore struct {
 	inner       disk.RaftStore
 	failStop    *disk.FailStop
@@ -23,8 +23,9 @@ type logStore struct {
 	watchdog       watchdog
 }
 
-// deleteStepEntries is the number of entries that one transaction removes. bbolt has a single writer: removing a few
-// thousand entries at once delayed appends by 14 to 49 ms, whereas removing 64 takes well under 1 ms.
+// deleteStepEntries is the number of log entries that one transaction removes. It is small because bbolt runs only one
+// write transaction at a time. Removing a few thousand entries at once delayed appends by 14 to 49 ms, whereas removing
+// 64 takes well under 1 ms.
 const deleteStepEntries = 64
 
 func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.inner.FirstIndex) }
@@ -35,10 +36,10 @@ func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
 	return i, err
 }
 
-// GetLog reads an entry and verifies its checksum, because the storage engine may not check for corruption itself. A
-// flipped bit on a leader's disk would otherwise be replicated and halt the shard everywhere; with the check, it stops
-// only the node with the bad disk. Reading is still allowed after a write error, because the Raft library panics when a
-// committed entry cannot be read.
+// GetLog reads an entry and verifies its checksum, because the storage engine may not check for corruption itself.
+// Without the check, a flipped bit on a leader's disk would be replicated and halt the shard everywhere. With it, only
+// the node with the bad disk stops. Reading is still allowed after a write error, because the Raft library panics when
+// a committed entry cannot be read.
 func (s *logStore) GetLog(index uint64, out *raft.Log) error {
 	err := s.inner.GetLog(index, out)
 	if errors.Is(err, raft.ErrLogNotFound) {
@@ -58,16 +59,16 @@ func (s *logStore) GetLog(index uint64, out *raft.Log) error {
 
 func (s *logStore) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs returns when the entries are durable.
+// StoreLogs appends the entries to the log, and returns once they are durable.
 func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	return s.watchdog.watch(func() error {
 		return s.commit("append to the log", func() error { return s.inner.StoreLogs(entries) })
 	})
 }
 
-// DeleteRange removes the entries from first to last. If the store is slow at deleting, it works in small steps so that
-// appends can run in between. Old entries are deleted oldest first, and entries at the end of the log newest first, so
-// that a crash never leaves a gap.
+// DeleteRange removes the log entries with indexes first to last. If the store is slow at deleting, DeleteRange works
+// in small steps so that appends can run in between. It always works from the edge of the log inwards, so that a crash
+// never leaves a gap in the middle.
 func (s *logStore) DeleteRange(first, last uint64) error {
 	if _, atOnce := s.inner.(interface{ DeletesAtOnce() }); atOnce {
 		return s.commit("truncate the log", func() error { return s.inner.DeleteRange(first, last) })
@@ -95,7 +96,7 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	return nil
 }
 
-// commit makes one durable change and counts it. An error stops the node.
+// commit runs f, which makes one durable change to the store, and increments changeCount. An error stops the node.
 func (s *logStore) commit(what string, f func() error) error {
 	return s.failStop.Run(func() error {
 		if err := f(); err != nil {

@@ -36,7 +36,8 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 		expect(false, 50)
 		disk.Fill(39 << 20)
 		expect(true, 39)
-		// The disk counts as nearly full until the free space is 25% above the headroom, so 45 MiB is not enough.
+		// Once the disk counts as nearly full, it stays so until its free space is 25% above the headroom of 40 MiB. So
+		// 45 MiB of free space is not enough.
 		disk.Fill(45 << 20)
 		expect(true, 45)
 		disk.Fill(51 << 20)
@@ -60,8 +61,8 @@ func TestFullDiskRefusesHoldsBeforeRaftStops(t *testing.T) {
 	})
 }
 
-// A node that restarts on a full disk must find and delete the ballast file of its previous run, so that it has room to
-// save its Raft term.
+// The ballast file reserves disk space for emergencies. A node that restarts on a full disk must find and delete the
+// one from its previous run, so that it has room to save its Raft term.
 func TestExistingBallastIsFoundAtStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := sim.NewDisk(1, 1<<30)

@@ -80,7 +80,7 @@ func (s *stableStore) GetUint64(key []byte) (uint64, error) {
 	return value, err
 }
 
-// vote returns the last complete vote.
+// vote returns the last Raft vote for which both the term and the candidate were saved.
 func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 	var value []byte
 	err = s.read(func() (err error) { value, err = s.inner.Get(keyVote); return err })
@@ -116,7 +116,8 @@ func (s *Shard) RaftStableStore(raftStarted *atomic.Bool) raft.StableStore {
 // acknowledged, and disk.FailStop stops the node with a clear error.
 type failFastStableStore struct {
 	raft.StableStore
-	// Until raftStarted is set, a failed write returns its error instead of ending the goroutine.
+	// raftStarted is false while Raft is starting. During that time, a failed write returns its error. Afterwards, it
+	// ends the calling goroutine.
 	raftStarted *atomic.Bool
 }
 

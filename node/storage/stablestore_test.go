@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/node/disk"
 )
 
-// While Raft is starting, a failed write returns its error. Later it must end the calling goroutine instead, because
-// Raft would panic on the error.
+// While Raft is starting, a failed write of its term or vote must return the error. Once Raft is running, such a write
+// must end the calling goroutine instead, because Raft would panic on the error.
 func TestGoroutineEndsWhenVoteCannotBeSaved(t *testing.T) {
 	l := &disk.FailStop{Fatal: func(error) {}}
 	_ = l.Fail(errors.New("the disk has failed"))

@@ -172,9 +172,9 @@ func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Sh
 }
 
 // openRaftStore opens a shard's Raft log and verifies that it belongs to this node. On first use it creates the log,
-// records the owner in it, and then lists the shard in node.json. A crash between these steps leaves a log that is not
-// listed, but that log is still empty. So an unlisted log with entries must have been copied from elsewhere, and is
-// refused.
+// records the owner in it, and then lists the shard in node.json. A crash between these steps can leave a log that
+// node.json does not list, but only an empty one. An unlisted log with entries must therefore have been copied from
+// elsewhere, and is refused.
 func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	id := s.Identity()
 	listed := slices.Contains(id.ShardsWithLog, shard)
@@ -197,8 +197,8 @@ func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	return raftStore, nil
 }
 
-// checkOwner writes the owner into a new store, and verifies the owner of an existing one. listed says whether
-// node.json lists the store.
+// checkOwner records the owning node's id in a new Raft store, or verifies that id in an existing one. listed is true
+// if node.json says that the store already exists.
 func checkOwner(raftStore disk.RaftStore, owner string, listed bool) error {
 	got, err := raftStore.Get(ownerKey)
 	if err != nil && !IsNotFound(err) {
@@ -246,6 +246,6 @@ func (s *Shard) SetWatchdog(w AppendWatchdog, shouldThrottle func() bool) {
 	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, shouldThrottle
 }
 
-// LastAppend returns when the last append to the log began and ended. If a running append has already taken longer, it
-// returns that one.
+// LastAppend returns the start and end time of the last append to the log. If an append is in progress and has already
+// taken longer than that, it returns the start of that append and the current time instead.
 func (s *Shard) LastAppend() Interval { return s.log.watchdog.latest() }

@@ -169,7 +169,7 @@ func TestTheLogComesBack(t *testing.T) {
 	})
 }
 
-// Each change to the log costs two syncs with bbolt, and one with the other stores.
+// Each change to the Raft log must be counted as two disk syncs with the bbolt store, and as one with the other stores.
 func TestSyncsAreCounted(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
 		perChange := uint64(1)

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// FollowerAcks records how fast and how far followers have acknowledged appends. A leader uses it to find members that
-// are fit to take over. The zero value is ready to use; it is safe for concurrent use.
+// FollowerAcks records, for each follower, how quickly it acknowledged log appends and up to which index. A leader uses
+// it to find members that could take over leadership. The zero value is ready to use; it is safe for concurrent use.
 type FollowerAcks struct {
 	mu   sync.Mutex
 	last map[raft.ServerID]FollowerAck
@@ -25,7 +25,7 @@ type FollowerAck struct {
 // record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
 // follower's log or disk.
 func (a *FollowerAcks) record(id raft.ServerID, sent time.Time, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
-	// This is the same test by which the Raft library recognizes a heartbeat.
+	// Recognize a heartbeat in the same way as the Raft library does.
 	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
 	if heartbeat || !resp.Success {
 		return

@@ -10,7 +10,7 @@ import (
 // Short names for helpers that most tests of this package use.
 var must, closeAll, entry = disktest.Must, disktest.CloseAll, disktest.Entry
 
-// heartbeat and commit are the Raft timeouts that a cluster uses by default.
+// heartbeat and commit are the default values of Raft's heartbeat timeout and commit timeout in a cluster.
 const heartbeat, commit = 300 * time.Millisecond, 100 * time.Millisecond
 
 var timing = transport.Timing{PeerPoll: time.Second, RPCTimeout: 2 * time.Second, ElectionTimeout: heartbeat, SkewMax: 500 * time.Millisecond}

@@ -39,8 +39,8 @@ type PeerInfo struct {
 // peerInfoBytesMax limits the size of an encoded PeerInfo. A list of 64 long addresses takes about half of it.
 const peerInfoBytesMax = 16 << 10
 
-// requestPeerInfo sends this node's info over an established connection and returns the peer's. Sending it lets the
-// peer discover nodes that its own configuration does not list.
+// requestPeerInfo sends this node's info over an established connection, and returns the peer's info. This way the peer
+// also learns of this node, even if the peer's configuration does not list it.
 func requestPeerInfo(conn io.ReadWriter, own PeerInfo) (info PeerInfo, err error) {
 	if err := writePeerInfo(conn, own); err != nil {
 		return PeerInfo{}, err

@@ -50,8 +50,8 @@ type peerEntry struct {
 const (
 	// peersMax limits the number of peers, so that a faulty peer cannot make the table grow without bound.
 	peersMax = 64
-	// evictAfter is how long an address that was discovered at run time is still polled without an answer. After that
-	// it is dropped, because its node may have moved to another address.
+	// evictAfter is how long a peer address may go without answering before it is dropped, because its node may have
+	// moved. It applies only to addresses that were discovered at run time.
 	evictAfter = 10 * time.Minute
 )
 
@@ -75,7 +75,8 @@ func (p *Peers) add(address string, discovered bool) {
 	p.running.Go(func() { p.poll(address) })
 }
 
-// Learn starts polling a node that has connected to this one: a new member, or one with a new address.
+// Learn starts polling a node that has connected to this node, such as a new member or a member whose address has
+// changed.
 func (p *Peers) Learn(info PeerInfo) {
 	if _, _, err := net.SplitHostPort(info.Address); err != nil {
 		return
@@ -189,7 +190,7 @@ func (p *Peers) All() []Peer {
 // Self returns this node's own info.
 func (p *Peers) Self() PeerInfo { return p.self() }
 
-// Others is like All, but without this node.
+// Others returns all known nodes except this one.
 func (p *Peers) Others() []Peer { return p.All()[1:] }
 
 // hasMoved reports whether e is out of date because the same node has since answered at another address. The caller

@@ -115,7 +115,8 @@ func TestSkewIsMeasuredAgainstTheMedian(t *testing.T) {
 		expect(0, 0, time.Hour)
 		all[1].clock.off.Store(int64(-300 * time.Millisecond))
 		expect(0, -300*time.Millisecond, time.Hour)
-		// Leave n1 with a single peer. It then cannot tell whose clock is wrong, and must report no skew.
+		// Cut a link so that n1 hears from only one peer. With just two clocks to compare, n1 cannot tell which is
+		// wrong, and must report no skew.
 		network.Cut("n3", "n1")
 		time.Sleep(10 * time.Second)
 		if skew := all[0].peers.ClockSkew(); skew != 0 {

@@ -14,8 +14,8 @@ import (
 //	magic [4] | version uint8 | purpose uint8 | shard uint32 | target length uint8 | target | source length uint8 | source
 //
 // target is the id of the intended node. It is needed because the Raft library identifies the other end of a connection
-// only by its network address. A node that has lost its data comes back with a new id, but at the same address. Without
-// the check of target, it would vote and acknowledge entries in the name of its old id.
+// only by its network address. A node that has lost its data comes back with a new id, but at the same address. If it
+// did not check target, it would vote and acknowledge entries under its old id.
 type preamble struct {
 	purpose purpose
 	shard   holdfast.ShardID
@@ -68,7 +68,8 @@ func readPreamble(r io.Reader) (p preamble, err error) {
 	return p, nil
 }
 
-// handshakeReply is the answer to a preamble.
+// handshakeReply is the byte with which a node accepts or refuses a connection, after reading its header (the
+// preamble).
 type handshakeReply byte
 
 const (

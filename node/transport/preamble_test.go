@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast"
 )
 
-// The functions that decode data from other nodes must accept any input without a panic.
+// Decoding an encoded preamble must return the original, and leave the bytes that follow it unread.
 
 func TestPreambleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

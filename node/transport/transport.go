@@ -123,8 +123,9 @@ func (m *Mux) isClosed() bool {
 	return m.closed
 }
 
-// handshake reads the preamble of an incoming connection and accepts or refuses it. An accepted connection goes to the
-// handler for its purpose: Raft, peer info or key sync.
+// handshake reads the opening message (preamble) of an incoming connection, and accepts or refuses the connection. If
+// accepted, the connection goes to the handler for its purpose: Raft traffic, a status request, or the syncing of
+// encryption keys.
 func (m *Mux) handshake(conn net.Conn) {
 	conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	p, err := readPreamble(conn)
@@ -157,8 +158,8 @@ func (m *Mux) handshake(conn net.Conn) {
 	}
 }
 
-// route decides whether to accept a connection, and which shard's stream layer gets it. The layer is nil for peer info
-// and key sync requests.
+// route decides whether to accept a connection, and returns the streamLayer of the shard that the connection is for.
+// The streamLayer is nil if the connection asks for this node's status or syncs encryption keys.
 func (m *Mux) route(p preamble) (handshakeReply, *streamLayer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -294,7 +295,8 @@ func (l *streamLayer) Close() error {
 }
 
 // RaftTransport wraps the Raft library's transport for one shard. It sends the intended server's id with every new
-// connection. It can also block this node's vote requests and appends, to keep the node from leading.
+// connection. It can also block this node's outgoing RequestVote and AppendEntries messages, to keep the node from
+// being the leader.
 type RaftTransport struct {
 	*raft.NetworkTransport
 	cfg *Config
@@ -331,7 +333,8 @@ func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddr
 	return raft.ServerAddress(id) + "@" + configured
 }
 
-// errMuted is returned to the Raft library while the transport is muted. The library retries.
+// errMuted is returned to the Raft library while RaftTransport.Muted blocks this node's messages. The library then
+// retries.
 var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
 
 func (t *RaftTransport) AppendEntriesPipeline(id raft.ServerID, address raft.ServerAddress) (raft.AppendPipeline, error) {
@@ -375,9 +378,9 @@ func (t *RaftTransport) RequestPreVote(id raft.ServerID, address raft.ServerAddr
 }
 
 // retryVote calls ask, which sends a vote request, and retries it if it fails. The Raft library asks only once per
-// election, so a single broken connection could cost the election. All raftPoolMax idle connections may be broken, so
-// it tries up to raftPoolMax+1 times, or until the election times out. Retrying is safe, because a voter that is asked
-// twice gives the same answer.
+// election, so a single broken connection could cost the election. The pool keeps up to raftPoolMax idle connections,
+// and all of them may be broken. So retryVote tries up to raftPoolMax+1 times, or until the election times out.
+// Retrying is safe, because a voter that is asked twice gives the same answer.
 func (t *RaftTransport) retryVote(ask func() error) (err error) {
 	began := time.Now()
 	for range raftPoolMax + 1 {

@@ -329,7 +329,8 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 				healthy = m
 			}
 		}
-		// Wait until this member has the leader's first entry. Without it, the member could not win an election.
+		// Wait until the healthy member has the leader's first log entry. Without that entry, it could not win an
+		// election.
 		for healthy.groups[1].LastIndex() < l.groups[1].LastIndex() {
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -343,8 +344,8 @@ func TestNodeWithWrongClockIsNotElected(t *testing.T) {
 	})
 }
 
-// A vote request must succeed even if all pooled connections are broken. A candidate asks only once per election, so
-// one lost request could cost it the election.
+// A vote request must succeed even if all pooled connections are broken. A candidate asks each member only once per
+// election, so one lost request could make it lose.
 func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := sim.NewNetwork(1)

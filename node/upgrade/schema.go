@@ -39,8 +39,8 @@ func parseSchema(text string) *schema {
 	return s
 }
 
-// supports reports whether this version can represent cmd: its kind and all its enumeration values are known, and all
-// fields that were added later are empty.
+// supports reports whether the schema's cluster version can represent cmd. The command's kind and all its enumeration
+// values must exist in that version, and all fields that were added later must be empty.
 func (s *schema) supports(cmd any) bool {
 	v := reflect.ValueOf(cmd)
 	c, ok := s.checks.Load(v.Type())
@@ -50,7 +50,7 @@ func (s *schema) supports(cmd any) bool {
 	return c.(check) == nil || c.(check)(v)
 }
 
-// compile builds the check for type t.
+// compile builds a function that checks whether the schema supports a value of type t.
 func (s *schema) compile(t reflect.Type) check {
 	switch t.Kind() {
 	case reflect.Struct:
@@ -82,7 +82,8 @@ func (s *schema) compile(t reflect.Type) check {
 	return nil
 }
 
-// compileStruct builds the check for a struct. Fields that the schema does not list must be empty.
+// compileStruct builds a function that checks whether the schema supports a value of the struct type t. Fields that the
+// schema does not list must be empty.
 func (s *schema) compileStruct(t reflect.Type) check {
 	fields := make([]check, t.NumField())
 	for i := range fields {

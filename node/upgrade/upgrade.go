@@ -17,9 +17,10 @@ import (
 const (
 	// Latest is the newest cluster version that this build knows.
 	Latest = command.RulesVersion
-	// Previous is the version from which this build can upgrade a cluster. previous.txt lists its commands.
+	// Previous is the cluster version from which this build can upgrade. The file previous.txt lists that version's
+	// commands.
 	Previous = 2
-	// Unrecorded is the version assumed for a data folder or a member that does not state its version.
+	// Unrecorded is the cluster version assumed for a data folder or a member that does not state one.
 	Unrecorded = 2
 )
 
@@ -36,14 +37,14 @@ func (v *Version) Raise(to uint8) {
 	}
 }
 
-// placeholder is the command that Withhold substitutes for one that is too new. Every shard accepts it, but none
-// executes it: a command id contains an expiry time, and a zero id has always expired.
+// placeholder is the command that Withhold substitutes for a command that is too new. Every shard accepts it, but none
+// executes it, because its command id is zero. An id contains its own expiry time, so a zero id has always expired.
 var placeholder = (&command.HashState{}).Append(nil)
 
-// Withhold keeps commands that cluster version Previous does not support out of the log. It returns a copy of the
-// encoded batch with a placeholder in place of each such command, and the indexes of the replaced commands. The other
-// commands are kept, because a batch can combine the commands of unrelated callers. Withhold returns an error if a
-// command is malformed.
+// Withhold filters out commands that are too new for a cluster that still runs at version Previous. It returns a copy
+// of the encoded batch in which a placeholder replaces each such command, and the indexes of the replaced commands. The
+// other commands are kept, because a batch can combine the commands of unrelated callers. Withhold returns an error if
+// a command is malformed.
 func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 	var decoder command.Decoder
 	allowed = make([]byte, 0, len(commands))
@@ -56,8 +57,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		// The schema misses one difference. Version Previous supports idempotency keys, but not on commands that merely
-		// prepare another command, such as PutPerson: see command.Kind.IsPreparatory.
+		// Checking the schema is not enough. Version Previous supports idempotency keys, but not on commands that
+		// merely prepare another command, such as PutPerson: see command.Kind.IsPreparatory.
 		if previousSchema.supports(cmd) && !(command.HasKey(encoded) && command.KindOf(encoded).IsPreparatory()) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {

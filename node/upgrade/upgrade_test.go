@@ -49,7 +49,7 @@ func constants(t *testing.T, name, dir string) map[string][]string {
 	return values
 }
 
-// today returns the schema of this build's commands.
+// today returns the schema of this build's commands: the fields of each struct and the values of each enumeration.
 func today(t *testing.T) map[string][]string {
 	values, members := constants(t, "holdfast", "../.."), map[string][]string{}
 	maps.Copy(values, constants(t, "command", "../../fsm/command"))
@@ -78,8 +78,8 @@ func today(t *testing.T) map[string][]string {
 	return members
 }
 
-// Every name in previous.txt must still exist. A renamed type or field would count as new, and commands that use it
-// would be refused during an upgrade.
+// Every type and field listed in previous.txt, the previous version's command schema, must still exist. A renamed one
+// would count as new, and commands that use it would be refused during an upgrade.
 func TestPreviousCommandsStillExist(t *testing.T) {
 	now := today(t)
 	if *release {

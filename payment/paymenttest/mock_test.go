@@ -45,8 +45,9 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.List(ctx, payment.TimeRange{From: now.Add(-time.Hour), To: now}, "pi_3Mt")
 	act.FirstSentAt = time.Time{}
 	_, _ = client.Refund(ctx, act)
-	// Two kinds of requests are sent only in reaction to a response: one that shows a disputed charge, or one that is
-	// marked as an idempotent replay of a refund. stripe-mock returns neither, so fake these responses.
+	// The client sends two kinds of requests only after a particular response from Stripe: a payment with a disputed
+	// charge, or a refund marked as the repeated answer to an earlier request (Idempotent-Replayed). stripe-mock
+	// returns neither, so fake these responses.
 	heard.rewrite = func(in *http.Request, body string) (string, http.Header) {
 		switch {
 		case in.Method == http.MethodGet && strings.HasPrefix(in.URL.Path, "/v1/payment_intents/"):
@@ -60,7 +61,7 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	act.FirstSentAt = now
 	_, _ = client.Refund(ctx, act)
 
-	// Negative control: stripe-mock must refuse an invalid request.
+	// Make sure that stripe-mock really validates requests: it must refuse this invalid one.
 	wrong, err := http.NewRequestWithContext(ctx, http.MethodPost, mock+"/v1/payment_intents", strings.NewReader("amount=1000&currency=eur&capture_method=seashells"))
 	must(t, err)
 	wrong.Header.Set("Content-Type", "application/x-www-form-urlencoded")

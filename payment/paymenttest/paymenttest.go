@@ -29,7 +29,7 @@ func NewKey() payment.Key {
 	return key
 }
 
-// Run runs the suite. It calls open once for every test.
+// Run runs the conformance tests for a payment provider. It calls open to get a new Fixture for each test.
 func Run(t *testing.T, open func(t *testing.T) Fixture) {
 	for name, test := range map[string]func(*testing.T, Fixture){
 		"authorised, captured, refunded":                 testCapture,

@@ -68,7 +68,7 @@ func TestPaymentsConvergeUnderFaults(t *testing.T) {
 
 func (w *world) one(rt *rapid.T) *attempt { return rapid.SampledFrom(w.keys).Draw(rt, "key") }
 
-// faults sets up to four faults for the next requests.
+// faults makes the sandbox inject up to four random faults into the next requests.
 func (w *world) faults(rt *rapid.T) {
 	meet := rapid.SliceOfN(rapid.SampledFrom([]sandbox.FaultKind{
 		sandbox.Down, sandbox.Unavailable, sandbox.ErrorBefore, sandbox.ErrorAfter, sandbox.DropAfter, sandbox.RateLimit, sandbox.Busy,
@@ -82,8 +82,8 @@ func (w *world) faults(rt *rapid.T) {
 	}
 }
 
-// tries injects random faults and calls do up to three times, like a worker that retries but may crash before it
-// succeeds. It returns the last error.
+// The tries helper injects random faults and calls do up to three times, like a worker that retries but may crash
+// before it succeeds. It returns the last error.
 func (w *world) tries(rt *rapid.T, do func() error) (err error) {
 	w.faults(rt)
 	for range rapid.IntRange(1, 3).Draw(rt, "tries") {
@@ -133,7 +133,8 @@ func (w *world) pay(rt *rapid.T) {
 	}
 	method := rapid.SampledFrom([]string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late", "pm_sandbox_captureFail", "pm_card_refundFail", "pm_card_authenticationRequired"}).Draw(rt, "method")
 	if w.bank.Act(a.ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}) != nil {
-		// Confirming fails if the payment is waiting for the buyer to authenticate, so try that step instead.
+		// The confirmation fails if, for example, the payment is waiting for the buyer to authenticate. Try
+		// authenticating instead.
 		_ = w.bank.Act(a.ref, sandbox.ActAuthenticate, sandbox.ActArguments{})
 	}
 }
@@ -177,7 +178,7 @@ func (w *world) voidOnce(a *attempt) error {
 	return err
 }
 
-// answered checks that the result of a capture or void agrees with the payment's real state in the sandbox.
+// The answered helper checks that the result of a capture or void agrees with the payment's real state in the sandbox.
 func (w *world) answered(a *attempt, op string, err error, done string) {
 	e := w.entry(a.ref)
 	var failed *payment.Error
@@ -230,8 +231,8 @@ func (w *world) refundOnce(a *attempt, effect holdfast.EffectID) error {
 	return nil
 }
 
-// refusedRefund checks that a refund was rightly refused: the payment's state must justify the refusal, and no earlier
-// try of the same refund may have succeeded.
+// refusedRefund checks that the provider was right to refuse a refund. The payment's state must justify the refusal,
+// and no earlier try of the same refund may have succeeded.
 func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	e := w.entry(a.ref)
 	if a.done[effect] != "" {
@@ -242,7 +243,7 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	}
 }
 
-// entry returns a payment from the sandbox's data.
+// entry returns the sandbox's record of the given payment.
 func (w *world) entry(ref payment.Ref) sandbox.PaymentSummary {
 	for _, e := range w.bank.Payments() {
 		if e.Payment == string(ref) {

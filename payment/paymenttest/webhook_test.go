@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/stripe"
 )
 
-// One sale over real sockets: create a payment, pay, receive the webhook, fetch, capture.
+// This test runs one sale over real sockets: it creates a payment, pays, receives the webhook, and then fetches and
+// captures the payment.
 func TestSaleFromPaymentToCapture(t *testing.T) {
 	const secretText = "whsec_of_the_shop"
 	hints := make(chan payment.WebhookEvent, 16) // room for more webhooks than one sale causes

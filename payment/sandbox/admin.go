@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// This file serves the admin API under /sandbox/, which injects faults, advances the clock and imitates actions in the
-// provider's dashboard. It also serves the simulated bank page on which a buyer authenticates.
+// This file serves the admin API under /sandbox/, through which tests inject faults, advance the clock and imitate
+// actions in the provider's dashboard. It also serves the simulated bank page on which a buyer authenticates.
 
 func (s *Server) routeAdmin(mux *http.ServeMux) {
 	admin := func(pattern string, do func(r *http.Request) (any, error)) {
@@ -221,7 +221,8 @@ func (s *Server) bankPage(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// bankAnswer handles the form of the bank page and redirects the buyer to the shop.
+// bankAnswer handles the form on the simulated bank page where a buyer authenticates, and redirects the buyer to the
+// shop.
 func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, bodyBytesMax)
 	if r.ParseForm() != nil {

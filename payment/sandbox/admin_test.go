@@ -72,7 +72,8 @@ func TestAdminAPI(t *testing.T) {
 			t.Errorf("the faulty capture: %v", err)
 		}
 	}
-	// This attempt succeeds despite the third fault: the sandbox replays the answer stored under the idempotency key.
+	// A third injected fault is still pending, but this capture succeeds anyway: the sandbox replays the answer that it
+	// stored under the idempotency key.
 	got, err := b.client.Capture(t.Context(), b.act(p))
 	b.must(err)
 	if got.CapturedMinor != 20_00 {
@@ -102,7 +103,8 @@ func TestAdminAPI(t *testing.T) {
 	ask("GET", "/v1/account", "", 401)
 }
 
-// A buyer without JavaScript must see the shop or the bank's page, never the API's JSON.
+// After submitting the payment form, a buyer without JavaScript must be redirected to the shop or to the bank's page,
+// and never be shown the API's JSON.
 func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	_, publishable := b.Keys()

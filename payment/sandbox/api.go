@@ -94,8 +94,9 @@ func (s *Server) requestedIntent(r *request) (*intent, *apiError) {
 	return in, nil
 }
 
-// visibleIntent returns a copy of the intent for the response. It hides the metadata from browsers, and embeds the
-// latest charge if the request has expand=latest_charge. In lists, that value has the prefix "data.".
+// visibleIntent returns a copy of the payment intent for the response. It hides the metadata from browsers. It embeds
+// the latest charge if the request's expand parameter is prefix+"latest_charge"; prefix is "data." in requests for
+// lists.
 func (s *Server) visibleIntent(r *request, in *intent, prefix string) (*intent, *apiError) {
 	view := *in
 	for _, what := range r.form.takeList("expand") {

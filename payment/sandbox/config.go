@@ -18,23 +18,24 @@ import (
 
 // Config configures a sandbox. The zero value works: it stores data in memory and generates its keys.
 type Config struct {
-	// SecretKey (sk_test_…) and PublishableKey (pk_test_…) are the API keys that it accepts. Default: random keys, see
-	// Server.Keys.
+	// SecretKey (sk_test_…) and PublishableKey (pk_test_…) are the API keys that the sandbox accepts. By default they
+	// are random, and Server.Keys returns them.
 	SecretKey, PublishableKey payment.Secret
 	// Account is the id of the provider account. Default acct_sandbox.
 	Account string
 	// Seed determines ids, latencies, random faults and the order of webhooks.
 	Seed uint64
 	// Journal is a file in which the sandbox stores its data across restarts. The file is not synced, so a crash of the
-	// machine can lose data. Journal requires SecretKey and PublishableKey.
+	// machine can lose data. If Journal is set, SecretKey and PublishableKey must be set too.
 	Journal string
 	// ReadsPerSecond and WritesPerSecond are the account's rate limits. Default 100 each, as at Stripe.
 	ReadsPerSecond, WritesPerSecond uint32
 	// Latency is the random delay added to each answer.
 	Latency Latency
-	// FaultsPerMille injects random faults: the number of API requests in a thousand that get each fault.
+	// FaultsPerMille injects random faults. For each kind of fault, it says how many of every thousand API requests get
+	// that fault.
 	FaultsPerMille map[FaultKind]uint32
-	// Endpoints receive webhooks.
+	// Endpoints lists the URLs to which the sandbox sends webhooks.
 	Endpoints []Endpoint
 	Webhooks  Webhooks
 	// Timing of the simulated banks, with the defaults in parentheses:
@@ -55,8 +56,8 @@ type Endpoint struct {
 	Secret payment.Secret // whsec_…, signs the webhooks
 }
 
-// Webhooks configures delivery faults. With the zero value every event is sent once, without delay and roughly in
-// order, and retried until it is answered with status 2xx.
+// Webhooks configures faults in the delivery of webhooks. With the zero value, webhooks are sent without delay or
+// duplicates, and roughly in order. Each is retried until it is answered with status 2xx.
 type Webhooks struct {
 	Delay              time.Duration // minimum delay
 	Spread             time.Duration // maximum random delay added to Delay; this reorders webhooks
@@ -64,7 +65,7 @@ type Webhooks struct {
 	LostPerMille       uint32        // events in a thousand that are never sent
 }
 
-// Limits of the stored data.
+// Limits on how much data the sandbox stores.
 const (
 	paymentsMax            = 1_000_000
 	idempotencyKeysMax     = 2_000_000 // stored idempotency keys

@@ -35,7 +35,7 @@ type intent struct {
 	private intentState
 }
 
-// intentState is the part of an intent that is not in Stripe's JSON.
+// intentState holds the sandbox's own data about a payment intent, which Stripe's JSON has no fields for.
 type intentState struct {
 	Method    string `json:"method,omitempty"`     // id of the payment method
 	DueMs     int64  `json:"due_ms,omitempty"`     // Unix ms of the next scheduled change, such as a late answer

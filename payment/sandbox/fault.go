@@ -43,7 +43,7 @@ type Fault struct {
 	untilMs int64 // when ForMs runs out, in Unix ms; 0 means never
 }
 
-// slowDelayDefault is the default of Fault.AfterMs.
+// slowDelayDefault is how long a Slow fault delays the response if Fault.AfterMs is not set.
 const slowDelayDefault = 30 * time.Second
 
 // SetFaults replaces the list of faults to inject.
@@ -117,7 +117,7 @@ func (s *Server) pickFault(op string) (FaultKind, time.Duration) {
 	return "", 0
 }
 
-// latency returns a random latency.
+// latency returns a random response delay, as configured in Config.Latency.
 func (s *Server) latency() time.Duration {
 	l := s.cfg.Latency
 	if l.Base == 0 && l.Mean == 0 {

@@ -17,7 +17,7 @@ import (
 )
 
 // raw sends a plain HTTP request that creates a payment with the given idempotency key. It returns the status, whether
-// the answer was replayed, and the body.
+// the sandbox repeated a response stored under that key, and the body.
 func (b *bank) raw(key, amount string) (status int, replayed bool, body string) {
 	b.t.Helper()
 	secret, _ := b.Keys()
@@ -197,8 +197,8 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 	}
 }
 
-// gate holds back the responses to refund lookups until every worker has made one, so that all workers see the same
-// state.
+// A gate is an HTTP transport that delays the responses to refund lookups until every worker has made a lookup. All
+// workers therefore see the same state.
 type gate struct {
 	http.RoundTripper
 	looked *sync.WaitGroup
@@ -242,8 +242,8 @@ func TestConcurrentWorkersUseSameKeys(t *testing.T) {
 	}
 }
 
-// A payment is created with a FirstSentAt far in the future, as if the clock were wrong, and the call returns an error.
-// A retry must find that payment, although it was created before FirstSentAt.
+// The request to create a payment has a FirstSentAt far in the future, as if the clock were wrong. The provider creates
+// the payment but returns an error. A retry must find that payment, although it was created before FirstSentAt.
 func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 	b := open(t, sandbox.Config{})
 	in := b.intent(100_00)

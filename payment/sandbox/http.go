@@ -49,7 +49,7 @@ var (
 	errKeyReused   = &apiError{Type: "idempotency_error", Message: "The key was used with other parameters.", status: http.StatusBadRequest}
 )
 
-// request is one authenticated API request.
+// A request is one authenticated call to the sandbox's API.
 type request struct {
 	form        *form
 	id          string // object id from the URL path
@@ -94,8 +94,8 @@ func (s *Server) routes() http.Handler {
 	return mux
 }
 
-// allowBrowsers sets CORS headers that allow every origin, as Stripe does. This is safe because a browser still needs a
-// payment's client secret to access it.
+// allowBrowsers sets CORS headers that allow every origin, as Stripe does. This is safe because a browser can access a
+// payment only with that payment's client secret.
 func allowBrowsers(w http.ResponseWriter) {
 	w.Header().Set("Access-Control-Allow-Origin", "*")
 	w.Header().Set("Access-Control-Allow-Methods", "GET, POST, OPTIONS")
@@ -183,8 +183,8 @@ type requestFault struct {
 	latency   time.Duration
 }
 
-// executeOnce executes the request, or replays the answer stored under its idempotency key. The key stays reserved
-// during the simulated latency, so a concurrent retry finds it in use.
+// executeOnce executes the request or, if its idempotency key was used before, returns the stored answer. The key stays
+// reserved during the simulated latency, so a concurrent retry finds the key in use.
 func (s *Server) executeOnce(w http.ResponseWriter, r *http.Request, e endpoint, req *request, fault requestFault) (status int, body []byte) {
 	key := ""
 	if r.Method == http.MethodPost && !req.fromBrowser {
@@ -313,7 +313,7 @@ func (f *form) take(name string) string {
 	return f.values.Get(name)
 }
 
-// takeList returns the values of name[], or of name[0], name[1] and so on.
+// takeList returns the values of a list parameter, which the form may write as name[] or as name[0], name[1] and so on.
 func (f *form) takeList(name string) (list []string) {
 	f.taken[name+"[]"] = true
 	list = append(list, f.values[name+"[]"]...)

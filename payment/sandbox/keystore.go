@@ -32,7 +32,7 @@ func fingerprint(method, path, form string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// deleteOld deletes keys that are older than a day.
+// deleteOld deletes idempotency keys that are older than a day.
 func (k *keyStore) deleteOld(now time.Time) {
 	old := 0
 	for old < len(k.byAge) && (k.byAge[old].released || now.UnixMilli()-k.byAge[old].BeganMs > idempotencyKeyLifetime.Milliseconds() && !k.byAge[old].inProgress) {
@@ -45,7 +45,7 @@ func (k *keyStore) deleteOld(now time.Time) {
 	k.byAge = k.byAge[old:]
 }
 
-// reserve returns the stored answer of a key, or reserves the key for the caller.
+// reserve returns the answer stored under an idempotency key. If there is none, it reserves the key for the caller.
 func (k *keyStore) reserve(key string, requestHash string, now time.Time) (existing *storedAnswer, reserved *storedAnswer) {
 	k.deleteOld(now)
 	if existing = k.answers[key]; existing != nil {

@@ -35,7 +35,7 @@ type Server struct {
 	journal          *journal
 }
 
-// Counts is the number of requests and webhooks since the start.
+// Counts holds the numbers of requests and webhooks since the sandbox started.
 type Counts struct {
 	Requests         uint64 `json:"requests"`
 	Limited          uint64 `json:"limited"`  // requests refused with status 429
@@ -280,8 +280,8 @@ func (h *queueHeap[T]) Pop() any {
 // rateLimiter allows bursts of up to one second's worth of requests.
 type rateLimiter struct {
 	rate int64 // requests per second
-	// debtUs grows by 1/rate seconds with each allowed request, and shrinks as time passes. Requests are refused while
-	// it is one second or more.
+	// debtUs is the limiter's backlog in microseconds. It grows by 1/rate seconds with each allowed request, and
+	// shrinks as time passes. Requests are refused while it is one second or more.
 	debtUs int64
 	lastUs int64
 }

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// bank is a sandbox with a stripe client, connected in memory.
+// A bank is a test fixture: a payment sandbox and a Stripe client, connected in memory.
 type bank struct {
 	*sandbox.Server
 	t      testing.TB
@@ -114,7 +114,8 @@ func (b *bank) is(p payment.Payment, want payment.Status) payment.Payment {
 	return p
 }
 
-// send submits a form to the sandbox without the client, and returns the answer and its body.
+// The send method submits a form directly to the sandbox, bypassing the Stripe client. It returns the response and its
+// body.
 func (b *bank) send(method, address string, form url.Values, header http.Header) (*http.Response, string) {
 	b.t.Helper()
 	r, err := http.NewRequestWithContext(b.t.Context(), method, address, strings.NewReader(form.Encode()))
@@ -381,7 +382,8 @@ func TestInvalidConfigurations(t *testing.T) {
 	}
 }
 
-// The bank's delayed answer arrives as time passes, without a request to trigger it.
+// A test card makes the simulated bank authorise a payment after 20 seconds. The payment's status must change at that
+// time, without a request to trigger the change.
 func TestScheduledChangesHappenWithoutRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := open(t, sandbox.Config{})

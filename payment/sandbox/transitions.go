@@ -54,7 +54,8 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 	return nil
 }
 
-// applyBankAnswer authorises, captures or declines the payment, as the test method m and the capture method require.
+// applyBankAnswer simulates the bank's decision on a payment. It declines the payment if the test payment method m has
+// an error code. Otherwise it authorises the payment, or captures it at once if capture is automatic.
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.private.DueMs = 0
 	c := &charge{
@@ -170,7 +171,7 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	return r, nil
 }
 
-// failRefund fails a refund, so that the money returns to the merchant.
+// failRefund marks a refund as failed, which returns the money to the merchant.
 func (s *Server) failRefund(r *refund) {
 	if r.Status == "failed" {
 		return

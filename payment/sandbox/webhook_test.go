@@ -13,7 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment/sandbox"
 )
 
-// inbox is an http.RoundTripper that plays the shop's webhook endpoint and records the webhooks that the sandbox sends.
+// inbox is an http.RoundTripper that stands in for the shop's webhook endpoint. It records the webhooks that the
+// sandbox sends.
 type inbox struct {
 	mu     sync.Mutex // guards the fields below
 	refuse int        // number of requests to answer with status 503

@@ -32,7 +32,7 @@ const (
 	MetadataEffect = "holdfast_effect" // on refunds: the holdfast.EffectID of the refund task, such as eff_7
 )
 
-// Config configures the access to a Stripe account. Only APIKey is required.
+// Config holds the settings for accessing a Stripe account. Only APIKey is required.
 type Config struct {
 	// APIKey is a secret or restricted API key. Its prefix says whether payments move real money.
 	APIKey payment.Secret
@@ -91,8 +91,8 @@ func New(cfg Config) (*Client, error) {
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
 		own.MaxIdleConnsPerHost = 64 // the default of 2 is too low, because all requests go to one host
-		// All requests share one HTTP/2 connection. Pings detect a dead one within seconds, whereas TCP would take
-		// minutes.
+		// All requests share one HTTP/2 connection. Pings detect a dead connection within seconds, whereas TCP would
+		// take minutes.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
 		cfg.Transport = own
 	}
@@ -116,8 +116,8 @@ func New(cfg Config) (*Client, error) {
 	}, nil
 }
 
-// transport sets the current API key on each request, and removes the header in which stripe-go reveals the host's name
-// and kernel version.
+// transport is an http.RoundTripper that sets the current API key on each request. It also removes the header in which
+// stripe-go reveals the host's name and kernel version.
 type transport struct {
 	http.RoundTripper
 	keys func() (payment.Secret, []payment.Secret)

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// apiError is a payment.Error that also says whether Stripe replayed it from an earlier request with the same
-// idempotency key.
+// apiError is a payment.Error with one more fact: whether Stripe merely repeated its saved response to an earlier
+// request with the same idempotency key.
 type apiError struct {
 	*payment.Error
 	replayed bool
@@ -29,7 +29,8 @@ func (c *Client) convertError(ctx context.Context, op string, err error) error {
 	return c.classify(ctx, op, err).Error
 }
 
-// classify is like convertError, but also reports whether the error was replayed.
+// classify converts an error from stripe-go to a payment.Error. The result also says whether Stripe merely repeated its
+// saved response to an earlier request with the same idempotency key.
 func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	var stripeErr *api.Error
 	if !errors.As(err, &stripeErr) {

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/payment"
 )
 
-// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several, because
-// once a request has failed, Stripe replays that error for its key for a day. See runOnce.
+// idempotencyKeysMax limits how many idempotency keys one operation can try. An operation may need several: once a
+// request has failed, Stripe answers every request with the same key with the same error, for a day. See runOnce.
 const idempotencyKeysMax = 8
 
 // operation holds the callbacks that runOnce needs to make one change at Stripe, such as a capture, and retry it
@@ -20,10 +20,11 @@ const idempotencyKeysMax = 8
 type operation[T any] struct {
 	name           string // such as "capture", for error messages
 	idempotencyKey string // the first key; runOnce derives further keys from it
-	// send sends the request once. The second result says whether Stripe replayed a stored response.
+	// send sends the request once. The second result is true if Stripe had seen the idempotency key before, and
+	// repeated its stored response.
 	send func(ctx context.Context, key string) (T, bool, error)
-	// checkDone asks Stripe whether the request still has to be sent. done is true if the operation has already been
-	// executed, or if it is no longer possible; in the second case err says why.
+	// checkDone looks at the current state at Stripe, to find out whether the request still has to be sent. done is
+	// true if the operation has already been executed, or if it is no longer possible; in the second case err says why.
 	checkDone func(ctx context.Context) (result T, done bool, err error)
 	// reload fetches the current state of the payment or refund that send returned.
 	reload func(ctx context.Context, made T) (T, error)
@@ -167,8 +168,8 @@ func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.P
 	})
 }
 
-// captureOrVoid implements Capture and Void: it uses call to take a payment from status "from" to the final status
-// "to". If from is 0, the payment may start in any status except captured, cancelled or processing.
+// captureOrVoid implements Capture and Void. It runs the function call to move a payment from the status "from" to the
+// final status "to". If from is 0, the payment may start in any status except captured, cancelled or processing.
 func (c *Client) captureOrVoid(ctx context.Context, op string, request payment.Operation, to, from payment.Status, call func(key string) (*api.PaymentIntent, error)) (payment.Payment, error) {
 	if err := checkRef(op, request.Payment); err != nil {
 		return payment.Payment{}, err

@@ -84,7 +84,7 @@ func (c *Client) verify(body []byte, signature string, secrets []payment.Secret)
 	return err
 }
 
-// created returns the event's time; zero if it cannot be read.
+// created returns when Stripe created the webhook's event, or the zero time if that field cannot be parsed.
 func (e *webhookEvent) created() (at time.Time) {
 	if seconds, err := strconv.ParseInt(string(e.Created), 10, 64); err == nil {
 		return time.Unix(seconds, 0).UTC()
@@ -122,7 +122,7 @@ func (r *expandableID) UnmarshalJSON(raw []byte) error {
 	return err
 }
 
-// subject returns the payment that the event is about, and what has changed.
+// subject returns the payment that the webhook is about, and the kind of change that it reports.
 func (e *webhookEvent) subject() (kind payment.WebhookEventKind, ref payment.Ref, key payment.Key) {
 	var object struct {
 		ID       expandableID      `json:"id"`

@@ -7,8 +7,8 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// auditPageBytes is the size at which a page of audit records is sent. Records are never split, so a page can be
-// larger: one record can take up to 2 MiB.
+// auditPageBytes is the size at which a page of audit records counts as full and is sent. A page can be larger, because
+// records are never split, and one record can take up to 2 MiB.
 const auditPageBytes = 512 << 10
 
 // Audit sends an event's audit records in pages. If event is 0, it sends the records of all events.

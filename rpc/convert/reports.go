@@ -53,8 +53,8 @@ func ReportPages(ctx context.Context, view *fsm.StateView, req *api.ReportOrders
 			return err
 		}
 		pagePacer.Step()
-		// Give the next page a new pacer. It pauses the lookup of personal data to leave CPU time for ticket sales, but
-		// for at most one second, because the client waits only 3 s for each page.
+		// The pacer pauses the lookup of personal data, to leave CPU time for ticket sales. Each page gets a new pacer
+		// that pauses for at most one second, because the client waits only 3 s for a page.
 		lookupPacer = pace.Pacer{Limit: time.Second}
 		if personOf == nil {
 			return send(&api.ReportPage{Page: orders})

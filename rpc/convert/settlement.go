@@ -170,7 +170,7 @@ func GrantAnswer(g outbox.PermitGrant) *api.GrantResponse {
 	return &api.GrantResponse{Granted: g.Permits[:], ValidMs: millis(g.ValidFor), RetryAfterMs: millis(g.RetryAfter)}
 }
 
-// FindProgress counts the refunds and mails that are left for an event.
+// FindProgress counts an event's unfinished refunds and unsent emails.
 func FindProgress(view *fsm.StateView, id holdfast.EventID) (*api.EventProgress, error) {
 	if _, ok := view.Currency(id); !ok {
 		return nil, notFound("event", id)

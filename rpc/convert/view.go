@@ -109,7 +109,8 @@ func Order(o fsm.OrderView) *api.Order {
 	return m
 }
 
-// ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay claims.
+// ordersPerPage is kept small, so that encoding or decoding a page does not occupy a CPU long enough to delay holds and
+// sales.
 const ordersPerPage = 128
 
 // Orders sends the orders of an event in pages. If req has a contact (a hashed email address) or an access code, only

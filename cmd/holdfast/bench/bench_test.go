@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A hold counts as "during a snapshot" even if it only partly overlaps the snapshot.
+// The latency of a hold request counts as "during a snapshot" even if the request only partly overlaps the snapshot.
 func TestAHoldBelongsToTheSnapshotThatItMet(t *testing.T) {
 	at := func(ms int) time.Time { return time.UnixMilli(int64(ms)) }
 	s := &steadyLoad{samples: []sample{{at(0), at(1)}, {at(8), at(11)}, {at(12), at(16)}, {at(19), at(24)}, {at(30), at(36)}}}

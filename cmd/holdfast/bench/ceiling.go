@@ -158,7 +158,8 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	// The default timeouts are longer than holdfast's. That lowers idle CPU use, but does not affect throughput.
+	// The Raft library's default timeouts are longer than holdfast's. That lowers idle CPU use, but does not affect
+	// throughput.
 	cfg := raft.DefaultConfig()
 	cfg.LocalID, cfg.Logger = raft.ServerID(m.address), log
 	cfg.SnapshotThreshold, cfg.SnapshotInterval = 1<<62, 24*time.Hour
@@ -176,7 +177,6 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	}
 	// The folder is deleted afterwards, so errors on closing do not matter.
 	return r, func() {
-		// These two fail to compile if the layout exceeds the limits of an event.
 		_ = r.Shutdown().Error()
 		_ = transport.Close()
 		_ = store.Close()

@@ -123,7 +123,8 @@ type claimsReport struct {
 	// IdleMs is the CPU time that all nodes together use while idle, in milliseconds per second. Each node runs two
 	// Raft groups: the directory and one shard.
 	IdleMs float64 `json:"idle_cpu_ms_per_s,omitempty"`
-	// CeilingIdleMs is the CPU use of one idle plain Raft group, for comparison.
+	// CeilingIdleMs is the CPU time that one idle Raft group uses without holdfast, in milliseconds per second. It is a
+	// baseline for IdleMs.
 	CeilingIdleMs float64 `json:"raft_ceiling_idle_cpu_ms_per_s,omitempty"`
 	firstError    error
 }
@@ -170,7 +171,7 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 	return nil
 }
 
-// measure runs the load on a new cluster and checks what was sold.
+// measure starts a new cluster, runs the benchmark's simulated buyers against it, and checks what was sold.
 func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport, err error) {
 	var cluster *localcluster.Cluster
 	var options []client.Option
@@ -222,7 +223,7 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	return out, b.check(ctx, &out)
 }
 
-// resourceUsage is a reading of the nodes' cumulative counters and of the CPU time used.
+// resourceUsage records the nodes' cumulative counters and the CPU time used, at one point in time.
 type resourceUsage struct {
 	syncs, entries, commands uint64
 	client, members          time.Duration

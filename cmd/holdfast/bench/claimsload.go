@@ -22,14 +22,16 @@ import (
 // Each benchmark event has the maximum number of seats, in rows and sections of about a stadium's size. The layout
 // affects the results, because the shard searches the row and section for alternatives when it refuses a hold.
 const (
-	benchRowSeats      = 32
-	benchRows          = 64 // rows per section; the last section may have fewer
-	benchSections      = holdfast.UnitsPerEventMax / benchRowSeats / benchRows
-	_             uint = command.SectionsMax - benchSections
-	_             uint = command.RowsMax - benchSections*benchRows
+	benchRowSeats = 32
+	benchRows     = 64 // rows per section; the last section may have fewer
+	benchSections = holdfast.UnitsPerEventMax / benchRowSeats / benchRows
+
+	// The next two lines fail to compile if the layout exceeds the limits of an event.
+	_ uint = command.SectionsMax - benchSections
+	_ uint = command.RowsMax - benchSections*benchRows
 )
 
-// benchSpec describes an event with this many seats, which must be a multiple of benchRowSeats.
+// benchSpec returns the spec of a benchmark event. The number of seats must be a multiple of benchRowSeats.
 func benchSpec(number, seats int) command.EventSpec {
 	s := command.EventSpec{Name: fmt.Sprintf("bench-%d", number), Currency: "eur",
 		Rules: command.Rules{HoldTTLMs: 600_000, SkipCoolDown: true, ManyOpenHolds: true},
@@ -253,7 +255,7 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	return nil
 }
 
-// doAll sends the commands in c.refs, and returns an error if any of them is refused.
+// doAll sends the commands in c.commands, and returns an error if any of them is refused.
 func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) error {
 	if err := c.do(ctx, event); err != nil {
 		return err
@@ -266,7 +268,7 @@ func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) erro
 	return nil
 }
 
-// do sends the commands in c.refs. If their outcome is unknown, it retries with the same ids.
+// do sends the commands in c.commands. If their outcome is unknown, it retries with the same ids.
 func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	for range 3 {
 		c.results, err = c.client.Do(ctx, event.ref, c.commands, c.results)

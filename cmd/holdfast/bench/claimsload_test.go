@@ -14,10 +14,11 @@ func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {
 		t.Fatal(err)
 	}
 	lastBuyer := uint32(0)
-	// The load hands out seats in groups (see nextBatch). Check three such groups.
+	// The benchmark hands out seats to its buyers in groups (see nextBatch). Check three such groups.
 	for range 3 {
 		wanted := map[uint32]int{}
-		// A group fills two batches, and is handed out twice so that two buyers compete for each seat.
+		// Each group of seats fills two batches of holds. The group is handed out twice, so that two buyers compete for
+		// each seat.
 		for range 2 * 2 {
 			_, seats, buyer, err := b.nextBatch(t.Context(), nil)
 			if err != nil || len(seats) != 10 || buyer != lastBuyer+1 {

@@ -14,9 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 )
 
-// This file adds the load of "bench claims --monitored": a change feed and traces.
+// This file has the extra load that "bench claims --monitored" puts on the cluster: watching changes and recording
+// traces.
 
-// watch follows an event's changes until ctx ends. Like a frontend, it starts again if it has fallen too far behind.
+// watch follows an event's changes until ctx ends. Like a frontend, it restarts the stream if it has fallen too far
+// behind.
 func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
 	for ctx.Err() == nil {
 		for _, err := range b.client.Watch(ctx, event, 0) {
@@ -30,7 +32,8 @@ func (b *claimsLoad) watch(ctx context.Context, event client.EventRef) {
 	}
 }
 
-// maybeTrace returns the context for a call. With --monitored, 1% of calls are traced, as in a frontend by default.
+// maybeTrace returns the context for a call. With --monitored, 1% of calls are traced, which is also a frontend's
+// default.
 func (b *claimsLoad) maybeTrace(ctx context.Context) context.Context {
 	if !b.monitored || mathrand.IntN(100) != 0 {
 		return ctx

@@ -252,7 +252,7 @@ func (r *restartBenchmark) restartAll(ctx context.Context, out *SnapshotsReport)
 	return r.countHolds(ctx, out)
 }
 
-// claim holds a seat with a new client.
+// claim connects a new client to the cluster and uses it to hold one seat.
 func (r *restartBenchmark) claim(ctx context.Context) (err error) {
 	c, err := client.New(r.cluster.Endpoints(), client.WithTimeout(localcluster.StartTimeout))
 	if err != nil {

@@ -95,7 +95,7 @@ func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 	return nil
 }
 
-// run lets the callers hold and release seats until the time is up.
+// run starts several goroutines that hold and release seats, and waits until the benchmark's time is up.
 func (s *steadyLoad) run(ctx context.Context) {
 	began := time.Now()
 	free := s.seats[s.holds:]
@@ -109,9 +109,9 @@ func (s *steadyLoad) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// call holds and releases the given seats in turn at a fixed pace. If a hold starts late because the previous one was
-// slow, its latency is measured from the scheduled time. Otherwise a long stall would show up in only one sample (the
-// "coordinated omission" problem).
+// call holds and releases each of the given seats, at a fixed pace. If a request starts late because the previous one
+// was slow, its latency is still measured from its scheduled time. Otherwise a long stall would show up in only one
+// sample (the "coordinated omission" problem).
 func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Time) {
 	var samples []sample
 	var errs []error
@@ -142,7 +142,8 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 	}
 }
 
-// report fills in the latency figures, separately for holds that did and did not overlap a snapshot.
+// report fills in the latency figures. It separates the hold requests that ran during a snapshot from those that did
+// not.
 func (s *steadyLoad) report(periods []snapshotPeriod, out *SnapshotsReport) {
 	var outside, during, duringLeaders []time.Duration
 	for _, hold := range s.samples {

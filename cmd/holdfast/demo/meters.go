@@ -55,8 +55,8 @@ func (d *demonstration) readMeters() meters {
 		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load()}
 }
 
-// measureWhenMostlySold takes a reading of the counters when 90% of the seats are sold. The last seats sell only after
-// abandoned holds expire, and that unpredictable wait would inflate the cost per order.
+// measureWhenMostlySold reads the counters when 90% of the seats are sold. It does not wait for the last seats, which
+// sell only after abandoned holds expire. That unpredictable wait would inflate the measured cost per order.
 func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measurements) {
 	ctx, stop := context.WithCancel(ctx)
 	var probing sync.WaitGroup
@@ -187,7 +187,8 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 	idle, began := d.readMeters().serverCPU(), time.Now()
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
-	// A linearizable read on an idle shard commits one empty log entry, so it gives the cost of an entry.
+	// A linearizable read on an idle shard commits one empty log entry, so its CPU time is used as the cost of an
+	// entry.
 	b.EntryMs, b.ReadMs = read(), read(client.AllowStale())
 	b.RequestMs = cpuPerCall(func(m meters) time.Duration { return m.frontends }, func() error {
 		_, err := localcluster.Download(ctx, d.shop.Addresses[0]+"/livez")

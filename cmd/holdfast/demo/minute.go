@@ -22,8 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures its
-// cost.
+// This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures the
+// CPU, memory and requests that the sale needs.
 
 type minuteFlags struct {
 	demoFlags
@@ -148,9 +148,9 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if d.spec, err = minuteSpec(f.seats); err != nil {
 		return nil, err
 	}
-	// CallMs is how long a visitor has to respond when their turn comes. Before the draw, each visitor polls four times
-	// in that period. A longer run has more visitors, so raise CallMs to limit the polling load, as "holdfast event
-	// capacity" recommends.
+	// CallMs is how long a visitor has to respond when their turn comes. It also sets the polling rate: before the
+	// draw, each visitor polls four times per CallMs. A longer run has more visitors, so raise CallMs to limit the
+	// polling load, as "holdfast event capacity" recommends.
 	d.spec.Queue.CallMs = max(d.spec.Queue.CallMs, uint32(min(f.prequeue, 4*time.Minute).Milliseconds()))
 	cleanUp, err := d.createDir()
 	if err != nil {

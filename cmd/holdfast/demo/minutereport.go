@@ -57,8 +57,8 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 	return math.Round(float64(sum)/float64(count)*1e4) / 1e4
 }
 
-// setCosts computes the resource usage per waiting visitor and per order. Before the draw no one can buy, so that
-// period gives the cost of a waiting visitor. Visitors who join later are assumed to cost the same, and all remaining
+// setCosts computes the resource usage per waiting visitor and per order. No one can buy before the draw, so all usage
+// until then is attributed to waiting visitors. Visitors who join later are assumed to cost the same, and all remaining
 // usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
 	last, orders := m.end, float64(r.Orders)
@@ -88,7 +88,8 @@ func (r *MinuteReport) setCosts(m *measurements) {
 	}
 }
 
-// checkSale adds the checks that the demo's audit lacks. A short run ends before the event is sold out.
+// checkSale adds the checks that "bench minute" needs beyond the demo's audit. If short is true, the run was stopped
+// early, so the event need not be sold out.
 func (r *MinuteReport) checkSale(short bool) {
 	if !short && r.Buyers >= 2*r.Capacity {
 		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)

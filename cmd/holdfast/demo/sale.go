@@ -191,8 +191,8 @@ func (d *demonstration) audit(ctx context.Context) error {
 	return nil
 }
 
-// outsideFaults returns the latencies without those of requests that may have been delayed because the demo killed the
-// leader.
+// outsideFaults filters the latencies in l. It drops the requests that may have been delayed because the demo killed
+// the leader.
 func (d *demonstration) outsideFaults(l crowd.Latencies) crowd.Latencies {
 	for _, f := range d.report.Faults {
 		l = l.Outside(f.at, writeGapMax)

@@ -27,7 +27,7 @@ const (
 	barCells         = 28
 )
 
-// screen prints the progress.
+// screen prints the demo's progress.
 type screen struct {
 	out      io.Writer
 	terminal bool
@@ -220,7 +220,7 @@ func memberLines(ctx context.Context, d *demonstration) (lines []string) {
 	return lines
 }
 
-// close stops the updates. Later messages are printed below the last frame.
+// close stops updating the screen. Later messages are printed below the last frame.
 func (s *screen) close() {
 	s.stop()
 	s.wg.Wait()
@@ -229,7 +229,7 @@ func (s *screen) close() {
 	s.closed = true
 }
 
-// release stops the updates and resets the terminal.
+// release stops updating the screen and resets the terminal.
 func (s *screen) release() {
 	s.close()
 	s.restore()

@@ -14,14 +14,15 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/eventfile"
 )
 
-// The default size of a demo is scaled to the machine's current capacity, so that the event sells out within half a
-// minute. The speed is measured at each start, because other programs may be using the same cores.
+// By default, the demo's size is scaled to the machine's speed, so that the event sells out within half a minute. The
+// speed is measured at each start, because other programs may be using the same cores.
 
 const (
 	// measureTime is the duration of the speed test in measureMachine.
 	measureTime = 300 * time.Millisecond
-	// requestsPerSeat sizes the demo: seats = small HTTP requests per second that this machine can serve / 20. Selling
-	// a seat costs as much CPU as 200 such requests, so the sale takes 10 s at full load, or 20 s at half load.
+	// requestsPerSeat scales the demo to the machine: the venue gets one seat for every 20 small HTTP requests that the
+	// machine can serve per second. Selling a seat costs as much CPU as 200 such requests, so the sale takes 10 s at
+	// full load, or 20 s at half load.
 	requestsPerSeat = 20
 	seatsMin        = 300
 

@@ -109,7 +109,7 @@ func otherPages() []State {
 	}
 }
 
-// Limits returns sample caveats for the page that verifies the waiting room's lottery.
+// Limits returns sample notes on what the waiting room's lottery cannot guarantee, for the page that verifies it.
 func Limits() []string {
 	return []string{
 		"One person can join with several devices.",

@@ -32,8 +32,8 @@ func state[V any](name string, write func(*page.Pages, io.Writer, V) error, v V)
 	return State{name, func(p *page.Pages, w io.Writer) error { return write(p, w, v) }}
 }
 
-// variants returns a function that makes examples of one page. Each example starts with a new view from base, and a
-// callback then modifies it.
+// variants returns a function that makes examples of one page. Each example starts from fresh page data, returned by
+// base, which the example's own callback then modifies.
 func variants[V any](prefix string, write func(*page.Pages, io.Writer, V) error,
 	base func() V) func(string, func(*V)) State {
 	return func(name string, change func(*V)) State {

@@ -1,8 +1,8 @@
 package simulation
 
-// machineLimit models the limits that the state machine applies to the controller's decisions (see
-// fsm/advancequeue.go). It caps admissions by the session limit and the remaining tickets, and admits at least one
-// visitor if tickets remain and no one is browsing.
+// machineLimit models how the state machine limits the number of visitors that the admission controller lets in (see
+// fsm/advancequeue.go). That number is capped by the maximum number of sessions and by the remaining tickets. But if
+// tickets remain and no one is choosing seats, at least one visitor is admitted.
 
 type machineLimit struct {
 	showRate, unitsPerOrder float64 // moving averages: share of admitted visitors who show up, and tickets per sale

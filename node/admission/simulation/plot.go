@@ -51,7 +51,8 @@ var panels = []panel{
 	}},
 }
 
-// holdPlotMax caps the plotted hold latency, in milliseconds, so that spikes during faults do not flatten the curve.
+// holdPlotMax is the highest hold latency that the plot shows, in milliseconds. Without this cap, spikes during faults
+// would stretch the axis and make the rest of the curve look flat.
 const holdPlotMax = 200
 
 // Plot draws a report as SVG.
@@ -139,7 +140,7 @@ func (p *plot) points(c curve) []float64 {
 	return values
 }
 
-// roundUp returns the next number that is 1, 2 or 5 times a power of ten.
+// roundUp returns the smallest number of the series 0.01, 0.02, 0.05, 0.1, 0.2, … that is at least v.
 func roundUp(v float64) float64 {
 	scale := 0.01
 	for {

@@ -72,7 +72,7 @@ func (r *run) report() Report {
 	return Report{Scenario: r.Scenario, Figures: f, Samples: r.samples}
 }
 
-// calmAfterFault is how many seconds after a fault are left out of the latency statistics.
+// calmAfterFault is the number of seconds after a fault that the latency statistics ignore.
 const calmAfterFault = 60
 
 func (r *run) duringFault(at float64) bool {
@@ -88,12 +88,12 @@ func (r *run) soldAfter(share float64) int {
 	return -1
 }
 
-// swing measures how much the number of browsing visitors oscillates. A result of 0.1 means that it stays within about
-// 10% of its two-minute average for 90% of the time.
+// swing measures how much the number of browsing visitors oscillates. A result of 0.1 means that for 90% of the time,
+// the number stays within about 10% of its two-minute average.
 //
 // Only the steady part of the sale counts: after the first four minutes, and while admission is limited by the
-// controller's target, the session limit or the payment provider. If that part is shorter than three minutes, swing
-// returns 0.
+// admission controller's target, the session limit or the payment provider. If that part is shorter than three minutes,
+// swing returns 0.
 func (r *run) swing() float64 {
 	const half, from = 60, 240
 	var deviations []float64
@@ -128,8 +128,8 @@ func (r *run) longestIdle() (longest int) {
 	return longest
 }
 
-// recovery returns the seconds from the end of the last fault until the arrival rate is back within 10% of its earlier
-// level. It returns -1 if that never happens, and 0 if there was no fault.
+// recovery returns how many seconds after the end of the last fault the arrival rate is back to at least 90% of its
+// rate before that fault. It returns -1 if that never happens, and 0 if there was no fault.
 func (r *run) recovery() int {
 	if len(r.Faults) == 0 {
 		return 0
@@ -152,8 +152,8 @@ func (r *run) recovery() int {
 	return -1
 }
 
-// burst compares the peak admission rate in the minute after the last fault with the peak in the minute before it, and
-// returns the ratio. It returns 0 if there was no fault.
+// burst returns the peak admission rate in the minute after the last fault, divided by the peak rate in the minute
+// before that fault. It returns 0 if there was no fault.
 func (r *run) burst() float64 {
 	if len(r.Faults) == 0 {
 		return 0

@@ -24,7 +24,7 @@ type pendingCommand struct {
 	done func(ms float64)
 }
 
-// submit queues a command. done is called with its latency.
+// submit queues a command. When the command is committed, done is called with its latency in milliseconds.
 func (s *shard) submit(done func(ms float64)) {
 	s.waiting = append(s.waiting, pendingCommand{s.run.now, done})
 	s.commitNext()

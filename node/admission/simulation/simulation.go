@@ -54,7 +54,8 @@ type Flow struct {
 type Fault struct {
 	From, To      float64 // start and end, in seconds since the sale opened
 	LatencyFactor float64 // multiplier for the commit latency; 0 means that the shard has no leader
-	// LosesState discards the controller's state, so the next leader resumes from the replicated state alone.
+	// LosesState makes the admission controller lose its in-memory state. The next leader then starts only from what is
+	// in the Raft log.
 	LosesState bool
 }
 
@@ -145,7 +146,7 @@ type requeuedVisitor struct{ number, dueAt int }
 // timedHold is the time of a hold request and its latency in milliseconds.
 type timedHold struct{ at, ms float64 }
 
-// requeueAfter is how many others are admitted before a visitor who missed their turn gets another.
+// requeueAfter is the number of other visitors who are admitted before a visitor who missed their turn gets a new one.
 const requeueAfter = 200
 
 // Run simulates a scenario until everything is sold, no visitor is left, or SecondsMax is reached.
@@ -227,8 +228,8 @@ func (r *run) inputs() admission.Inputs {
 	}
 }
 
-// calledRecently returns how many visitors were admitted within the last eighth of TurnLength and have not opened a
-// session yet.
+// calledRecently returns how many visitors were admitted recently and have not entered the shop yet. "Recently" means
+// within one eighth of TurnLength, the time that they have to enter.
 func (r *run) calledRecently() (n int) {
 	from := max(0, int(r.now-r.TurnLength.Seconds()/8))
 	for second := from; second < len(r.outstanding); second++ {
@@ -237,7 +238,7 @@ func (r *run) calledRecently() (n int) {
 	return n
 }
 
-// tick simulates the leader's admission step and records a Sample. It reschedules itself every second.
+// tick simulates one run of the leader's admission controller and records a Sample. It reschedules itself every second.
 func (r *run) tick() {
 	r.at(r.now+1, r.tick)
 	inputs := r.inputs()
@@ -261,7 +262,8 @@ func (r *run) tick() {
 		count, why := step(&r.controller, inputs)
 		s.Called, s.LimitedBy, s.controllerRan = r.call(r.limitCalls(count)), why.String(), true
 		r.limit.addTurn(r.now, s.Called)
-		// Save the rounded target for the next leader, as a real leader does in its AdvanceQueue command.
+		// Save the admission controller's rounded target for the next leader. A real leader saves it in the
+		// AdvanceQueue command.
 		r.target = math.Round(r.controller.Target)
 	}
 	e := r.controller.Estimates()

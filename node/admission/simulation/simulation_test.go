@@ -82,7 +82,7 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 	})
 }
 
-// While many visitors wait, at least 85 % of the allowed sessions are in use.
+// While many visitors wait, at least 85 % of the allowed number of shopping sessions must be in use.
 func TestNothingIsLeftUnused(t *testing.T) {
 	for _, sc := range []Scenario{scenarioNamed("herd"), scenarioNamed("noshow")} {
 		r := Run(sc)
@@ -99,8 +99,8 @@ func TestNothingIsLeftUnused(t *testing.T) {
 	}
 }
 
-// Deliberately simplified controllers must exceed the limits that the other tests check. This shows that the state
-// machine's own cap on admissions is not enough to pass those tests.
+// Deliberately simplified admission controllers must violate the limits that the other tests check. This shows that
+// those tests need the real controller, and cannot be passed by the state machine's own cap on admissions alone.
 func TestWorseControllersViolateTheLimits(t *testing.T) {
 	full := func(_ *admission.Controller, f admission.Inputs) (int, holdfast.LimitedBy) {
 		return max(0, f.Ceiling-f.Sessions-f.Called), holdfast.LimitedByCeiling

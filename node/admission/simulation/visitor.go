@@ -3,7 +3,7 @@ package simulation
 // This file simulates what a visitor does after being admitted from the waiting room. Each action that needs a command
 // goes through the simulated shard.
 
-// callVisitor tells a visitor that their turn has come. The visitor may or may not open a session in time.
+// callVisitor tells a visitor that they may now enter the shop. The visitor may or may not do so in time.
 func (r *run) callVisitor(number int) {
 	window := r.TurnLength.Seconds()
 	delay := r.exponential(r.ShowDelay)
@@ -129,8 +129,8 @@ func (r *run) endSession(sessionStart float64) {
 	r.sessionMeanS += (lasted - r.sessionMeanS) / 16
 }
 
-// expire schedules the callback for when a hold expires. Periods without a leader postpone that, because the hold clock
-// stops during them.
+// expire schedules returnTickets for the time at which a hold expires. Periods without a leader delay the expiry,
+// because the hold clock stops during them.
 func (r *run) expire(from, ttl float64, returnTickets func()) {
 	for _, f := range r.Faults {
 		if f.LatencyFactor == 0 && from < f.To && from+ttl > f.From {

@@ -20,7 +20,7 @@ type Computer struct {
 	Remove func(t testing.TB, name string) // removes a file; for a folder, removes the bbolt file of its Raft store
 }
 
-// Each runs a test three times: on a real folder with each of the two log stores, and on a simulated disk.
+// Each runs the given test three times: twice on a real folder, once per Raft log store, and once on a simulated disk.
 func Each(t *testing.T, test func(t *testing.T, c Computer)) {
 	t.Run("wal", func(t *testing.T) { test(t, folder(t, disk.WAL, "votes.db")) })
 	t.Run("bolt", func(t *testing.T) { test(t, folder(t, disk.Bolt, "raft.db")) })

@@ -11,7 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/faultinject"
 )
 
-// files wraps raft-wal's file system layer to create files that are private to their owner and faster to sync.
+// files wraps the file system layer of the raft-wal library. The files that it creates are readable only by their
+// owner, and are faster to sync.
 type files struct{ *walfs.FS }
 
 // Create creates an empty file and makes its name durable. It replaces any file left behind by an interrupted Open.
@@ -45,7 +46,7 @@ type file struct {
 	zeroed int64 // offset up to which the file has been pre-filled with zeros
 }
 
-// zeros is used to extend the file ahead of small appends. Those appends then overwrite existing blocks, so syncing
+// zeros is written ahead of small appends, to extend the file. The appends then overwrite existing blocks, so syncing
 // them does not wait for the file system's journal. Preallocating with fallocate would not avoid that wait.
 var zeros [256 << 10]byte
 

@@ -42,7 +42,7 @@ func (s *segmentList) Close() error                         { return nil }
 
 // Load returns the list of segment files when the log is opened. It first replaces the last file with a synced copy of
 // its complete entries. This repairs three things that a crash can leave behind: unsynced data, a partial write, and a
-// last file that is already full, to which raft-wal would refuse every append.
+// last file that is already full. (raft-wal would refuse every append to a full file.)
 func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	value, err := s.store.Get(segmentsKey)
 	if err == nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 )
 
-// segmentBytes is the size at which a new file begins. Open copies the last file, so it should not be large.
+// segmentBytes is the size at which the log starts a new file. Keep it small, because Open copies the newest file.
 const segmentBytes = 16 << 20
 
 // Log implements raft.LogStore. Each change is durable when its call returns. Safe for concurrent use.
@@ -76,7 +76,8 @@ func (l *Log) writeDurableIndex(index uint64) error {
 func (l *Log) FirstIndex() (uint64, error) { return l.wal.FirstIndex() }
 func (l *Log) LastIndex() (uint64, error)  { return l.wal.LastIndex() }
 
-// GetLog reads an entry. raft-wal still returns deleted entries of its last file, so GetLog checks the index first.
+// GetLog reads an entry. It checks the index first, because raft-wal would still return deleted entries that are in its
+// newest file.
 func (l *Log) GetLog(index uint64, out *raft.Log) error {
 	if first, err := l.wal.FirstIndex(); err == nil && index < first {
 		return raft.ErrLogNotFound

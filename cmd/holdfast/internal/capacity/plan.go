@@ -92,7 +92,8 @@ func New(s Sale, c Costs) Plan {
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
 	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()), queue.PollBudgetDefault)
-	// Visitors far back in the queues use half of the budget. Those near the front of each queue add their own polls.
+	// Visitors far back in the queues use half of PollBudget, the allowed polls per second. Visitors near the front of
+	// each queue poll more often, which adds to that.
 	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax)
 	cacheablePerS := min(float64(polls), float64(s.Visitors)) + p.JoinsPerS*filesPerVisit
 	frontendMs := p.JoinsPerS*c.VisitorMs + p.OrdersPerS*(c.OrderMs-c.NodeOrderMs)
@@ -116,9 +117,9 @@ func New(s Sale, c Costs) Plan {
 	return p
 }
 
-// planJoins plans for the requests to join the queue, which frontends collect and send to the cluster in batches. It
-// warns if there would be more batches than a queue can store, and makes p.InFlight large enough for the requests that
-// wait for their batch.
+// planJoins estimates the load from requests to join the queue, which frontends collect and send to the cluster in
+// batches. It warns if there would be more batches than a queue can store. It also sets p.InFlight, a frontend's limit
+// on concurrent requests, high enough for the requests that wait for their batch.
 func (p *Plan) planJoins(s *Sale) {
 	perFrontend := p.JoinsPerS / float64(p.Frontends)
 	wait, ok := queue.PredictBatchInterval(s.ArriveWithin, p.Frontends, perFrontend/float64(s.Dates))

@@ -1,5 +1,5 @@
-// Package cli holds the code that all commands share: the connection to the cluster, the session of "holdfast login",
-// and parsers of arguments.
+// Package cli holds the code that all subcommands share: the connection to the cluster, the session that "holdfast
+// login" creates, and argument parsers.
 package cli
 
 import (
@@ -73,7 +73,8 @@ func (a *App) WithClient(run func(cmd *cobra.Command, c *client.Client, args []s
 	}
 }
 
-// ConnectEvent is like Connect, and also reads the event that an argument names: see ParseEventRef.
+// ConnectEvent connects to the cluster and reads the event that name refers to. ParseEventRef describes the accepted
+// names.
 func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, client.Event, error) {
 	c, err := a.Connect()
 	if err != nil {
@@ -83,7 +84,8 @@ func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, cl
 	return c, event, err
 }
 
-// ConnectEventRef is like ConnectEvent, for commands that need only the event's id and shard.
+// ConnectEventRef connects to the cluster and looks up only the id and shard of the named event. ConnectEvent reads the
+// whole event.
 func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, client.EventRef, error) {
 	c, err := a.Connect()
 	if err != nil {

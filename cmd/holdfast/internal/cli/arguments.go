@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/suggest"
 )
 
-// MasterKeysEnv is the environment variable with the default of --master-keys-file.
+// MasterKeysEnv names the environment variable that supplies the default for --master-keys-file.
 const MasterKeysEnv = "HOLDFAST_MASTER_KEYS_FILE"
 
 // ReadLine reads one line of input. Commands read personal data, such as an email address, this way, because arguments
@@ -61,8 +61,8 @@ func ParseBuyer(text string) (id holdfast.BuyerID) {
 	return id
 }
 
-// FindName returns the index of name in a list of n names, of which nameAt(i) returns the i-th. If name is missing, the
-// error suggests a similar one. noun says what kind of name it is, such as "tier".
+// FindName returns the index of name in a list of n names; nameAt(i) returns the name at index i. If name is missing,
+// the error suggests a similar one. noun says what kind of name it is, such as "tier".
 func FindName(cmd *cobra.Command, noun, name string, n int, nameAt func(int) string) (int, error) {
 	names := make([]string, n)
 	for i := range names {

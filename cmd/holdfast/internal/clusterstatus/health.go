@@ -150,7 +150,7 @@ func advice(s Status) (steps []string) {
 // nameOf extracts the name from a member id of the form NAME-RANDOM.
 func nameOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '-'))] }
 
-// ToError returns nil if the cluster is healthy. Otherwise its error determines the exit code.
+// ToError returns nil if the cluster is healthy. Otherwise it returns an error that determines the CLI's exit code.
 func (o Health) ToError() error {
 	switch {
 	case !o.Serving:

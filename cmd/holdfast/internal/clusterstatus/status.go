@@ -167,7 +167,7 @@ type replicaOutput struct {
 	Halted        string `json:"halted,omitempty"`
 }
 
-// New combines the answers that Survey collected.
+// New builds the cluster's status from the members' answers, which Survey collects.
 func New(members []memberStatus) Status {
 	out := Status{Members: []memberOutput{}, Shards: []shardOutput{}}
 	median := medianWall(members)
@@ -183,7 +183,8 @@ func New(members []memberStatus) Status {
 		for _, known := range m.Status.GetMembers() {
 			one.Draining = one.Draining || known.GetId() == m.id && known.GetDraining()
 		}
-		// Look for the zone in all members' reports, since an unreachable member cannot report its own.
+		// Look up this member's zone in the reports of all members, since an unreachable member cannot report its own
+		// zone.
 		for _, other := range members {
 			for _, known := range other.Status.GetMembers() {
 				if known.GetId() == m.id && m.id != "" {

@@ -132,7 +132,8 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	return b.FollowSeats(ctx), nil
 }
 
-// orderReloadDelay is the delay after which the order page reloads to show the tickets of a captured payment.
+// orderReloadDelay is how long the order page waits before it reloads. The reload shows the tickets if the payment has
+// been captured by then.
 const orderReloadDelay = 2 * time.Second
 
 // openOrder loads the order page with the tickets. The sale has already been recorded, so errors are ignored.

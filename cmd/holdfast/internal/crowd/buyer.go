@@ -92,8 +92,8 @@ func (b *buyer) between(shortest, longest time.Duration) time.Duration {
 	return shortest + time.Duration(b.rng.Int64N(int64(longest-shortest)+1))
 }
 
-// think simulates the buyer's pause before a click. It saves the planned end of the pause, so that a late wake-up is
-// included in the next request's latency.
+// think simulates the buyer's pause before a click. It saves the planned end of the pause. If the goroutine wakes up
+// late, the delay then counts toward the next request's latency.
 func (b *buyer) think(ctx context.Context) {
 	b.plannedClick = time.Now().Add(b.between(0, thinkMax))
 	timing.Sleep(ctx, time.Until(b.plannedClick))

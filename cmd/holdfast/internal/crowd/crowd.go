@@ -29,7 +29,7 @@ type Config struct {
 	Provider  string   // base URL of the payment sandbox
 	Event     client.Event
 	Seed      uint64
-	// CDN puts a shared cache between the buyers and the frontends. It obeys Cache-Control.
+	// CDN puts a shared HTTP cache, which obeys Cache-Control headers, between the buyers and the frontends.
 	CDN bool
 	// EagerPolling makes buyers near the front of the queue poll several times a second, so that the last seats sell
 	// sooner.
@@ -45,7 +45,8 @@ type Crowd struct {
 	Live Counters
 
 	cfg Config
-	// frontends[i] is cfg.Frontends rotated by i. Buyers get different rotations, which spreads the load evenly.
+	// frontends[i] is the list cfg.Frontends, rotated by i positions. Different buyers use different rotations, which
+	// spreads the load evenly over the frontends.
 	frontends      [][]string
 	rows           []frontRow              // front rows of all sections, best first
 	general        []holdfast.SectionIndex // sections with general admission
@@ -73,9 +74,9 @@ type Counters struct {
 // spent waiting for a connection counts as latency.
 const connsMax = 2048
 
-// pools is an http.RoundTripper with two connection pools. The arrivals pool is for loading the event page and for
-// joining or leaving the queue. With a single pool, a burst of arrivals would block all other requests inside the load
-// generator, which cannot happen with real browsers.
+// The pools type is an http.RoundTripper with two connection pools. The arrivals pool is for loading the event page and
+// for joining or leaving the queue. With a single pool, a burst of arrivals would block all other requests inside the
+// load generator, which cannot happen with real browsers.
 type pools struct{ arrivals, others *http.Transport }
 
 func newPool() *http.Transport {
@@ -95,7 +96,7 @@ func (p pools) CloseIdleConnections() {
 	p.others.CloseIdleConnections()
 }
 
-// New returns a crowd without buyers.
+// New returns a crowd that has no buyers yet. Arrive adds them.
 func New(cfg Config) *Crowd {
 	crowd := &Crowd{cfg: cfg, queueNumbers: map[uint32]struct{}{}, pollSlots: map[time.Duration]*pollSlot{},
 		record: Record{Unconfirmed: map[holdfast.HoldID]bool{}, Refused: map[string]int{}, Retried: map[string]int{}},

@@ -66,7 +66,8 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	return abandonedPayment // the last card was declined
 }
 
-// answerBankChallenge authenticates at the bank or refuses to. It reports whether the buyer leaves afterwards.
+// answerBankChallenge passes or refuses the bank's 3-D Secure check, at random. It returns true if the buyer refused,
+// in which case the buyer leaves.
 func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (gone bool) {
 	timing.Sleep(ctx, b.between(b.cfg.PayMin, b.cfg.PayMax))
 	answer, gone := "yes", b.chance(refuseShare)
@@ -92,8 +93,8 @@ func (b *buyer) cards() []string {
 	return []string{cardAccepted}
 }
 
-// leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The check after the sale
-// then accepts an order for this hold, even though no buyer saw it confirmed.
+// leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The audit after the sale
+// then accepts an order for this hold, even though the buyer saw no confirmation.
 func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 	if id, err := parseHoldName(hold.ID); err == nil {
 		b.updateRecord(func(r *Record) { r.Unconfirmed[id] = true })
@@ -101,7 +102,8 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 	return result
 }
 
-// awaitConfirmation polls until the payment succeeds or fails. It returns `ongoing` if the buyer may try another card.
+// awaitConfirmation polls until the payment succeeds or fails. If the card was declined, it returns the outcome
+// `ongoing`, because the buyer may try another card.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
 	for deadline := hold.earliestExpiry.Add(holdfast.PaymentGracePeriod + patience); ; {
@@ -148,15 +150,15 @@ func (b *buyer) recordSale(hold buyerHold, c visitor.Checkout, order string) out
 	return bought
 }
 
-// parseHoldName extracts the hold id from the HTTP API's form, HOLD.EVENT.
+// parseHoldName extracts the hold id from a hold's name in the HTTP API, which has the format HOLD.EVENT.
 func parseHoldName(name string) (holdfast.HoldID, error) {
 	id, _, _ := strings.Cut(name, ".")
 	return holdfast.ParseHoldID(id)
 }
 
-// checkRefusal returns how a visit ends after a request about the buyer's hold has failed. A frontend may refuse such a
-// request only because the hold has expired, and not before hold.earliestExpiry. Any other refusal is added to
-// Record.HoldViolations.
+// checkRefusal is called after a request about the buyer's hold has failed, and returns the outcome of the visit. The
+// only valid reason to refuse such a request is that the hold has expired, which cannot happen before
+// hold.earliestExpiry. Any other refusal is added to Record.HoldViolations.
 func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 	var apiErr *visitor.APIError
 	if !errors.As(err, &apiErr) {

@@ -60,7 +60,7 @@ type Record struct {
 	acks     Latencies // the acknowledged writes
 }
 
-// epoch is the origin of recorded times. They are stored as offsets from it to save memory.
+// epoch is the reference point for recorded times. To save memory, each time is stored as an offset from epoch.
 var epoch = time.Now()
 
 // Outcomes counts the buyers who have left, by the name of their outcome.
@@ -89,11 +89,11 @@ func (r *Record) EntriesLost() int { return r.outcomes[entryLost] }
 // PaidTooLate counts the buyers whose hold expired while they tried to pay.
 func (r *Record) PaidTooLate() int { return r.outcomes[paidTooLate] }
 
-// Writes counts the acknowledged requests that the cluster had to commit.
+// Writes returns the number of acknowledged write requests, that is, requests that the cluster had to commit.
 func (r *Record) Writes() int { return len(r.acks) }
 
-// gapStartMax is the longest delay between a fault and the start of an outage that WriteGap attributes to it. An outage
-// does not show at once, because responses that were already in flight still arrive.
+// gapStartMax is how long after a fault an outage may begin and still count as caused by that fault. An outage does not
+// show at once, because responses that were already in flight still arrive.
 const gapStartMax = 500 * time.Millisecond
 
 // WriteGap measures the outage caused by a fault at the given time. It returns the longest interval between two

@@ -17,8 +17,8 @@ import (
 
 // This file takes a buyer from the event page to the front of the queue. It mirrors page/static/join.js and queue.js.
 
-// waiter is a buyer's state between two polls, except for the cookies. It has no pointers: otherwise the garbage
-// collector of this process would scan every waiting buyer, and delay the requests whose latency is measured.
+// A waiter holds a simulated buyer's state, except for the cookies, between two polls of the queue. It must contain no
+// pointers. Otherwise the garbage collector would scan every waiting buyer, and inflate the measured request latencies.
 type waiter struct {
 	buyerNumber   int
 	random        rand.PCG
@@ -34,7 +34,8 @@ type waiter struct {
 	leaveAt time.Duration
 }
 
-// screen identifies the page that the waiting room shows. When it changes, the browser reloads the page.
+// A screen identifies what the waiting room currently shows to a buyer. When that changes, the simulated browser
+// reloads the page.
 type screen struct {
 	hash                         uint32 // checksum of the page's name and the sale's state
 	saleOver, paused, leaderless bool
@@ -63,7 +64,8 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 		return
 	}
 	b.recordEntry(entry, due)
-	// If the event page was personalized rather than cacheable, joining takes the browser to a separate queue page.
+	// A visitor who joins from a personalized (not cacheable) event page is sent to a separate queue page. Load that
+	// page, as a browser would.
 	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
 		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
@@ -88,7 +90,8 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	})
 }
 
-// pollSlot holds the buyers whose next poll is due within the same slotLength. They share one timer.
+// pollSlot holds the buyers whose next poll falls into the same time interval, of length slotLength. They share one
+// timer.
 type pollSlot struct {
 	timer   *time.Timer
 	waiters []waiter

@@ -68,7 +68,8 @@ func (a *app) eventProgress() *cobra.Command {
 	}, func(*client.Client, *client.Event) error { return nil })
 }
 
-// withProgress makes cmd start a background job on an event's orders, such as refunding them, and report its progress.
+// withProgress sets up cmd to start a background job on an event's orders, such as refunding them. The command then
+// reports the job's progress.
 func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *client.Event) error) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SupportsSheets: "yes"}

@@ -20,7 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/timezone"
 )
 
-// This file converts the event details that are shown to buyers.
+// This file reads and writes the parts of an event file that describe the event to buyers, such as its venue, picture
+// and start time.
 
 type detailsFile struct {
 	Show            string       `yaml:"show,omitempty"`

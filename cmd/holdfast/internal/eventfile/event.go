@@ -139,7 +139,7 @@ func (f *reader) price(text, field string) int64 {
 	return minor
 }
 
-// optionalPrice is like price, but returns 0 if the field is missing.
+// optionalPrice parses a price in minor units of the currency. It returns 0 if the field is missing.
 func (f *reader) optionalPrice(text, field string) int64 { return f.price(cmp.Or(text, "0"), field) }
 
 // formatOptionalPrice is the inverse of optionalPrice.

@@ -45,7 +45,7 @@ func FitCapacity(spec command.EventSpec, units int) (command.EventSpec, error) {
 	return spec, spec.Validate()
 }
 
-// clipSpans shortens or drops the ranges of seats that extend beyond the resized event.
+// clipSpans shortens or drops the ranges of seats that extend beyond their row or section after the event was resized.
 func clipSpans(spec *command.EventSpec, spans []command.Span) (kept []command.Span) {
 	for _, s := range spans {
 		sec := &spec.Sections[s.Section]

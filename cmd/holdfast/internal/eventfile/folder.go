@@ -61,8 +61,9 @@ func eventFilesIn(path string) (files []string, err error) {
 	return files, err
 }
 
-// isEvent reports whether text looks like an event file. One field that only event files have is enough, so a file with
-// a misspelt field is not skipped. Invalid YAML also counts, so that the syntax error is reported.
+// isEvent reports whether text looks like an event file. It is enough that the text has one of the fields that occur
+// only in event files, so a single misspelt field does not get a file skipped. Invalid YAML also counts as an event
+// file, so that its syntax error is reported.
 func isEvent(text []byte) bool {
 	var top struct{ Currency, Starts, Venue, Checkout any }
 	return yaml.Unmarshal(text, &top) != nil ||

@@ -77,8 +77,8 @@ var labelSequences = []labelSequence{
 	{numberOfRoman, func(n, _ int) string { return romanOf(n) }, "roman"},
 }
 
-// romanRowsMax is the longest range that may be taken for Roman numerals. Thus C-D means two lettered rows, not rows
-// 100 to 500.
+// romanRowsMax is the maximum number of rows in a range that is read as Roman numerals. Because of this limit, C-D
+// means two lettered rows, not rows 100 to 500.
 const romanRowsMax = 60
 
 // maybeRoman reports whether a range could be read as Roman numerals.

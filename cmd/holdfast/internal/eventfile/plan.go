@@ -118,8 +118,8 @@ func formatPoints(in []command.Point) (out []point) {
 	return out
 }
 
-// Default distances between seats and between rows on the seat map. They are in the units of command.Point, which are a
-// tenth of those in the event file.
+// These are the default distances between seats and between rows on the seat map. They are in the units of
+// command.Point: ten of these make one unit of the event file.
 const (
 	seatPitch = 250
 	rowPitch  = 300

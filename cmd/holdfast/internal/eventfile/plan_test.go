@@ -115,7 +115,8 @@ func TestSectionsAreDrawnBehindTheirFirstRow(t *testing.T) {
   - {name: T, tier: one, at: [0, 0], turn: 90, rows: A-B x 1}
 `))
 	for _, c := range []struct{ section, row, seat, x, y int }{
-		// Seats are 250 apart, and the aisle before the third seat adds another 250.
+		// The expected coordinates assume that seats are 250 units apart. The aisle before the third seat adds another
+		// 250.
 		{0, 0, 0, 625, 500}, {0, 0, 1, 875, 500}, {0, 0, 2, 1375, 500},
 		{0, 1, 0, 1000, 800}, {1, 1, 0, -300, 0},
 	} {

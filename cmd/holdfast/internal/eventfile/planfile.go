@@ -25,7 +25,8 @@ type Plan struct {
 	Pretix map[string]PretixFields
 }
 
-// PretixFields holds the fields of an imported object that holdfast does not use, so that they can be exported again.
+// PretixFields holds the fields of a seating plan imported from pretix that holdfast does not use. They are kept so
+// that they can be exported again.
 type PretixFields map[string]any
 
 // MarshalYAML implements yaml.Marshaler. It writes each object on one line.
@@ -48,7 +49,7 @@ type planFile struct {
 
 const planSchemaURL = schemaURL + "#/$defs/plan"
 
-// ReadPlan parses a seating plan. name is used in error messages.
+// ReadPlan parses a seating plan. The name is used only in error messages.
 func ReadPlan(name string, text []byte) (*Plan, error) {
 	f, in := readPlanFile(name, text, nil)
 	if len(f.errs) > 0 {

@@ -54,8 +54,8 @@ func (f *reader) readQueue(in *queueFile) {
 	z := &f.spec.TimeZone
 	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
 	if b := in.Beacon; b != nil {
-		// A beacon is a public source of randomness for the queue's draw. The schema allows only drand's Quicknet, so
-		// there is no name to look up.
+		// A beacon is a public source of randomness for the waiting room's lottery. The event file's schema allows only
+		// one beacon, drand's Quicknet, so its name need not be checked here.
 		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback)
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}

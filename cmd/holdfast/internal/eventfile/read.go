@@ -53,7 +53,7 @@ func (f *fieldError) Error() string {
 	return fmt.Sprintf("%s:%d: %s: %s", f.File, f.Line, f.Field, f.Message)
 }
 
-// reader reads one event file.
+// A reader holds the state of parsing one event file.
 type reader struct {
 	name       string
 	root       *yaml.Node

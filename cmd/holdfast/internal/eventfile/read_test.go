@@ -20,7 +20,7 @@ sections:
   - {name: Floor, tier: one, capacity: 10}
 `
 
-// read returns the event of a file that must be valid.
+// read parses the text of an event file, and fails the test if it is invalid.
 func read(t *testing.T, file string) command.EventSpec {
 	t.Helper()
 	spec, err := Read("x.yaml", []byte(file))

@@ -113,7 +113,7 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 	return n.Value
 }
 
-// number matches plain decimal numbers. It rejects leading zeros, because YAML reads 010 as octal.
+// The pattern matches plain decimal numbers. It rejects leading zeros, because YAML reads 010 as octal.
 var number = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?$`)
 
 // addSchemaError translates a schema validation error into readable messages with line numbers, and records them.

@@ -11,7 +11,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 
-// TestSchemaAndStructsHaveTheSameFields finds fields that the schema allows and the reader ignores, and the reverse.
+// TestSchemaAndStructsHaveTheSameFields checks that the JSON schema of event files and the Go structs that read them
+// have exactly the same fields.
 func TestSchemaAndStructsHaveTheSameFields(t *testing.T) {
 	compareFields(t, "", reflect.TypeFor[eventFile](), schemaAt(schemaURL))
 	compareFields(t, "", reflect.TypeFor[planFile](), schemaAt(planSchemaURL))

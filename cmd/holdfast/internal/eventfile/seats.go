@@ -81,8 +81,8 @@ func (f *reader) readSections(in []sectionFile) {
 		if in[i].Names != "" {
 			names = f.labels(in[i].Names, field+".names")
 		}
-		// Check the limits before copying the section for each name, because a short range can expand to very many
-		// rows.
+		// One entry can name a range of sections, each of which gets a copy of its rows. Check the limits before
+		// copying, because a short range can expand to a huge number of rows.
 		if rows += len(names) * len(sec.Rows); len(f.spec.Sections)+len(names) > command.SectionsMax || rows > command.RowsMax {
 			f.addError(field, "more than %d sections, or %d rows in total", command.SectionsMax, command.RowsMax)
 			return
@@ -224,7 +224,7 @@ func formatRow(s *command.EventSpec, row *command.Row) rowFile {
 		out.Tier = s.Tiers[row.Tier].Name
 	}
 	if len(row.Runs) == 0 {
-		// Always write the first number: "5-5" is the single seat number 5, but "5" would be five seats.
+		// Always write a range, even for one seat: "5-5" means seat number 5, but "5" would mean five seats.
 		out.Seats.text = fmt.Sprintf("%d-%d", row.First, uint32(row.First)+uint32(row.Seats)-1)
 		return out
 	}

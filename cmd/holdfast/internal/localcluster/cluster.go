@@ -70,8 +70,8 @@ func Start(dir string, nodes int, extra ...string) (*Cluster, error) {
 	return StartProcesses(dir, nodes, func(f MemberConfig) []string { return append(f.nodeRun(), extra...) })
 }
 
-// StartWithTLS is like Start, but enables TLS. The authority is in dir/ca, and an operator's identity, which Connect
-// uses, in dir/ca/operator.
+// StartWithTLS starts a cluster of one shard, as Start does, but with TLS. It creates a certificate authority in
+// dir/ca, and an operator's certificate in dir/ca/operator. Connect uses that certificate.
 func StartWithTLS(dir string, nodes int) (*Cluster, error) {
 	const validFor = 24 * time.Hour
 	ca, err := authority.Create(filepath.Join(dir, "ca"), "local")
@@ -137,8 +137,8 @@ func (c *Cluster) StartProcess(name, dir string, args ...string) (*Member, error
 
 func Loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// FreePorts finds n free ports below the kernel's ephemeral range, so that an outgoing connection cannot take the port
-// of a node while it is down.
+// FreePorts finds n free ports. They lie below the range that the kernel uses for outgoing connections, so that no such
+// connection can take a node's port while the node is down.
 func FreePorts(n int) (ports []int, err error) {
 	const first, last, tries = 20000, 32000, 1000
 	var held []net.Listener
@@ -193,7 +193,8 @@ func (c *Cluster) Start(m *Member) error {
 	cmd.SysProcAttr = childAttributes()
 	started, ended := make(chan error), make(chan struct{})
 	go func() {
-		// Linux kills a child when the thread that started it exits, so keep the thread until the child ends.
+		// On Linux, the child process is killed when the thread that started it exits. So keep this thread alive until
+		// the child ends.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
@@ -353,7 +354,7 @@ func (c *Cluster) WriteTargets(path string) error {
 	return os.WriteFile(path, []byte("["+strings.Join(groups, ",\n")+"]\n"), 0o644)
 }
 
-// CheckRunning returns an error when a process has ended without being killed.
+// CheckRunning returns an error if a process has exited on its own, rather than through Kill.
 func (c *Cluster) CheckRunning() error {
 	for _, m := range c.Processes() {
 		if m.crashed() {

@@ -36,7 +36,8 @@ type Shop struct {
 	stop    context.CancelFunc
 	served  chan error // receives the error with which the sandbox ended
 	client  *stripe.Client
-	// limits are the rate limits for calls to the sandbox: 80% of what it allows, the same margin as for Stripe.
+	// limits are the rate limits for calls to the payment sandbox. They are 80% of what the sandbox allows, which is
+	// the same safety margin as for Stripe.
 	limits payment.RateLimits
 }
 
@@ -118,7 +119,8 @@ func randomHex() string {
 // shopKeys are the API keys and the webhook secret for the payment sandbox.
 type shopKeys struct{ secret, publishable, webhook string }
 
-// write writes the frontends' secret files and returns the flags that name them.
+// The write method saves the frontends' secrets to files in dir, and returns the command-line flags that name these
+// files.
 func (k shopKeys) write(dir string) (flags []string, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err

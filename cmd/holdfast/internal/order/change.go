@@ -118,8 +118,8 @@ func (r *orderRun) reseat(from, to []string, block bool) error {
 	if err != nil {
 		return err
 	}
-	// Change the seats directly, unless the event has checkout questions and the user is signed in to a frontend. In
-	// that case the frontend does it, because it also has to update the buyer's answers.
+	// Normally, send the seat change straight to the cluster. If the event has checkout questions and the user is
+	// signed in, go through the frontend instead, because it also has to update the buyer's answers.
 	if r.session == nil || len(r.Event.Spec.Questions) == 0 {
 		return r.Reseat(r.cmd.Context(), r.id, seats, to, block)
 	}

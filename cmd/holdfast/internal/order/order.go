@@ -45,8 +45,8 @@ type orderRun struct {
 	session *cli.SavedSession
 }
 
-// orderDesk adds the setup that order subcommands share to c. When c is executed, it connects to the cluster, loads the
-// event named by the first argument, and calls run.
+// orderDesk turns c into a subcommand of "holdfast order". When the subcommand is executed, it connects to the cluster,
+// loads the event named by the first argument, and calls run.
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
 	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")

@@ -1,6 +1,6 @@
-// Package payments implements the "holdfast payments" commands, which list and retry effects, and reconcile payments.
-// An effect is work outside the cluster, such as a capture or refund. It also defines the flags that select the payment
-// provider.
+// Package payments implements the "holdfast payments" commands, which reconcile payments, and list and retry effects.
+// An effect is work outside the cluster, such as a capture or refund. The package also defines the flags that select
+// the payment provider.
 package payments
 
 import (

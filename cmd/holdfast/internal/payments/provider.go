@@ -53,7 +53,7 @@ func (f *ProviderFlags) Add(c *cobra.Command) {
 	c.Flags().Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
 }
 
-// AddMethods adds the flag with the payment methods, for commands that create payments.
+// AddMethods adds the --payment-methods flag, for commands that create payments.
 func (f *ProviderFlags) AddMethods(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.methodNames, "payment-methods", []string{"card"},
 		"payment methods that buyers are offered, by Stripe's names, such as card,link,ideal; docs/providers.md lists them")
@@ -90,7 +90,7 @@ func (f *ProviderFlags) CheckNoSecretKey(cmd *cobra.Command) error {
 	return nil
 }
 
-// providerKeys are the secrets of the provider's account.
+// providerKeys holds the API key and the webhook secrets for the account at the payment provider.
 type providerKeys struct {
 	key      payment.Secret
 	webhooks []payment.Secret
@@ -144,7 +144,7 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 	return p, nil
 }
 
-// PublishableEnv is the environment variable with the publishable key, which browsers may see.
+// PublishableEnv names the environment variable that holds Stripe's publishable key, which is safe to show to browsers.
 const PublishableEnv = "HOLDFAST_STRIPE_PUBLISHABLE_KEY"
 
 func (a *app) paymentsSandbox() *cobra.Command {

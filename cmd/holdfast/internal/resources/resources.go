@@ -57,7 +57,7 @@ type Need struct {
 	ConnBytes    int64 // memory of one connection
 }
 
-// connsMin is the smallest number of connections with which a process is useful.
+// connsMin is the lowest connection limit with which a process can do useful work.
 const connsMin = 64
 
 // Fit returns the connection limit to use, so that client connections cannot exhaust the process's file descriptors or

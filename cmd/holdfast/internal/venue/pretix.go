@@ -179,7 +179,7 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) c
 	return sec
 }
 
-// shape returns the outline of an area.
+// shape converts an area of a pretix seating plan to a shape on the seat map.
 func (a *pretixArea) shape(origin position) command.Shape {
 	var outline []position
 	switch a.Shape {
@@ -255,7 +255,7 @@ func (p *pretixImport) keepDetails(raw object, sections []object, alone object) 
 	}
 }
 
-// withSeatCounts returns copies of pretix rows, each with the number of its seats instead of their list.
+// withSeatCounts returns copies of pretix rows in which each list of seats is replaced by the number of seats.
 func withSeatCounts(rows []any) (counted []any) {
 	for _, r := range rows {
 		seats, _ := toObject(r)["seats"].([]any)
@@ -273,8 +273,9 @@ type rowPart struct {
 	origin       position // pretix stores the position of each seat relative to this point
 }
 
-// rowParts divides a section into pretix rows. It restores the rows that the import merged or dropped, unless seats
-// have been added or removed since.
+// rowParts divides a section into rows for export to pretix. If the section was imported from pretix, it restores the
+// original rows, which the import may have merged or dropped. It does so only if no seats have been added or removed
+// since.
 func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
 	zone := plan.Pretix[sec.Name]
 	newPart := func(row *command.Row, first, count int, fields object) rowPart {
@@ -304,7 +305,8 @@ func rowParts(plan *eventfile.Plan, sec *command.Section) []rowPart {
 	return whole
 }
 
-// seats returns the part's seats as pretix writes them, without the details that the import saved.
+// The seats method returns the seats of this part of a row, in pretix's format. It leaves out the additional pretix
+// fields that were saved when the plan was imported.
 func (p *rowPart) seats(plan *eventfile.Plan, sec *command.Section) (seats []object) {
 	if p.count <= 0 {
 		return nil
@@ -406,7 +408,8 @@ func merge(to object, details map[string]any) object {
 	return to
 }
 
-// exportCategories returns the imported pretix categories, plus one for each tier in use that has none yet.
+// exportCategories returns the price categories for a pretix file: those that were imported from pretix, plus a new one
+// for each tier that is in use and has no category yet.
 func exportCategories(spec *command.EventSpec, original any, used map[any]bool) []any {
 	list, _ := original.([]any)
 	for _, t := range spec.Tiers {
@@ -418,8 +421,8 @@ func exportCategories(spec *command.EventSpec, original any, used map[any]bool) 
 	return list
 }
 
-// exportAreas converts the plan's shapes to pretix areas. If the shapes are unchanged since the import, it keeps the
-// original areas instead.
+// exportAreas converts the shapes of the seating plan to "areas", their equivalent in pretix's file format. If the plan
+// was imported from pretix and its shapes are unchanged, the original areas are kept.
 func exportAreas(spec *command.EventSpec, zones []any) []any {
 	var shapes []command.Shape
 	for _, z := range zones {

@@ -21,8 +21,8 @@ const (
 // joinErrors joins the first errorsMax errors.
 func joinErrors(errs []error) error { return errors.Join(errs[:min(len(errs), errorsMax)]...) }
 
-// newRow builds a row from seats that each have an explicit tier. If they all have the same tier, it becomes the row's
-// tier.
+// newRow builds a row from seats that each name their own tier. If all seats name the same tier, that tier is stored on
+// the row instead.
 func newRow(label string, section holdfast.TierIndex, seats []command.Seat, points []command.Point) command.Row {
 	tier := seats[0].Tier
 	if slices.ContainsFunc(seats, func(s command.Seat) bool { return s.Tier != tier }) {

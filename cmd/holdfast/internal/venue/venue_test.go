@@ -56,7 +56,8 @@ func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	if len(plan.Spec.Sections) != 2 || rows[0].SeatLabel(3) != "2" || !rows[0].SeatList()[3].Aisle || rows[0].SeatList()[4].Access != command.WheelchairSpace {
 		t.Errorf("the plan is not as it was drawn:\n%s", file)
 	}
-	// The zone is at (100, 100) and the seat at (120, 0) within it. Points are in tenths of these units.
+	// In the pretix plan, the zone is at (100, 100) and the seat at (120, 0) within it. command.Point uses units that
+	// are ten times smaller.
 	if got := rows[0].Points[3]; got != (command.Point{X: 2200, Y: 1000}) {
 		t.Errorf("seat 2 is at %v", got)
 	}
@@ -144,7 +145,8 @@ func BenchmarkImportMillionSeats(b *testing.B) {
 	}
 }
 
-// pretix's editor draws a row with an aisle as two rows with the same number.
+// pretix's seating plan editor splits a row at an aisle into two rows with the same number. Such rows must survive
+// import and export.
 func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	row := func(number, id string, x int, seats ...string) string {
 		for i, label := range seats {
