@@ -49,8 +49,8 @@ func ParseAccessCode(s string) (AccessCode, error) {
 	return parseHexID[AccessCode]("code_", "access code", s)
 }
 
-// ParseContactID is the inverse of MailHash.String.
-func ParseContactID(s string) (MailHash, error) {
+// ParseMailHash is the inverse of MailHash.String.
+func ParseMailHash(s string) (MailHash, error) {
 	return parseHexID[MailHash]("contact_", "contact", s)
 }
 

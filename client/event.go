@@ -221,10 +221,9 @@ func (c *Client) cacheEvents(refs ...EventRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old := c.events.Load()
-	known := &eventCache{byName: make(map[string]EventRef, len(old.byName)+len(refs)), byID: make(map[holdfast.EventID]EventRef, len(old.byID)+len(refs))}
-	for _, ref := range old.byID {
-		known.byName[ref.Name], known.byID[ref.ID] = ref, ref
-	}
+	known := &eventCache{byName: map[string]EventRef{}, byID: map[holdfast.EventID]EventRef{}}
+	maps.Copy(known.byName, old.byName)
+	maps.Copy(known.byID, old.byID)
 	for _, ref := range refs {
 		known.byName[ref.Name], known.byID[ref.ID] = ref, ref
 	}

@@ -159,7 +159,7 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 }
 
 // A state view is a read-only copy of the machine's state. It must not be affected by later changes to the queue.
-func TestFrozenQueueDoesNotChange(t *testing.T) {
+func TestViewOfAQueueDoesNotChange(t *testing.T) {
 	q, _ := randomQueue(t)
 	view := q.m.StateView()
 	defer view.Release()

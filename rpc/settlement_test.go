@@ -117,7 +117,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		}
 		book, err := c.Payments(t.Context(), event)
 		if err != nil || owed != 3 || len(book.Payments) != 4 || book.Ledger.Captured != 1000 || book.Ledger.Capturing != 3000 || book.Cluster != given.Cluster {
-			t.Errorf("%d refunds are pending; the payments are %+v, %v", owed, book, err)
+			t.Errorf("%d captures are pending; the payments are %+v, %v", owed, book, err)
 		}
 		if _, err := c.Payments(t.Context(), client.EventRef{ID: 77, Shard: 1}); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("the payments of an unknown event: %v", err)

@@ -127,7 +127,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	}
 	q.seats, _ = d.Event.Layout.FindSeats(seatLabelToPath.Replace(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
-	q.mailHash, _ = holdfast.ParseContactID(text)
+	q.mailHash, _ = holdfast.ParseMailHash(text)
 	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
 		q.promo = command.PromoOf(text)
 	}

@@ -38,14 +38,14 @@ type Ticket struct {
 // Integers are little-endian. The format byte determines the signature algorithm, so that a forger cannot choose
 // another. Base32 has only capital letters and digits, which QR codes encode compactly and which are easy to read out.
 const (
-	codePrefix    = "HFT"
-	versionTicket = 1
+	codePrefix   = "HFT"
+	formatTicket = 1
 	// signingDomain is prepended to the signed data. Changing it would invalidate all tickets.
 	signingDomain = "holdfast ticket v1\x00"
 
-	// versionVoucher is the first byte in the code of an extra, such as parking. The rest is laid out like a ticket,
+	// formatVoucher is the first byte in the code of an extra, such as parking. The rest is laid out like a ticket,
 	// but this byte keeps older scanners from accepting the code as one.
-	versionVoucher = 2
+	formatVoucher = 2
 
 	keyIDBytes = 4
 	bodyBytes  = 1 + keyIDBytes + 4 + 16 + 4 + 2
@@ -85,9 +85,9 @@ func (s *Signer) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte("(ticket si
 
 // Code returns the code of a ticket. The same ticket always has the same code.
 func (s *Signer) Code(t Ticket) string {
-	b := append(make([]byte, 0, codeBytes), versionTicket)
+	b := append(make([]byte, 0, codeBytes), formatTicket)
 	if t.Extra {
-		b[0] = versionVoucher
+		b[0] = formatVoucher
 	}
 	b = append(b, s.id[:]...)
 	b = binary.LittleEndian.AppendUint32(b, uint32(t.Event))
@@ -168,7 +168,7 @@ func (v *Verifier) Verify(code string) (Ticket, error) {
 		return Ticket{}, ErrForged
 	}
 	at := 1 + keyIDBytes
-	if b[0] == versionVoucher {
+	if b[0] == formatVoucher {
 		err = ErrVoucher
 	}
 	return Ticket{Extra: err != nil, Event: holdfast.EventID(binary.LittleEndian.Uint32(body[at:])), Order: holdfast.OrderID(body[at+4:]),
@@ -183,7 +183,7 @@ func decode(code string) ([]byte, error) {
 	b, err := encoding.DecodeString(rest)
 	// Encode b again and compare the result with the input. This rejects non-canonical base32, so that each ticket has
 	// exactly one valid code.
-	if err != nil || len(b) != codeBytes || b[0] != versionTicket && b[0] != versionVoucher || encoding.EncodeToString(b) != rest {
+	if err != nil || len(b) != codeBytes || b[0] != formatTicket && b[0] != formatVoucher || encoding.EncodeToString(b) != rest {
 		return nil, ErrNotATicket
 	}
 	return b, nil

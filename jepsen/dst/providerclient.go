@@ -140,5 +140,5 @@ func (pc *providerClient) List(context.Context, payment.TimeRange, payment.Curso
 
 // ParseWebhook always fails. It is never needed, because the simulation delivers webhooks already parsed.
 func (pc *providerClient) ParseWebhook([]byte, string) (payment.WebhookEvent, error) {
-	return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: "hint"}
+	return payment.WebhookEvent{}, &payment.Error{Kind: payment.Forged, Op: "parse webhook"}
 }

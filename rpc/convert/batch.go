@@ -12,7 +12,7 @@ import (
 // BatchSummary summarizes a batch of commands that CheckBatch has validated.
 type BatchSummary struct {
 	Count         int  // number of commands
-	AllPriority   bool // all commands are high-priority: see command.Kind.Priority
+	AllPriority   bool // all commands are high-priority: see command.Kind.HasPriority
 	AllFromBuyers bool // all commands are of kinds that buyers send, so no author is logged
 	AnyAudited    bool // at least one command is of a kind that the audit log records
 }
