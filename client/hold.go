@@ -115,7 +115,7 @@ type Hold struct {
 	Buyer holdfast.BuyerID
 	State holdfast.HoldState
 	Seats []holdfast.SeatIndex
-	// Prices are the price types and prices of the seats, without fees and tax. Only GetHold sets them.
+	// Prices[i] is the price of Seats[i] without fees and tax, and its type, such as "child". Only GetHold sets it.
 	Prices []command.SeatPrice
 	// Amount is the price of the seats. While a payment is in progress, Amount also includes any discount, fees and
 	// tax.

@@ -56,7 +56,7 @@ func (c *checker) checkPayments() {
 		}
 	}
 	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex, "%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
-	c.require(c.paymentByProviderID.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByProviderID.Len())
+	c.require(c.paymentByID.Len() == refs, RuleIndex, "%d references, but %d in the index", refs, c.paymentByID.Len())
 	c.checkEffects()
 	c.checkOrderMoney()
 	c.checkPromos()

@@ -313,11 +313,11 @@ func (m *Machine) sellPaid(e *event, slot, payment uint32, ref string) {
 func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.attachRef(payment, ref)
 	order := m.state.holds.At(slot).Order
-	m.orderByProviderID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
+	m.orderByPaymentID.Remove(container.Hash(m.hashSeed, m.state.orders.At(order).ref()), order)
 	o := m.state.orders.Edit(order)
 	o.Ref = [holdfast.PaymentRefBytesMax]byte{}
 	o.RefBytes = uint8(copy(o.Ref[:], ref))
-	m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), order)
+	m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Copy the email hash from the new payment, unless the order's email address has been corrected. The payment may
 	// have begun before the correction, and would then restore the wrong address.
 	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) && m.state.detailsOf(o).TicketVersion == 0 {
@@ -431,14 +431,14 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByProviderID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
+	return m.orderByPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) })
 }
 
 // addOrder stores and indexes a new order, ends the buyer's queue and waitlist entries, and returns the order's slot.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 	slot := m.state.orders.Add(o)
 	if o.Kind == command.SoldByPayment {
-		m.orderByProviderID.Add(container.Hash(m.hashSeed, o.ref()), slot)
+		m.orderByPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orderCount++
 	buyerSlot := m.state.holds.At(o.Hold).Buyer

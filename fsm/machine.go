@@ -76,15 +76,15 @@ type Machine struct {
 	state state // everything that a snapshot stores
 
 	// Lookup tables, derived from the state. A container.Index maps a key to a slot: the row number of a record.
-	eventIndex          map[holdfast.EventID]uint16 // position in state.events
-	holdByID            container.Index
-	buyerByID           container.Index // by event and buyer ID
-	orderByProviderID   container.Index // by the provider's id of the order's payment
-	paymentByProviderID container.Index // by the provider's id of the payment
-	paymentByAttempt    container.Index // by hold and attempt number
-	effectByID          container.Index
-	promoByCode         container.Index // by event and promotion code
-	personByHold        container.Index // the personal data of a hold or order
+	eventIndex       map[holdfast.EventID]uint16 // position in state.events
+	holdByID         container.Index
+	buyerByID        container.Index // by event and buyer ID
+	orderByPaymentID container.Index // by the id that the payment provider gave to the order's payment
+	paymentByID      container.Index // by the same id
+	paymentByAttempt container.Index // by hold and attempt number
+	effectByID       container.Index
+	promoByCode      container.Index // by event and promotion code
+	personByHold     container.Index // the personal data of a hold or order
 
 	// Timers and counters, also derived from the state.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
@@ -111,7 +111,7 @@ type Machine struct {
 
 	expiredHoldCount uint64 // number of holds that expired since New or Restore
 
-	hashSeed uint64 // seed of the hash indexes: see container.SeedFrom
+	hashSeed uint64 // seed of the lookup tables; it affects their layout, but no result
 
 	output applyOutput // results of the current entry
 	author string      // the organizer or operator who sent the current command; empty for buyers
@@ -125,7 +125,7 @@ type Machine struct {
 	changedQueues       []*event             // events whose queue has changed in this entry
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
-	commandCopy         []byte               // a repeated request, given the command id of the original
+	commandCopy         []byte               // buffer in which the result of a repeated request is rebuilt
 	activatedEffects    []uint32             // slots of the effects that became due
 }
 

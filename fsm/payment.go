@@ -45,7 +45,7 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByProviderID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
+	return m.paymentByID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) })
 }
 
 // findAttempt returns the slot in state.payments of one attempt to pay for a hold, or 0 if not found. Events without
@@ -86,7 +86,7 @@ func (m *Machine) indexPayment(slot uint32) {
 		m.paymentByAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByProviderID.Add(container.Hash(m.hashSeed, p.ref()), slot)
+		m.paymentByID.Add(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 }
 
@@ -98,7 +98,7 @@ func (m *Machine) dropPayment(slot uint32) {
 		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
 	if p.RefBytes > 0 {
-		m.paymentByProviderID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
+		m.paymentByID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 	m.state.dropChunks(p.Seats)
 	m.state.payments.Remove(slot)
@@ -112,7 +112,7 @@ func (m *Machine) attachRef(slot uint32, ref string) {
 	}
 	p := m.state.payments.Edit(slot)
 	p.RefBytes = uint8(copy(p.Ref[:], ref))
-	m.paymentByProviderID.Add(container.Hash(m.hashSeed, p.ref()), slot)
+	m.paymentByID.Add(container.Hash(m.hashSeed, p.ref()), slot)
 }
 
 // canAttachRef reports whether ref can be stored as the payment's ID at the provider. It cannot if the payment already

@@ -290,7 +290,7 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		}},
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
 		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
-		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderID = container.Index{} }},
+		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByID = container.Index{} }},
 		"a promotion code is counted twice":             {RulePromo, func(m *Machine, at marks) { m.addPromoUse(at.capturing); m.state.promos.Edit(1).Uses++ }},
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},

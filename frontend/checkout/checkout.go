@@ -58,7 +58,7 @@ func (s *Service) HoldOfBuyer(ctx context.Context, event client.EventRef, buyer 
 //
 // Browsers and proxies repeat requests, sometimes minutes later, when the buyer has cancelled the payment or changed
 // the seats. Such a duplicate has the same idempotency key, and the shard refuses to start a second attempt under that
-// key. The caller then gets ErrAttemptFailed. retries.go has the details.
+// key. If the first attempt has ended by then, the caller gets ErrAttemptFailed. retries.go has the details.
 func (s *Service) Begin(ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails, idempotencyKey string) (BeginResult, error) {
 	requestedAt := s.Now()
 	latencyStart := time.Now() // real time, even if a test has replaced s.Now
@@ -101,7 +101,7 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
 	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
 	if err != nil {
-		return p.recordKeyAndFail(ctx, err) // for example, the promotion code is unknown
+		return p.failAndBlockDuplicates(ctx, err) // for example, the promotion code is unknown
 	}
 	if p.details.AfterPromoCheck != nil {
 		p.details.AfterPromoCheck()
@@ -165,19 +165,19 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 		return ErrUnavailable
 	}
 	p.request.Capture = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
-	before := p.result.Hold
-	if before.State == holdfast.HoldHeld {
+	prepared := p.result.Hold // in the state "held" if prepareNewAttempt has run
+	if prepared.State == holdfast.HoldHeld {
 		if err := p.recordNewAttempt(ctx); err != nil {
 			return err
 		}
 	}
 	attempt := p.CurrentAttempt(p.event, p.result.Hold)
-	attempt.prefill(before, p.request.Capture) // with what we have read already, so that Create need not read it again
+	attempt.prefill(prepared, p.request.Capture) // an optimization that avoids one read
 	p.result.ClientSecret, err = p.Payments.Create(ctx, attempt)
-	if err == nil && before.State == holdfast.HoldPaying {
+	if err == nil && prepared.State == holdfast.HoldPaying {
 		// The checkout reused an existing payment attempt and sent no command for it. Store the request's idempotency
 		// key in the shard now.
-		return p.recordIdempotencyKey(ctx, p.request, before.Attempt)
+		return p.recordIdempotencyKey(ctx, p.request, prepared.Attempt)
 	}
 	if !errors.Is(err, ErrAttemptFailed) {
 		return err

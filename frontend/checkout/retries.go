@@ -35,9 +35,9 @@ func (s *Service) recordIdempotencyKey(ctx context.Context, request client.Payme
 // number, which is at most AttemptsMax+1.
 const invalidAttempt = holdfast.AttemptsMax + 2
 
-// recordKeyAndFail returns err, the reason why the hold could not be priced. If err is a refusal by the shard, the
-// request's idempotency key is recorded first, so that a late copy of the request cannot start a payment.
-func (p *purchase) recordKeyAndFail(ctx context.Context, err error) error {
+// failAndBlockDuplicates returns err, the reason why the hold could not be priced. If err is a refusal by the shard,
+// the request's idempotency key is recorded first, so that a late copy of the request cannot start a payment.
+func (p *purchase) failAndBlockDuplicates(ctx context.Context, err error) error {
 	if !errors.As(err, new(*client.Refusal)) {
 		return err
 	}

@@ -26,7 +26,7 @@
 //	worker.go       Worker, which leases effects and executes a limited number concurrently
 //	executor.go     Executor, which does the work on a single payment for the Worker
 //	effects.go      the Executor's methods for captures, voids and refunds
-//	status.go       the Executor's status check, which turns an authorised payment into a sale
+//	status.go       the Executor's status check; if the payment is authorised, it asks the shard to sell
 //	webhook.go      receives the provider's webhooks, and checks the payments that they name
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	differences.go  the mismatches that this comparison can find, and how to repair each

@@ -80,7 +80,7 @@ type Worker struct {
 	services []externalService    // the payment provider, if there is one, and one for each handler
 	stats    Stats
 
-	lastConfigurationLogUnix atomic.Int64 // when logConfigurationError last logged
+	configErrorLoggedAtUnix atomic.Int64 // when logConfigurationError last logged
 
 	accountLock chan struct{}          // lets one goroutine at a time look up the account
 	accountID   atomic.Pointer[string] // id of the provider account; nil until it has been looked up
@@ -435,8 +435,8 @@ func (w *Worker) logConfigurationError(err error) {
 	default:
 		return
 	}
-	now, last := time.Now().Unix(), w.lastConfigurationLogUnix.Load()
-	if now-last >= 60 && w.lastConfigurationLogUnix.CompareAndSwap(last, now) {
+	now, last := time.Now().Unix(), w.configErrorLoggedAtUnix.Load()
+	if now-last >= 60 && w.configErrorLoggedAtUnix.CompareAndSwap(last, now) {
 		w.log.Error("the payment provider refuses requests: check the keys, the account's settings and the payment methods", "error", err)
 	}
 }

@@ -5,7 +5,7 @@
 //
 // Rules:
 //
-//   - Each event name gets an id and a shard once. Ids count from 1 without gaps. ReassignEvent changes the shard.
+//   - A new event gets a permanent id, counted from 1 without gaps, and a shard. ReassignEvent can change the shard.
 //   - A new event goes to the shard with the fewest events; ties go to the lowest shard number.
 //   - Repeating an AssignEvent command gives the same result, whatever the command's id. So the directory needs no
 //     deduplication table.

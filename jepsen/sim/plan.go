@@ -30,7 +30,7 @@ type Plan struct {
 	FrontFaults []Fault // faults of frontends and the payment provider; ordered by At
 }
 
-// Rules are the sales rules of the event that is used by the clients that call the nodes directly (see rawClient).
+// Rules are the sales rules of the event on which rawClient works. That client calls the nodes directly.
 type Rules struct {
 	HoldTTL   time.Duration
 	PayWindow time.Duration

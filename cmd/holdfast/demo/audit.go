@@ -241,7 +241,7 @@ func (r *auditReport) checkConfirmedSales(e evidence) {
 		}
 	}
 	r.LostAcknowledged = lost + len(e.holdViolations)
-	r.check("every confirmed sale exists", lost == 0, "%d of %d sales that buyers were told of are missing or different", lost, len(e.confirmed))
+	r.check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different", lost, len(e.confirmed))
 	r.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s", len(e.holdViolations), firstExample(e.holdViolations))
 	r.check("every order belongs to a known buyer", r.UnexplainedOrders == 0, "%d of %d orders are unexplained; %d buyers left without waiting for the answer", r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
