@@ -340,6 +340,8 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	for _, left := range []string{"backups/20200101T000000Z/shard-0.age", "personal/20200101T000000Z.age"} {
 		must(t, to.Put(t.Context(), left, strings.NewReader("x")))
 	}
+	partial := filepath.Join(dir, "backups", "backups", "20200101T000000Z", ".1.part")
+	must(t, errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))))
 	for range 3 {
 		if _, err := backup.Create(t.Context(), s.Client, to, backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2}); err != nil {
 			t.Fatal(err)

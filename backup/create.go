@@ -229,6 +229,11 @@ func deleteOld(ctx context.Context, to Location, now time.Time, opts Options) er
 	if err != nil {
 		return err
 	}
+	if f, ok := to.(folder); ok {
+		if err := f.deletePartialFiles(ctx, now.Add(-abandonedAfter)); err != nil {
+			return unavailable(err)
+		}
+	}
 	files, err := to.List(ctx, "")
 	if err != nil {
 		return unavailable(err)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -100,21 +101,41 @@ func (f folder) Get(_ context.Context, name string, offset int64) (io.ReadCloser
 }
 
 func (f folder) List(_ context.Context, prefix string) (names []string, err error) {
-	err = filepath.WalkDir(string(f), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || strings.HasSuffix(path, atomicfile.TempSuffix) {
-			return err
-		}
-		name, err := filepath.Rel(string(f), path)
-		if name = filepath.ToSlash(name); strings.HasPrefix(name, prefix) {
+	err = f.walk(func(name string, _ fs.DirEntry) error {
+		if strings.HasPrefix(name, prefix) && !strings.HasSuffix(name, atomicfile.TempSuffix) {
 			names = append(names, name)
 		}
-		return err
+		return nil
 	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
 	slices.Sort(names)
 	return names, err
+}
+
+// walk calls visit for each file, with its name in the Location. It skips folders that do not exist, because another
+// process may be deleting an old backup.
+func (f folder) walk(visit func(name string, file fs.DirEntry) error) error {
+	return fs.WalkDir(os.DirFS(string(f)), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil || entry.IsDir():
+			return err
+		}
+		return visit(name, entry)
+	})
+}
+
+// deletePartialFiles deletes what interrupted calls of Put wrote before the given time.
+func (f folder) deletePartialFiles(ctx context.Context, before time.Time) error {
+	return f.walk(func(name string, file fs.DirEntry) error {
+		if !strings.HasSuffix(name, atomicfile.TempSuffix) {
+			return nil
+		}
+		if info, err := file.Info(); err != nil || !info.ModTime().Before(before) {
+			return nil // it was completed meanwhile, or is still being written
+		}
+		return f.Delete(ctx, name)
+	})
 }
 
 func (f folder) Delete(_ context.Context, name string) error {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"filippo.io/age"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/backup"
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
 	"github.com/holdfast-db/holdfast/internal/timing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/node/archive"
@@ -50,7 +52,7 @@ age-keygen work too.`,
 				return &holdfast.Error{Kind: holdfast.Invalid, Op: "backup key", Field: "file", Err: err, Message: "the key was not written"}
 			}
 			_, err = fmt.Fprintf(file, "# recipient: %s\n%s\n", key.Recipient(), key)
-			if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+			if err := errors.Join(err, file.Sync(), file.Close(), atomicfile.SyncFolder(filepath.Dir(args[0]))); err != nil {
 				return err
 			}
 			return a.Print(recipientOutput{key.Recipient().String()})

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/holdfast/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/command"
+	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
 func (a *app) codeCommand() *cobra.Command {
@@ -134,7 +136,7 @@ func writeCodes(name string, codes []string) error {
 		return err
 	}
 	_, err = file.WriteString(strings.Join(codes, "\n") + "\n")
-	return errors.Join(err, file.Sync(), file.Close())
+	return errors.Join(err, file.Sync(), file.Close(), atomicfile.SyncFolder(filepath.Dir(name)))
 }
 
 type codeCountOutput struct {

@@ -65,7 +65,7 @@ func Create(dir, cluster string) (*Authority, error) {
 	if _, err := os.Stat(filepath.Join(dir, keyFile)); !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s already has an authority", dir)
 	}
-	if err := os.MkdirAll(filepath.Join(dir, issuedDir), 0o700); err != nil {
+	if err := atomicfile.MkdirAll(filepath.Join(dir, issuedDir), 0o700); err != nil {
 		return nil, err
 	}
 	first, err := newSigner(cluster, time.Time{})
@@ -228,7 +228,7 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	for _, file := range []string{identity.CAFile, identity.RevokedFile} {

@@ -31,7 +31,7 @@ func Write(path string, mode fs.FileMode, content io.Reader) error {
 	if err := os.Rename(file.Name(), path); err != nil {
 		return err
 	}
-	return syncFolder(filepath.Dir(path))
+	return SyncFolder(filepath.Dir(path))
 }
 
 // chmod sets the mode of a temporary file. It does nothing for 0600, which the file already has, because some network
@@ -55,11 +55,11 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return syncFolder(parent)
+	return SyncFolder(parent)
 }
 
-// syncFolder makes a folder's entries durable. On network file systems that cannot do this, it returns nil.
-func syncFolder(path string) error {
+// SyncFolder makes a folder's entries durable. On network file systems that cannot do this, it returns nil.
+func SyncFolder(path string) error {
 	folder, err := os.Open(path)
 	if err != nil {
 		return err
